@@ -31,7 +31,7 @@ public final class Origins {
     return switch (settings.location()) {
       case OriginLocation.Bucket bucket -> {
         try {
-          yield S3Origin.open(bucket, settings, counters);
+          yield new S3Origin(bucket, settings, counters);
         } catch (NoClassDefFoundError e) {
           throw new IllegalStateException(
               "location: "
@@ -57,7 +57,7 @@ public final class Origins {
       OriginSettings settings, OriginSettings source, OriginCounters counters) {
     return switch (settings.location()) {
       case OriginLocation.Bucket bucket ->
-          S3Copies.open(bucket, settings, source.location(), source.endpoint(), counters);
+          new S3Copies(bucket, settings, source.location(), source.endpoint().url(), counters);
       case OriginLocation.Directory directory ->
           throw new IllegalArgumentException("location: " + directory + " cannot hold copies");
     };

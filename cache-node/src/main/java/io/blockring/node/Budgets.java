@@ -81,7 +81,7 @@ final class Budgets implements AutoCloseable {
   List<String> spent() {
     return all().stream()
         .filter(one -> one.budget().isSpentFor(one.blockBytes()))
-        .map(one -> one.budget().told())
+        .map(one -> one.budget().describe())
         .toList();
   }
 

@@ -281,9 +281,7 @@ final class MountBindings implements AutoCloseable {
     CredentialSettings credentials = credentials(place);
     return new OriginSettings(
         place.location(),
-        place.canonicalEndpoint(),
-        place.region(),
-        place.pathStyle(),
+        place.access(),
         set.identity(),
         credentials.source(),
         credentials.roleArn(),

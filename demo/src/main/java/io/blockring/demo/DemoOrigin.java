@@ -52,7 +52,7 @@ record DemoOrigin(
     OriginSettings settings = OriginSettings.at(location);
     if (options.endpoint != null) {
       mount = MountPlan.bucket(location, options.endpoint);
-      settings = settings.withEndpoint(options.endpoint.toString()).withPathStyle(true);
+      settings = settings.withEndpoint(options.endpoint.toString(), "", true);
     }
     Origin direct = Origins.open(settings);
     return new DemoOrigin(

@@ -65,8 +65,7 @@ public final class ImportBenchmark {
   private static Origin open(String port) {
     return Origins.open(
         OriginSettings.at("s3://bench")
-            .withEndpoint("http://127.0.0.1:" + port)
-            .withPathStyle(true)
+            .withEndpoint("http://127.0.0.1:" + port, "", true)
             .withCredentials(new OriginCredentials.Anonymous(), ""),
         new OriginCounters());
   }

@@ -56,8 +56,8 @@ public final class Version {
   }
 
   /**
-   * A version of which only the digest is known, as whoever holds one of its blocks knows it: good
-   * for this one block, its key and its length. It has no name and no place in the ring.
+   * A version of which only the digest is known, as a store knows it. It is good for this one
+   * block, its key and its length. It has no name and no place in the ring.
    */
   public static Version unnamed(Digest digest, int blockIndex, int blockLength) {
     if (blockIndex < 0 || blockLength <= 0) {

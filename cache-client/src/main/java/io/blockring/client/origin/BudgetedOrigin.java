@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An origin within a budget: every body waits for its turn and its bytes. What moves no objects'
+ * An origin within a budget: every body waits for a grant of its bytes. What moves no objects'
  * bytes (metadata, listings) costs nothing and is never refused.
  */
 public final class BudgetedOrigin implements Origin {
@@ -85,19 +85,19 @@ public final class BudgetedOrigin implements Origin {
   }
 
   private Body within(int mostBytes, long deadlineNanos, Request request) throws OriginException {
-    OriginBudget.Turn turn = budget.take(mostBytes, trafficClass, deadlineNanos);
+    OriginBudget.Grant grant = budget.take(mostBytes, trafficClass, deadlineNanos);
     Body body = null;
     try {
       body = request.send();
-      return new BudgetedBody(body, turn);
+      return new BudgetedBody(body, grant);
     } finally {
       if (body == null) {
-        turn.close();
+        grant.close();
       }
     }
   }
 
-  private record BudgetedBody(Body body, OriginBudget.Turn turn) implements Body {
+  private record BudgetedBody(Body body, OriginBudget.Grant grant) implements Body {
     @Override
     public ObjectMetadata metadata() {
       return body.metadata();
@@ -112,7 +112,7 @@ public final class BudgetedOrigin implements Origin {
     public int read(ByteBuffer target) throws OriginException {
       int count = body.read(target);
       if (count > 0) {
-        turn.came(count);
+        grant.received(count);
       }
       return count;
     }
@@ -120,7 +120,7 @@ public final class BudgetedOrigin implements Origin {
     @Override
     public void close() {
       body.close();
-      turn.close();
+      grant.close();
     }
   }
 }

@@ -6,7 +6,7 @@ import java.util.List;
  * One page of a listing.
  *
  * @param nextStartAfter where the next page starts; empty after the last
- * @param asOfEpochMillis when the origin said so; 0 when it was asked now
+ * @param asOfEpochMillis when the origin was listed; 0 when it was asked now
  */
 public record ListPage(List<Entry> entries, String nextStartAfter, long asOfEpochMillis) {
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A bucket (and prefix) or a directory: the truth that is cached. Calls block and are made on
  * virtual threads; each gives up at its deadline. Implementations hold their own connections and
  * bound how many requests run at once; a throttled origin is asked less (AIMD), a caller then waits
- * or is told {@link OriginException.Kind#THROTTLED}.
+ * or gets {@link OriginException.Kind#THROTTLED}.
  *
  * <p>Keys are relative to the mount: an implementation adds and removes its prefix.
  */
@@ -34,8 +34,8 @@ public interface Origin extends AutoCloseable {
   ObjectMetadata head(String key, long deadlineNanos) throws OriginException;
 
   /**
-   * Reads the first {@code maxBytes} of whatever version is current, in one request that also tells
-   * its metadata. An empty object has an empty body.
+   * Reads the first {@code maxBytes} of whatever version is current, in one request that also
+   * returns its metadata. An empty object has an empty body.
    */
   Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException;
 
@@ -82,8 +82,8 @@ public interface Origin extends AutoCloseable {
   }
 
   /**
-   * How much of what failed here may be asked again: one for the origin itself and for who reads
-   * from it, so that an outage is not paid for twice. The origin tells it of its questions.
+   * Bounds retries. The origin and its readers share one budget, so that an outage is not paid for
+   * twice.
    */
   RetryBudget retries();
 

@@ -1,6 +1,5 @@
 package io.blockring.client.origin;
 
-import io.blockring.client.rate.DayCount;
 import io.blockring.client.rate.TokenBucket;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -20,7 +19,7 @@ import java.util.function.Supplier;
 /**
  * What one node may take from one mount's origin: bytes of a second and of a day (UTC), and how
  * much of both, and of the requests at once, is left to readers. Reads go before read-ahead,
- * read-ahead before everything else; who does not read waits until the readers' share would not be
+ * read-ahead before everything else; background work waits until the readers' share would not be
  * touched.
  *
  * <p>A node has its share of the cluster's budget. Bytes are taken before a request and what did
@@ -61,7 +60,7 @@ public final class OriginBudget {
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
   private static final int PERCENT = 100;
 
-  /** Who waits for readers may be one by then. */
+  /** A reader may join a background request while that request waits. */
   private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final String mount;
@@ -74,11 +73,11 @@ public final class OriginBudget {
   private final ReentrantLock lock = new ReentrantLock(true);
   private final Condition change = lock.newCondition();
   // All below: only under the lock.
-  private final DayCount day;
+  private Day day = new Day(0, 0);
   private int othersInFlight;
 
-  /** Reads that wait, in the order in which they came: each has its turn before the next. */
-  private final Deque<Turn> readers = new ArrayDeque<>();
+  /** Reads that wait, in the order in which they came; none overtakes another. */
+  private final Deque<Grant> readers = new ArrayDeque<>();
 
   private int aheadWaiting;
   private long refused;
@@ -107,20 +106,21 @@ public final class OriginBudget {
             () -> Math.max(1, this.limits.bytesPerSecond() * share.getAsDouble()),
             Duration.ofSeconds(1),
             nanoTime);
-    this.day = new DayCount(() -> Math.floorDiv(epochMillis.getAsLong(), 1000L));
   }
 
   /** Goes on with a day that began before a restart; another day's count is dropped. */
   public void restore(Day before) {
     lock.lock();
     try {
-      day.restore(before.epochDay(), before.bytes());
+      if (before.epochDay() == today().epochDay() && before.bytes() > day.bytes()) {
+        day = before;
+      }
     } finally {
       lock.unlock();
     }
   }
 
-  /** Other limits, from now on: also for requests that wait for their turn. */
+  /** Other limits, from now on: also for requests that are waiting. */
   public void limit(Limits now) {
     lock.lock();
     try {
@@ -135,7 +135,7 @@ public final class OriginBudget {
   public Day spent() {
     lock.lock();
     try {
-      return new Day(day.day(), day.bytes());
+      return today();
     } finally {
       lock.unlock();
     }
@@ -162,7 +162,7 @@ public final class OriginBudget {
   }
 
   /** In one line, for people: mount, limit, value. */
-  public String told() {
+  public String describe() {
     Day today = spent();
     return "/%s: budget.bytesPerDay is %d, this node's share %d, and %d bytes came on %s (UTC)"
         .formatted(
@@ -174,73 +174,73 @@ public final class OriginBudget {
   }
 
   /**
-   * Waits for the turn of a request and takes its bytes.
+   * Waits until a request may start, and takes its bytes.
    *
    * @param bytes the request may bring at most
    * @param trafficClass may become more important while it waits
    * @throws OriginException of kind THROTTLED: the day's bytes are spent, or the deadline comes
-   *     before the turn
+   *     first
    */
-  Turn take(int bytes, Supplier<TrafficClass> trafficClass, long deadlineNanos)
+  Grant take(int bytes, Supplier<TrafficClass> trafficClass, long deadlineNanos)
       throws OriginException {
     lock.lock();
     try {
-      Turn turn = new Turn(trafficClass.get(), bytes);
-      enter(turn);
+      Grant grant = new Grant(trafficClass.get(), bytes);
+      enter(grant);
       try {
-        for (long pause = pauseNanos(turn); pause > 0; pause = pauseNanos(turn)) {
+        for (long pause = pauseNanos(grant); pause > 0; pause = pauseNanos(grant)) {
           long left = deadlineNanos - System.nanoTime();
           if (left <= 0) {
-            throw tooSlow(turn, pause);
+            throw tooSlow(grant, pause);
           }
           await(Math.min(pause, left));
-          become(turn, trafficClass.get());
+          become(grant, trafficClass.get());
         }
       } finally {
-        leave(turn);
+        leave(grant);
         change.signalAll(); // The next reader.
       }
-      begin(turn);
-      return turn;
+      begin(grant);
+      return grant;
     } finally {
       lock.unlock();
     }
   }
 
   /** A reader may have joined what was begun for somebody else. */
-  private void become(Turn turn, TrafficClass now) {
-    if (now != turn.trafficClass) {
-      leave(turn);
-      turn.trafficClass = now;
-      enter(turn);
+  private void become(Grant grant, TrafficClass now) {
+    if (now != grant.trafficClass) {
+      leave(grant);
+      grant.trafficClass = now;
+      enter(grant);
     }
   }
 
-  /** How long to wait at least before asking again; 0 when it is this request's turn. */
-  private long pauseNanos(Turn turn) throws OriginException {
-    boolean isReader = turn.trafficClass == TrafficClass.READ;
+  /** How long to wait at least before asking again; 0 when the request may start. */
+  private long pauseNanos(Grant grant) throws OriginException {
+    boolean isReader = grant.trafficClass == TrafficClass.READ;
     long today = bytesPerDay();
     if (limits.bytesPerDay() > 0
-        && day.bytes() + turn.bytes > (isReader ? today : unreserved(today))) {
+        && today().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
       refused++;
-      throw spentFor(turn, today);
+      throw spentFor(grant, today);
     }
-    if (!isReader && (isYielding(turn) || othersInFlight >= mostOthers())) {
-      return LOOK_AGAIN_NANOS; // or earlier, when a turn ends
+    if (!isReader && (isYielding(grant) || othersInFlight >= mostOthers())) {
+      return LOOK_AGAIN_NANOS; // or earlier, when a request ends
     }
     if (limits.bytesPerSecond() == 0) {
       return 0;
     }
-    if (isReader && readers.peek() != turn) {
-      return LOOK_AGAIN_NANOS; // or earlier, when the one before has had its turn
+    if (isReader && readers.peek() != grant) {
+      return LOOK_AGAIN_NANOS; // or earlier, when the reader before has started
     }
     // What a request takes beyond what there is the next ones wait for: the average holds.
     long pause = seconds.pauseNanos(isReader ? 0 : (double) limits.readerReserve() / PERCENT);
     return isReader ? pause : Math.min(pause, LOOK_AGAIN_NANOS);
   }
 
-  private boolean isYielding(Turn turn) {
-    boolean isAhead = turn.trafficClass == TrafficClass.READ_AHEAD;
+  private boolean isYielding(Grant grant) {
+    boolean isAhead = grant.trafficClass == TrafficClass.READ_AHEAD;
     boolean mayReaderWait = limits.bytesPerSecond() > 0 && !readers.isEmpty();
     return mayReaderWait || (!isAhead && aheadWaiting > 0);
   }
@@ -255,27 +255,40 @@ public final class OriginBudget {
         + all % PERCENT * (PERCENT - limits.readerReserve()) / PERCENT;
   }
 
-  private void begin(Turn turn) {
-    day.add(turn.bytes);
-    turn.day = day.day();
-    seconds.take(turn.bytes);
-    if (turn.trafficClass != TrafficClass.READ) {
+  private void begin(Grant grant) {
+    grant.day = today().epochDay();
+    count(grant.bytes);
+    seconds.take(grant.bytes);
+    if (grant.trafficClass != TrafficClass.READ) {
       othersInFlight++;
     }
   }
 
-  private void enter(Turn turn) {
-    if (turn.trafficClass == TrafficClass.READ) {
-      readers.add(turn);
-    } else if (turn.trafficClass == TrafficClass.READ_AHEAD) {
+  /** Starts a new count at midnight, but not when the clock is set back. */
+  private Day today() {
+    long now = Math.floorDiv(epochMillis.getAsLong(), DAY_MILLIS);
+    if (now > day.epochDay()) {
+      day = new Day(now, 0);
+    }
+    return day;
+  }
+
+  private void count(long bytes) {
+    day = new Day(day.epochDay(), day.bytes() + bytes);
+  }
+
+  private void enter(Grant grant) {
+    if (grant.trafficClass == TrafficClass.READ) {
+      readers.add(grant);
+    } else if (grant.trafficClass == TrafficClass.READ_AHEAD) {
       aheadWaiting++;
     }
   }
 
-  private void leave(Turn turn) {
-    if (turn.trafficClass == TrafficClass.READ) {
-      readers.remove(turn);
-    } else if (turn.trafficClass == TrafficClass.READ_AHEAD) {
+  private void leave(Grant grant) {
+    if (grant.trafficClass == TrafficClass.READ) {
+      readers.remove(grant);
+    } else if (grant.trafficClass == TrafficClass.READ_AHEAD) {
       aheadWaiting--;
     }
   }
@@ -293,10 +306,10 @@ public final class OriginBudget {
     }
   }
 
-  private OriginException spentFor(Turn turn, long today) {
-    boolean isReader = turn.trafficClass == TrafficClass.READ;
-    long midnight = (day.day() + 1) * DAY_MILLIS;
-    // A reader may follow a fill that was begun for somebody else: it shall soon ask for itself.
+  private OriginException spentFor(Grant grant, long today) {
+    boolean isReader = grant.trafficClass == TrafficClass.READ;
+    long midnight = (day.epochDay() + 1) * DAY_MILLIS;
+    // A reader may follow a fill that was begun for somebody else: it should retry soon.
     Duration retryAfter =
         isReader
             ? Duration.ofMillis(Math.max(1, midnight - epochMillis.getAsLong()))
@@ -305,46 +318,46 @@ public final class OriginBudget {
         Kind.THROTTLED,
         "%s: no room for %d more%s before 00:00 UTC"
             .formatted(
-                told(),
-                turn.bytes,
+                describe(),
+                grant.bytes,
                 isReader
                     ? ""
                     : ", and %s may use %d"
-                        .formatted(turn.trafficClass.label(), unreserved(today))),
+                        .formatted(grant.trafficClass.label(), unreserved(today))),
         retryAfter,
         null);
   }
 
-  private OriginException tooSlow(Turn turn, long pause) {
+  private OriginException tooSlow(Grant grant, long pause) {
     return OriginException.ofCaller(
         Kind.THROTTLED,
-        "/%s: no turn for a %s before its deadline: budget.bytesPerSecond %d, budget.readerReserve %d,"
+        "/%s: no budget for a %s before its deadline: budget.bytesPerSecond %d, budget.readerReserve %d,"
                 .formatted(
                     mount,
-                    turn.trafficClass.label(),
+                    grant.trafficClass.label(),
                     limits.bytesPerSecond(),
                     limits.readerReserve())
-            + " %d requests that are no reads run".formatted(othersInFlight),
+            + " %d background requests run".formatted(othersInFlight),
         Duration.ofNanos(Math.max(pause, TimeUnit.MILLISECONDS.toNanos(100))),
         null);
   }
 
   /** A request under way. */
-  final class Turn implements AutoCloseable {
+  final class Grant implements AutoCloseable {
     private final int bytes;
     private TrafficClass trafficClass;
     private long day;
     private int unused;
     private boolean isOver;
 
-    private Turn(TrafficClass trafficClass, int bytes) {
+    private Grant(TrafficClass trafficClass, int bytes) {
       this.trafficClass = trafficClass;
       this.bytes = bytes;
       this.unused = bytes;
     }
 
-    /** So many bytes have come. */
-    void came(int count) {
+    /** Counts bytes that have arrived. */
+    void received(int count) {
       unused -= count;
     }
 
@@ -357,8 +370,8 @@ public final class OriginBudget {
           return;
         }
         isOver = true;
-        if (day == OriginBudget.this.day.day()) {
-          OriginBudget.this.day.add(-unused);
+        if (day == today().epochDay()) {
+          count(-unused);
         }
         seconds.giveBack(unused);
         if (trafficClass != TrafficClass.READ) {

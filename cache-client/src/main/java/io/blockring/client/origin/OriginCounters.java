@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What one origin was asked and what it said, from the process's start. Read by metrics at any
+ * Requests to one origin and their outcomes, since the process's start. Read by metrics at any
  * time; written by origins only.
  */
 public final class OriginCounters {
@@ -34,7 +34,7 @@ public final class OriginCounters {
   /** Requests running now, with their bodies. */
   public final LongAdder inFlight = new LongAdder();
 
-  /** Callers waiting now for their turn. */
+  /** Callers waiting now for a permit. */
   public final LongAdder waiting = new LongAdder();
 
   /** How many requests may run at once now. */

@@ -4,10 +4,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the keys for a bucket come from. May be printed: holds names of files, profiles and
- * variables, and {@link Given}, the one with a secret in it, does not show it. Keys are read when a
- * request needs them, not when an origin is opened; files are read again when they change, so that
- * rotated keys are picked up.
+ * Where the keys for a bucket come from. May be printed: holds names of files and profiles, and
+ * {@link Given}, which has a secret, does not show it. Keys are read when a request needs them, not
+ * when an origin is opened; files are read again when they change, so that rotated keys are picked
+ * up.
  */
 public sealed interface OriginCredentials {
 
@@ -32,15 +32,6 @@ public sealed interface OriginCredentials {
   }
 
   /**
-   * One file for each value, as secrets are mounted into containers. White space around a value is
-   * dropped.
-   *
-   * @param sessionTokenFile null for long-lived keys
-   */
-  record KeyFiles(Path accessKeyFile, Path secretKeyFile, @Nullable Path sessionTokenFile)
-      implements OriginCredentials {}
-
-  /**
    * One file of two or three lines: access key id, secret access key and, for short-lived keys, the
    * session token.
    */
@@ -62,20 +53,6 @@ public sealed interface OriginCredentials {
     @Override
     public String toString() {
       return "Given[accessKeyId=" + accessKeyId + "]";
-    }
-  }
-
-  /**
-   * Environment variables of this process with names of one's own, for two mounts with two keys.
-   *
-   * @param sessionTokenVariable null for long-lived keys
-   */
-  record Environment(
-      String accessKeyVariable, String secretKeyVariable, @Nullable String sessionTokenVariable)
-      implements OriginCredentials {
-    public Environment {
-      requireText("accessKeyVariable", accessKeyVariable);
-      requireText("secretKeyVariable", secretKeyVariable);
     }
   }
 

@@ -22,7 +22,7 @@ public final class OriginLimiter {
   private final OriginCounters counters;
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition turn = lock.newCondition();
+  private final Condition room = lock.newCondition();
   // All below: only under the lock.
   private double limit;
   private int inFlight;
@@ -53,7 +53,7 @@ public final class OriginLimiter {
   }
 
   /**
-   * Waits for a turn.
+   * Waits for a permit.
    *
    * @throws OriginException of kind THROTTLED when the queue is full or the deadline comes first,
    *     UNAVAILABLE when the caller is interrupted
@@ -62,7 +62,7 @@ public final class OriginLimiter {
     lock.lock();
     try {
       if (waiting > 0 || !hasRoom()) {
-        awaitTurn(deadlineNanos);
+        awaitRoom(deadlineNanos);
       }
       inFlight++;
       counters.inFlight.increment();
@@ -72,14 +72,14 @@ public final class OriginLimiter {
     }
   }
 
-  private void awaitTurn(long deadlineNanos) throws OriginException {
+  private void awaitRoom(long deadlineNanos) throws OriginException {
     if (waiting >= maxWaiting) {
       throw shed("the queue is full (" + waiting + " of " + maxWaiting + " wait)");
     }
     enter(1);
     try {
       do {
-        if (turn.awaitNanos(deadlineNanos - System.nanoTime()) <= 0 && !hasRoom()) {
+        if (room.awaitNanos(deadlineNanos - System.nanoTime()) <= 0 && !hasRoom()) {
           throw shed("no request ended before the deadline (" + waiting + " wait)");
         }
       } while (!hasRoom());
@@ -114,7 +114,7 @@ public final class OriginLimiter {
 
   private void signalRoom() {
     for (int free = Math.min((int) limit - inFlight, waiting); free > 0; free--) {
-      turn.signal();
+      room.signal();
     }
   }
 
@@ -129,7 +129,7 @@ public final class OriginLimiter {
           }
         }
         case THROTTLED -> {
-          // Requests that left before the last decrease tell of the old limit.
+          // Requests that left before the last decrease ran under the old limit.
           if (number >= firstNumberAfterDecrease) {
             limit = Math.max(1, limit / 2);
             firstNumberAfterDecrease = nextNumber;
@@ -155,7 +155,7 @@ public final class OriginLimiter {
       this.number = number;
     }
 
-    /** Gives the turn back. */
+    /** Gives the permit back. */
     public void release(Verdict verdict) {
       if (isReleased.compareAndSet(false, true)) {
         end(number, verdict);

@@ -8,7 +8,7 @@ import java.time.Duration;
  *
  * @param maxConcurrentRequests requests at once, 1 to 10000; throttling brings it down for a while.
  *     For a directory the number of its disk threads
- * @param maxWaiting callers that may wait for a free request, 0 to 1000000; more are told THROTTLED
+ * @param maxWaiting callers that may wait for a free request, 0 to 1000000; more get THROTTLED
  * @param maxAttempts how often one question is asked before its first byte has come, 1 to 10
  * @param connectTimeout for a connection to stand, TLS not counted
  * @param firstByteTimeout from asking to the response's headers, for one attempt

@@ -17,8 +17,6 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class PersistentSource implements BlockSource {
   private static final int MOST_ATTEMPTS = 5;
-  private static final long FIRST_PAUSE_MILLIS = 50;
-  private static final long LONGEST_PAUSE_MILLIS = 2_000;
 
   private final BlockSource origin;
   private final RetryBudget retries;
@@ -45,7 +43,8 @@ public final class PersistentSource implements BlockSource {
           || !retries.mayRetry()) {
         return answer;
       }
-      long pause = pauseMillis(attempt, trouble);
+      long jitterNanos = Backoff.DEFAULT.pauseNanos(attempt + 1, ThreadLocalRandom.current());
+      long pause = Math.max(trouble.retryAfter().toMillis(), jitterNanos / 1_000_000);
       if (pause >= scope.remainingMillis() || !slept(pause)) {
         return answer;
       }
@@ -57,11 +56,6 @@ public final class PersistentSource implements BlockSource {
       case THROTTLED, UNAVAILABLE, BROKEN -> true;
       case NOT_FOUND, NO_BUCKET, CHANGED, DENIED -> false;
     };
-  }
-
-  private static long pauseMillis(int attempt, Answer.OriginTrouble trouble) {
-    long most = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << attempt);
-    return Math.max(trouble.retryAfter().toMillis(), ThreadLocalRandom.current().nextLong(most));
   }
 
   private static boolean slept(long millis) {

@@ -6,8 +6,8 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Bytes that come at a rate. Whoever moves some takes them; what is taken beyond what is there the
- * next ones wait for, so that the rate holds on average. Safe for many threads.
+ * Bytes that come at a rate. A caller takes the bytes that it moves. If it takes more than there
+ * are, the next callers wait, so that the rate holds on average. Safe for many threads.
  */
 public final class TokenBucket {
   private static final double NANOS = 1e9;
@@ -38,7 +38,7 @@ public final class TokenBucket {
    * How long until there is more than a part of the credit, and at least something; 0 when there
    * is. Takes nothing, so others may come first.
    *
-   * @param reserved the part that others shall find, 0 to below 1
+   * @param reserved the part that is left for others, 0 to below 1
    */
   public synchronized long pauseNanos(double reserved) {
     double rate = fill();

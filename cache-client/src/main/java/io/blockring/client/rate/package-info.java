@@ -1,4 +1,4 @@
-/** Bytes by time: so many a second, so many a day. Who may have them is the callers' matter. */
+/** Limits bytes per second. The callers decide which traffic gets them. */
 @NullMarked
 package io.blockring.client.rate;
 

@@ -3,6 +3,7 @@ package io.blockring.client.origin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.origin.ObjectChecksum.Algorithm;
+import io.blockring.client.origin.ObjectChecksum.Crc64Nvme;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.origin.OriginBudget.Day;
+import io.blockring.client.origin.OriginBudget.Grant;
 import io.blockring.client.origin.OriginBudget.Limits;
-import io.blockring.client.origin.OriginBudget.Turn;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
 import java.time.Duration;
@@ -49,26 +49,28 @@ class OriginBudgetTest {
     wall.addAndGet(Duration.ofHours(12).toMillis());
     whole(budget, 1_000, TrafficClass.READ);
     assertThat(budget.spent()).isEqualTo(new Day(20_001, 1_000));
+    wall.set(NOON);
+    assertThat(budget.spent()).as("clock set back").isEqualTo(new Day(20_001, 1_000));
   }
 
   @Test
   void what_did_not_come_is_given_back_once() throws Exception {
     OriginBudget budget = budget(new Limits(0, 1_000, 0), 64);
-    Turn turn = take(budget, 1_000, TrafficClass.READ);
-    turn.came(300);
+    Grant grant = take(budget, 1_000, TrafficClass.READ);
+    grant.received(300);
     assertThat(budget.spent().bytes()).isEqualTo(1_000);
-    turn.close();
-    turn.close();
+    grant.close();
+    grant.close();
     assertThat(budget.spent().bytes()).isEqualTo(300);
   }
 
   @Test
   void what_a_request_of_yesterday_gives_back_is_not_todays() throws Exception {
     OriginBudget budget = budget(new Limits(0, 1_000, 0), 64);
-    Turn turn = take(budget, 1_000, TrafficClass.READ);
+    Grant grant = take(budget, 1_000, TrafficClass.READ);
     wall.addAndGet(Duration.ofHours(13).toMillis());
     whole(budget, 500, TrafficClass.READ);
-    turn.close();
+    grant.close();
     assertThat(budget.spent().bytes()).isEqualTo(500);
   }
 
@@ -127,7 +129,7 @@ class OriginBudgetTest {
     OriginBudget budget = budget(new Limits(1_000, 0, 0), 64);
     whole(budget, 16_000, TrafficClass.READ); // In debt for 15 s.
     CountDownLatch hasCome = new CountDownLatch(1);
-    CompletableFuture<Turn> first =
+    CompletableFuture<Grant> first =
         later(
             budget,
             () -> {
@@ -138,17 +140,17 @@ class OriginBudgetTest {
     budget.spent(); // Returns when the first one waits.
     nanos.addAndGet(Duration.ofMillis(15_001).toNanos());
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.READ))
-        .hasMessageContaining("no turn for a read");
+        .hasMessageContaining("no budget for a read");
     first.get().close();
     take(budget, 1, TrafficClass.READ).close();
   }
 
   @Test
-  void who_does_not_read_leaves_a_part_of_the_second_to_readers() throws Exception {
+  void background_work_leaves_a_part_of_the_second_to_readers() throws Exception {
     OriginBudget budget = budget(new Limits(1_000, 0, 25), 64);
     whole(budget, 800, TrafficClass.READ);
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.WARM_UP))
-        .hasMessageContaining("no turn for a warm-up");
+        .hasMessageContaining("no budget for a warm-up");
     whole(budget, 1, TrafficClass.READ);
     nanos.addAndGet(Duration.ofMillis(100).toNanos());
     whole(budget, 1, TrafficClass.WARM_UP);
@@ -157,7 +159,7 @@ class OriginBudgetTest {
   @Test
   void a_part_of_the_requests_at_once_is_the_readers() throws Exception {
     OriginBudget budget = budget(Limits.NONE, 8);
-    List<Turn> warming = new ArrayList<>();
+    List<Grant> warming = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       warming.add(take(budget, 1, TrafficClass.WARM_UP));
     }
@@ -166,7 +168,7 @@ class OriginBudgetTest {
     for (int i = 0; i < 8; i++) {
       take(budget, 1, TrafficClass.READ);
     }
-    CompletableFuture<Turn> next = later(budget, () -> TrafficClass.MIRROR);
+    CompletableFuture<Grant> next = later(budget, () -> TrafficClass.MIRROR);
     warming.getFirst().close();
     next.get().close();
   }
@@ -181,11 +183,11 @@ class OriginBudgetTest {
   @Test
   void a_request_that_a_reader_joins_waits_no_longer_for_readers() throws Exception {
     OriginBudget budget = budget(Limits.NONE, 1);
-    Turn running = take(budget, 1, TrafficClass.WARM_UP);
+    Grant running = take(budget, 1, TrafficClass.WARM_UP);
     AtomicReference<TrafficClass> forWhom = new AtomicReference<>(TrafficClass.WARM_UP);
-    CompletableFuture<Turn> waiting = later(budget, forWhom::get);
+    CompletableFuture<Grant> waiting = later(budget, forWhom::get);
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.WARM_UP))
-        .as("there is one turn for others than readers")
+        .as("there is one grant for others than readers")
         .isInstanceOf(OriginException.class);
     forWhom.set(TrafficClass.READ);
     waiting.get(60, TimeUnit.SECONDS).close();
@@ -205,30 +207,30 @@ class OriginBudgetTest {
   }
 
   /** Without waiting. */
-  private static Turn take(OriginBudget budget, int bytes, TrafficClass trafficClass)
+  private static Grant take(OriginBudget budget, int bytes, TrafficClass trafficClass)
       throws OriginException {
     return budget.take(bytes, () -> trafficClass, System.nanoTime());
   }
 
   private static void whole(OriginBudget budget, int bytes, TrafficClass trafficClass)
       throws OriginException {
-    try (Turn turn = take(budget, bytes, trafficClass)) {
-      turn.came(bytes);
+    try (Grant grant = take(budget, bytes, trafficClass)) {
+      grant.received(bytes);
     }
   }
 
-  private static CompletableFuture<Turn> later(
+  private static CompletableFuture<Grant> later(
       OriginBudget budget, Supplier<TrafficClass> trafficClass) {
-    CompletableFuture<Turn> turn = new CompletableFuture<>();
+    CompletableFuture<Grant> grant = new CompletableFuture<>();
     Thread.ofVirtual()
         .start(
             () -> {
               try {
-                turn.complete(budget.take(1, trafficClass, System.nanoTime() + 20_000_000_000L));
+                grant.complete(budget.take(1, trafficClass, System.nanoTime() + 20_000_000_000L));
               } catch (OriginException e) {
-                turn.completeExceptionally(e);
+                grant.completeExceptionally(e);
               }
             });
-    return turn;
+    return grant;
   }
 }

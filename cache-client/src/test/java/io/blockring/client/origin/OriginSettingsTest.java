@@ -59,13 +59,16 @@ class OriginSettingsTest {
         "http://a b"
       })
   void an_endpoint_that_is_none_is_named(String endpoint) {
-    assertRefused(() -> OriginSettings.at("s3://models").withEndpoint(endpoint), "endpoint", "");
+    assertRefused(
+        () -> OriginSettings.at("s3://models").withEndpoint(endpoint, "", false), "endpoint", "");
   }
 
   @Test
   void a_password_in_the_endpoint_is_refused_and_not_repeated() {
     assertThatThrownBy(
-            () -> OriginSettings.at("s3://models").withEndpoint("http://user:geheim@minio"))
+            () ->
+                OriginSettings.at("s3://models")
+                    .withEndpoint("http://user:geheim@minio", "", false))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("endpoint: ")
         .hasMessageNotContaining("geheim");
@@ -92,8 +95,9 @@ class OriginSettingsTest {
   @Test
   void what_has_no_meaning_for_a_directory_is_refused() {
     OriginSettings directory = OriginSettings.at("file:///data");
-    assertRefused(() -> directory.withEndpoint("http://minio"), "endpoint", "file:///data");
-    assertRefused(() -> directory.withRegion("eu-west-1"), "region", "file:///data");
+    assertRefused(
+        () -> directory.withEndpoint("http://minio", "", false), "endpoint", "file:///data");
+    assertRefused(() -> directory.withEndpoint("", "eu-west-1", false), "region", "file:///data");
     assertRefused(() -> directory.withIdentityMode(IdentityMode.ETAG), "identity", "file:///data");
     assertRefused(
         () ->
@@ -116,7 +120,6 @@ class OriginSettingsTest {
     List<OriginCredentials> all =
         List.of(
             new OriginCredentials.Given("AKIAONE", "geheim", "token-geheim"),
-            new OriginCredentials.Environment("ONE_ID", "ONE_SECRET", null),
             new OriginCredentials.KeyFile(Path.of("/run/keys")));
     for (OriginCredentials credentials : all) {
       assertThat(OriginSettings.at("s3://models").withCredentials(credentials, "").toString())

@@ -26,8 +26,7 @@ public record MountOrigin(
     try {
       // Refuses what could not be opened, before anybody writes it down.
       OriginSettings.at(url.isEmpty() ? "s3://any" : url)
-          .withEndpoint(endpoint)
-          .withRegion(region)
+          .withEndpoint(endpoint, region, false)
           .withLimits(limits(maxConcurrentRequests, connectTimeout, requestTimeout));
     } catch (IllegalArgumentException e) {
       String message = String.valueOf(e.getMessage());
@@ -43,6 +42,11 @@ public record MountOrigin(
     return OriginLimits.DEFAULT
         .withMaxConcurrentRequests(requests)
         .withTimeouts(connect, request, request);
+  }
+
+  /** How requests reach the place. */
+  public OriginSettings.Endpoint access() {
+    return new OriginSettings.Endpoint(canonicalEndpoint(), region, pathStyle, false);
   }
 
   /** Bounds of the requests to the place. */

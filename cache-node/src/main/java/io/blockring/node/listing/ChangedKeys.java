@@ -6,7 +6,7 @@ import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.OriginLocation;
 import io.blockring.node.config.MountSettings;
-import io.blockring.node.http.admin.ChangedObject;
+import io.blockring.node.http.admin.BucketEvents.ChangedObject;
 import io.blockring.node.http.admin.OperationException;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;

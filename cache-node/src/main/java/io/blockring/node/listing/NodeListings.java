@@ -2,7 +2,7 @@ package io.blockring.node.listing;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.origin.ListPage;
-import io.blockring.node.http.admin.ChangedObject;
+import io.blockring.node.http.admin.BucketEvents.ChangedObject;
 import io.blockring.node.http.admin.ListingOperations;
 import io.blockring.node.http.admin.OperationException;
 import io.blockring.node.security.EventSecret;

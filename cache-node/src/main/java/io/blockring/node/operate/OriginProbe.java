@@ -59,9 +59,10 @@ final class OriginProbe {
 
   private static OriginSettings settings(String url, Call.Fields fields) throws OperationException {
     return OriginSettings.at(url)
-        .withEndpoint(fields.text("endpoint", ""))
-        .withRegion(fields.text("region", ""))
-        .withPathStyle(fields.flag("pathStyle", false));
+        .withEndpoint(
+            fields.text("endpoint", ""),
+            fields.text("region", ""),
+            fields.flag("pathStyle", false));
   }
 
   private static Finding finding(String check, Verdict verdict, String message) {

@@ -5,7 +5,7 @@ import io.blockring.node.config.Secret;
 import java.util.List;
 
 /**
- * One holder of credentials and what is allowed to it. Its text never shows a secret.
+ * One set of credentials and its permissions. Its text never shows a secret.
  *
  * @param role what it may do at the admin port: a reader looks, an operator changes the cluster as
  *     well. At the S3 port every role reads, as far as its paths go
@@ -23,23 +23,12 @@ public record ApiKey(
     Secret token,
     List<String> paths) {
 
-  /** Whoever reaches a node that has no keys. */
+  /** Any caller of a node that has no keys. */
   public static final ApiKey ANYONE =
       new ApiKey("anyone", RoleName.OPERATOR, "", new Secret(""), new Secret(""), List.of());
 
   public ApiKey {
     paths = paths.stream().map(path -> path.endsWith("/") ? path : path + "/").toList();
-  }
-
-  /** A key that reads everything through S3. */
-  public static ApiKey ofS3(String accessKeyId, String secretAccessKey) {
-    return new ApiKey(
-        accessKeyId,
-        RoleName.READER,
-        accessKeyId,
-        new Secret(secretAccessKey),
-        new Secret(""),
-        List.of());
   }
 
   public boolean isLimited() {

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** What those who send events of buckets sign with. */
+/** The secret that senders of bucket notifications prove themselves with. */
 public final class EventSecret {
   private static final String SCHEME = "sha256=";
   private static final int LEAST_LENGTH = 16;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls of the S3 and admin ports; null for plain HTTP
  * @param credentials what this node shows to others
  * @param admission what others show to this node's block and control ports
- * @param events what those who send events of buckets sign with
+ * @param events the secret of bucket notifications
  */
 public record NodeSecurity(
     Supplier<ApiKeys> keys,

@@ -371,7 +371,7 @@ public final class ListingImport {
     }
   }
 
-  /** Counts what is new, changed and gone; tells whether anything is. */
+  /** Counts what is new, changed and gone; returns whether anything is. */
   private boolean differs(Iterator<ListPage.Entry> before, Iterator<ListPage.Entry> now) {
     long[] differences = new long[3];
     ListPage.Entry old = next(before);

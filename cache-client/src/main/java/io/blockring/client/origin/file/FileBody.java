@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class FileBody implements Origin.Body {
   private static final int CHUNK_BYTES = 256 * 1024;
 
-  private final DiskThreads threads;
+  private final DirectoryThreads threads;
   private final OpenFile file;
   private final ObjectMetadata metadata;
   private final int length;
@@ -34,7 +34,7 @@ final class FileBody implements Origin.Body {
   private boolean isOver;
 
   FileBody(
-      DiskThreads threads,
+      DirectoryThreads threads,
       OpenFile file,
       ObjectMetadata metadata,
       long offset,

@@ -36,7 +36,7 @@ public final class FileOrigin implements Origin {
   private final DirectoryRoot root;
   private final IdentityMode identityMode;
   private final OriginCounters counters;
-  private final DiskThreads threads;
+  private final DirectoryThreads threads;
   private final RetryBudget retries = new RetryBudget(System::nanoTime);
 
   /**
@@ -51,7 +51,7 @@ public final class FileOrigin implements Origin {
     int count = limits.maxConcurrentRequests();
     OriginLimiter limiter =
         new OriginLimiter("file://" + directory, count, limits.maxWaiting(), counters);
-    this.threads = new DiskThreads(root, count, limiter);
+    this.threads = new DirectoryThreads(root, count, limiter);
   }
 
   @Override
@@ -149,9 +149,9 @@ public final class FileOrigin implements Origin {
           threads.call(key, deadlineNanos, () -> open(key, seen), OpenFile::close, () -> {});
       return new FileBody(threads, file, seen.metadata(), offset, length, deadlineNanos, counters);
     } catch (OriginException e) {
-      OriginException told = wanted == null ? e : changedIfGone(e);
-      counters.failed(told.kind()).increment();
-      throw told;
+      OriginException failure = wanted == null ? e : changedIfGone(e);
+      counters.failed(failure.kind()).increment();
+      throw failure;
     }
   }
 
@@ -181,7 +181,7 @@ public final class FileOrigin implements Origin {
         : e;
   }
 
-  private <T> T counted(String what, long deadlineNanos, DiskThreads.Task<T> task)
+  private <T> T counted(String what, long deadlineNanos, DirectoryThreads.Task<T> task)
       throws OriginException {
     try {
       T result = threads.call(what, deadlineNanos, task, _ -> {}, () -> {});

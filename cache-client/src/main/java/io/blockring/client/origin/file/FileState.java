@@ -61,7 +61,7 @@ record FileState(
   private static Object of(Map<String, Object> attributes, String name) {
     Object value = attributes.get(name);
     if (value == null) {
-      throw new IllegalStateException("the file system does not tell a file's " + name);
+      throw new IllegalStateException("the file system does not report a file's " + name);
     }
     return value;
   }

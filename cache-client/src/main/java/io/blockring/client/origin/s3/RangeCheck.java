@@ -2,6 +2,7 @@ package io.blockring.client.origin.s3;
 
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.origin.s3.S3Copies.CopyMark;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.util.regex.Matcher;
@@ -57,10 +58,7 @@ final class RangeCheck {
   /** Bytes of one exact version. */
   Expected pinned(GetObjectResponse response, Identity identity, long size, long offset, int length)
       throws OriginException {
-    int status = response.sdkHttpResponse().statusCode();
-    if (status != 206) {
-      throw broken("answered " + status + " to a range, not 206: it ignores Range");
-    }
+    requirePartial(response);
     requireIdentity(response, identity);
     requireRange(range(response), offset, length, size);
     return expected(response, size, length);
@@ -74,10 +72,7 @@ final class RangeCheck {
   Expected copy(
       CopyMark mark, GetObjectResponse response, ObjectMetadata wanted, long offset, int length)
       throws OriginException {
-    int status = response.sdkHttpResponse().statusCode();
-    if (status != 206) {
-      throw broken("answered " + status + " to a range, not 206: it ignores Range");
-    }
+    requirePartial(response);
     ObjectMetadata copied = mark.read(response.metadata(), response.contentType());
     ContentRange range = range(response);
     if (!CopyMark.isOf(copied, range.total(), wanted)) {
@@ -92,6 +87,13 @@ final class RangeCheck {
     }
     requireRange(range, offset, length, wanted.size());
     return new Expected(wanted, length, isCounted(response, length));
+  }
+
+  private void requirePartial(GetObjectResponse response) throws OriginException {
+    int status = response.sdkHttpResponse().statusCode();
+    if (status != 206) {
+      throw broken("answered " + status + " to a range, not 206: it ignores Range");
+    }
   }
 
   private void requireIdentity(GetObjectResponse response, Identity asked) throws OriginException {

@@ -3,6 +3,7 @@ package io.blockring.client.origin.s3;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginCounters;
+import io.blockring.client.origin.s3.S3Calls.OpenCall;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
@@ -25,7 +26,7 @@ final class S3Body implements Origin.Body {
   private static final int LONGEST_READ = 64 * 1024;
 
   private final String what;
-  private final Exchange<?> exchange;
+  private final OpenCall<?> call;
   private final ResponseInputStream<GetObjectResponse> stream;
   private final RangeCheck.Expected expected;
   private final OriginCounters counters;
@@ -37,14 +38,14 @@ final class S3Body implements Origin.Body {
 
   S3Body(
       String what,
-      Exchange<?> exchange,
+      OpenCall<?> call,
       ResponseInputStream<GetObjectResponse> stream,
       RangeCheck.Expected expected,
       OriginCounters counters,
       ScheduledExecutorService alarms,
       long deadlineNanos) {
     this.what = what;
-    this.exchange = exchange;
+    this.call = call;
     this.stream = stream;
     this.expected = expected;
     this.counters = counters;
@@ -126,7 +127,7 @@ final class S3Body implements Origin.Body {
     }
     isOver = true;
     alarm.cancel(false);
-    exchange.succeeded();
+    call.succeeded();
   }
 
   private OriginException broken(Exception cause) {
@@ -146,13 +147,13 @@ final class S3Body implements Origin.Body {
     isOver = true;
     alarm.cancel(false);
     stream.abort();
-    exchange.failed(kind);
+    call.failed(kind);
   }
 
   private void onDeadline() {
     isOverdue = true;
     stream.abort();
-    exchange.failed(Kind.UNAVAILABLE);
+    call.failed(Kind.UNAVAILABLE);
   }
 
   @Override
@@ -161,7 +162,7 @@ final class S3Body implements Origin.Body {
       isOver = true;
       alarm.cancel(false);
       stream.abort();
-      exchange.abandoned();
+      call.abandoned();
     }
   }
 }

@@ -17,10 +17,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Asks a bucket one question: waits for a turn, asks, asks again when that may help, gives up at
+ * Asks a bucket one question: waits for a permit, asks, asks again when that may help, gives up at
  * the deadline. The SDK's own retries are off, so what is counted here is what the bucket sees.
  */
 final class S3Calls {
@@ -29,20 +30,16 @@ final class S3Calls {
   private final OriginLimiter limiter;
   private final OriginLimits limits;
   private final OriginCounters counters;
-  private final Backoff backoff;
+
   private final RetryBudget retries;
 
   S3Calls(
-      OriginLimiter limiter,
-      OriginLimits limits,
-      OriginCounters counters,
-      Backoff backoff,
-      RetryBudget retries) {
+      OriginLimiter limiter, OriginLimits limits, OriginCounters counters, RetryBudget retries) {
+
     this.retries = retries;
     this.limiter = limiter;
     this.limits = limits;
     this.counters = counters;
-    this.backoff = backoff;
   }
 
   /**
@@ -55,13 +52,13 @@ final class S3Calls {
    */
   record Question<A>(String what, Callable<A> send, Consumer<A> discard, boolean isPinned) {}
 
-  /** Returns the first answer; the caller ends the exchange. */
-  <A> Exchange<A> ask(Question<A> question, long deadlineNanos) throws OriginException {
+  /** Returns the first answer; the caller ends the call. */
+  <A> OpenCall<A> ask(Question<A> question, long deadlineNanos) throws OriginException {
     retries.asked();
     for (int failures = 0; ; ) {
       Permit permit = limiter.acquire(deadlineNanos);
       try {
-        return new Exchange<>(attempt(question, permit, deadlineNanos), permit, counters);
+        return new OpenCall<>(attempt(question, permit, deadlineNanos), permit, counters);
       } catch (OriginException e) {
         counters.failed(e.kind()).increment();
         failures++;
@@ -109,7 +106,7 @@ final class S3Calls {
 
   private void pauseOrThrow(OriginException failure, int failures, long deadlineNanos)
       throws OriginException {
-    long pauseNanos = backoff.pauseNanos(failures, ThreadLocalRandom.current());
+    long pauseNanos = Backoff.DEFAULT.pauseNanos(failures, ThreadLocalRandom.current());
     pauseNanos = Math.max(pauseNanos, failure.retryAfter().toNanos());
     if (Thread.currentThread().isInterrupted() || pauseNanos >= deadlineNanos - System.nanoTime()) {
       throw failure;
@@ -124,5 +121,47 @@ final class S3Calls {
 
   private static long millis(long nanos) {
     return Math.max(0, TimeUnit.NANOSECONDS.toMillis(nanos));
+  }
+
+  /**
+   * One request that was answered and is not over yet: its permit is given back, and its outcome
+   * counted, exactly once, by whichever of the three ends comes first.
+   */
+  static final class OpenCall<A> {
+    private final A answer;
+    private final Permit permit;
+    private final OriginCounters counters;
+    private final AtomicBoolean isOver = new AtomicBoolean();
+
+    OpenCall(A answer, Permit permit, OriginCounters counters) {
+      this.answer = answer;
+      this.permit = permit;
+      this.counters = counters;
+    }
+
+    A answer() {
+      return answer;
+    }
+
+    void succeeded() {
+      if (isOver.compareAndSet(false, true)) {
+        counters.succeeded.increment();
+        permit.release(Verdict.SUCCEEDED);
+      }
+    }
+
+    void failed(Kind kind) {
+      if (isOver.compareAndSet(false, true)) {
+        counters.failed(kind).increment();
+        permit.release(kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
+      }
+    }
+
+    void abandoned() {
+      if (isOver.compareAndSet(false, true)) {
+        counters.abandoned.increment();
+        permit.release(Verdict.NEUTRAL);
+      }
+    }
   }
 }

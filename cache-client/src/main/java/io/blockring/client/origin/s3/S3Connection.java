@@ -4,12 +4,11 @@ import io.blockring.client.origin.OriginLimits;
 import io.blockring.client.origin.OriginSettings;
 import java.net.URI;
 import java.time.Duration;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
@@ -29,24 +28,29 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
   // Renewing a role's credentials must not wait for a body to end.
   private static final int SPARE_CONNECTIONS = 4;
 
-  static S3Connection open(OriginSettings settings, UnaryOperator<@Nullable String> environment) {
+  static S3Connection open(OriginSettings settings) {
     Region region = region(settings);
     SdkHttpClient http = http(settings.limits());
-    AwsCredentialsProvider credentials = S3Credentials.of(settings.credentials(), environment);
+    AwsCredentialsProvider credentials = S3Credentials.of(settings.credentials());
     if (!settings.assumeRoleArn().isEmpty()) {
       credentials = S3Credentials.assuming(settings.assumeRoleArn(), credentials, region, http);
+    }
+    var overrides = ClientOverrideConfiguration.builder();
+    overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
+    if (settings.endpoint().isRequesterPays()) {
+      overrides.putHeader("x-amz-request-payer", "requester");
     }
     S3ClientBuilder builder =
         S3Client.builder()
             .httpClient(http)
             .region(region)
             .credentialsProvider(credentials)
-            .forcePathStyle(settings.isPathStyle())
+            .forcePathStyle(settings.endpoint().isPathStyle())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .overrideConfiguration(o -> o.retryStrategy(AwsRetryStrategy.doNotRetry()));
-    if (!settings.endpoint().isEmpty()) {
-      builder.endpointOverride(URI.create(settings.endpoint()));
+            .overrideConfiguration(overrides.build());
+    if (!settings.endpoint().url().isEmpty()) {
+      builder.endpointOverride(URI.create(settings.endpoint().url()));
     }
     return new S3Connection(builder.build(), http, credentials);
   }
@@ -65,10 +69,10 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
   }
 
   private static Region region(OriginSettings settings) {
-    if (!settings.region().isEmpty()) {
-      return Region.of(settings.region());
+    if (!settings.endpoint().region().isEmpty()) {
+      return Region.of(settings.endpoint().region());
     }
-    if (!settings.endpoint().isEmpty()) {
+    if (!settings.endpoint().url().isEmpty()) {
       return Region.US_EAST_1; // what stores without regions sign with
     }
     try {

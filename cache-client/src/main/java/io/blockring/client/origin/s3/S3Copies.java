@@ -1,5 +1,7 @@
 package io.blockring.client.origin.s3;
 
+import io.blockring.client.namespace.Digest;
+import io.blockring.client.namespace.Identity;
 import io.blockring.client.origin.Copies;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
@@ -11,37 +13,46 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.SdkBytes;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
+import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /** Copies in a bucket, or in the part of it below a prefix. */
 public final class S3Copies implements Copies {
   private final S3Origin bucket;
+  private final S3Client s3;
+  private final String name;
+  private final String prefix;
   private final CopyMark mark;
-
-  private S3Copies(S3Origin bucket, CopyMark mark) {
-    this.bucket = bucket;
-    this.mark = mark;
-  }
 
   /**
    * Opens a bucket. No request is made.
    *
    * @param source the place whose objects are copied, at {@code sourceEndpoint}
    */
-  public static S3Copies open(
+  public S3Copies(
       OriginLocation.Bucket location,
       OriginSettings settings,
       OriginLocation source,
       String sourceEndpoint,
       OriginCounters counters) {
-    return new S3Copies(
-        S3Origin.open(location, settings, counters), CopyMark.ofSource(source, sourceEndpoint));
+    this.bucket = new S3Origin(location, settings, counters);
+    this.s3 = bucket.client();
+    this.name = location.bucket();
+    this.prefix = location.prefix();
+    this.mark = CopyMark.ofSource(source, sourceEndpoint);
   }
 
   @Override
@@ -52,16 +63,15 @@ public final class S3Copies implements Copies {
       return new Origin.EmptyBody(wanted);
     }
     String what = "GET copy " + bucket.address(key) + " bytes " + offset + "+" + length;
-    var exchange =
-        bucket.get(what, bucket.request(key, offset, length).build(), false, deadlineNanos);
-    if (exchange.answer().stream() == null) {
-      exchange.succeeded();
+    var call = bucket.get(what, bucket.request(key, offset, length).build(), false, deadlineNanos);
+    if (call.answer().stream() == null) {
+      call.succeeded();
       throw new OriginException(
           Kind.CHANGED, what + ": the object is shorter, it is no copy of " + wanted.identity());
     }
     return bucket.body(
         what,
-        exchange,
+        call,
         deadlineNanos,
         response -> bucket.check(what).copy(mark, response, wanted, offset, length));
   }
@@ -69,14 +79,7 @@ public final class S3Copies implements Copies {
   @Override
   public @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
     try {
-      HeadObjectResponse head =
-          bucket.ask(
-              "HEAD copy " + bucket.address(key),
-              deadlineNanos,
-              () ->
-                  bucket
-                      .client()
-                      .headObject(h -> h.bucket(bucket.bucket()).key(bucket.fullKey(key))));
+      HeadObjectResponse head = bucket.head(key, HeadObjectRequest.builder(), deadlineNanos);
       ObjectMetadata copied = mark.read(head.metadata(), head.contentType());
       Long size = head.contentLength();
       return copied != null && size != null && size == copied.size() ? copied : null;
@@ -97,47 +100,26 @@ public final class S3Copies implements Copies {
   @Override
   public void put(String key, ObjectMetadata source, ByteBuffer bytes, long deadlineNanos)
       throws OriginException {
-    var metadata = mark.write(source);
-    String md5 = md5(bytes);
+    var put = PutObjectRequest.builder().bucket(name).key(prefix + key);
+    put.metadata(mark.write(source)).contentType(contentType(source)).contentMD5(md5(bytes));
     bucket.ask(
         "PUT copy " + bucket.address(key),
         deadlineNanos,
-        () ->
-            bucket
-                .client()
-                .putObject(
-                    put -> {
-                      put.bucket(bucket.bucket()).key(bucket.fullKey(key));
-                      put.metadata(metadata).contentMD5(md5);
-                      if (!source.contentType().isEmpty()) {
-                        put.contentType(source.contentType());
-                      }
-                    },
-                    body(bytes)));
+        () -> s3.putObject(put.build(), body(bytes)));
   }
 
   @Override
   public Upload begin(String key, ObjectMetadata source, long deadlineNanos)
       throws OriginException {
-    var metadata = mark.write(source);
-    String id =
-        bucket
-            .ask(
-                "POST copy " + bucket.address(key),
-                deadlineNanos,
-                () ->
-                    bucket
-                        .client()
-                        .createMultipartUpload(
-                            begin -> {
-                              begin.bucket(bucket.bucket()).key(bucket.fullKey(key));
-                              begin.metadata(metadata);
-                              if (!source.contentType().isEmpty()) {
-                                begin.contentType(source.contentType());
-                              }
-                            }))
-            .uploadId();
-    return new Parts(key, id);
+    var begin = CreateMultipartUploadRequest.builder().bucket(name).key(prefix + key);
+    begin.metadata(mark.write(source)).contentType(contentType(source));
+    String what = "POST copy " + bucket.address(key);
+    var upload = bucket.ask(what, deadlineNanos, () -> s3.createMultipartUpload(begin.build()));
+    return new Parts(key, upload.uploadId());
+  }
+
+  private static @Nullable String contentType(ObjectMetadata source) {
+    return source.contentType().isEmpty() ? null : source.contentType();
   }
 
   @Override
@@ -169,42 +151,20 @@ public final class S3Copies implements Copies {
     @Override
     public void part(ByteBuffer bytes, long deadlineNanos) throws OriginException {
       int number = parts.size() + 1;
-      String md5 = md5(bytes);
+      var part = UploadPartRequest.builder().bucket(name).key(prefix + key).uploadId(id);
+      part.partNumber(number).contentMD5(md5(bytes));
+      String what = "PUT part " + number + " of copy " + bucket.address(key);
       String etag =
-          bucket
-              .ask(
-                  "PUT part " + number + " of copy " + bucket.address(key),
-                  deadlineNanos,
-                  () ->
-                      bucket
-                          .client()
-                          .uploadPart(
-                              part ->
-                                  part.bucket(bucket.bucket())
-                                      .key(bucket.fullKey(key))
-                                      .uploadId(id)
-                                      .partNumber(number)
-                                      .contentMD5(md5),
-                              body(bytes)))
-              .eTag();
+          bucket.ask(what, deadlineNanos, () -> s3.uploadPart(part.build(), body(bytes))).eTag();
       parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
     }
 
     @Override
     public void complete(long deadlineNanos) throws OriginException {
-      bucket.ask(
-          "POST " + parts.size() + " parts of copy " + bucket.address(key),
-          deadlineNanos,
-          () ->
-              bucket
-                  .client()
-                  .completeMultipartUpload(
-                      complete ->
-                          complete
-                              .bucket(bucket.bucket())
-                              .key(bucket.fullKey(key))
-                              .uploadId(id)
-                              .multipartUpload(all -> all.parts(parts))));
+      var complete = CompleteMultipartUploadRequest.builder().bucket(name).key(prefix + key);
+      complete.uploadId(id).multipartUpload(all -> all.parts(parts));
+      String what = "POST " + parts.size() + " parts of copy " + bucket.address(key);
+      bucket.ask(what, deadlineNanos, () -> s3.completeMultipartUpload(complete.build()));
       isComplete = true;
     }
 
@@ -218,16 +178,87 @@ public final class S3Copies implements Copies {
             "DELETE parts of copy " + bucket.address(key),
             System.nanoTime() + 5_000_000_000L,
             () ->
-                bucket
-                    .client()
-                    .abortMultipartUpload(
-                        abort ->
-                            abort.bucket(bucket.bucket()).key(bucket.fullKey(key)).uploadId(id)));
+                s3.abortMultipartUpload(
+                    abort -> abort.bucket(name).key(prefix + key).uploadId(id)));
       } catch (OriginException e) {
         // A lifecycle rule of the bucket takes them away; docs/operate/mirror.md says so.
         System.getLogger(S3Copies.class.getName())
             .log(System.Logger.Level.DEBUG, "parts stay behind", e);
       }
+    }
+  }
+
+  /**
+   * What a copy says of the version it was made of, as user metadata: {@code
+   * x-amz-meta-blockring-source-identity} and the like. A copy of another place's object is no
+   * copy: two places may give different bytes one identity, as files do with size and time.
+   *
+   * @param source names the place that is copied, see {@link #ofSource}
+   */
+  record CopyMark(String source) {
+    private static final String SOURCE = "blockring-source";
+    private static final String IDENTITY = "blockring-source-identity";
+    private static final String SIZE = "blockring-source-size";
+    private static final String ETAG = "blockring-source-etag";
+    private static final String MODIFIED = "blockring-source-modified";
+
+    /** The mark of copies of the objects of one place. */
+    static CopyMark ofSource(OriginLocation location, String endpoint) {
+      return new CopyMark(
+          Digest.of("source", location.toString(), endpoint.replaceAll("/+$", "")).toString());
+    }
+
+    /**
+     * The user metadata of a copy of this version.
+     *
+     * @throws IllegalArgumentException when a value of it cannot travel in a header
+     */
+    Map<String, String> write(ObjectMetadata object) {
+      Map<String, String> mark = new LinkedHashMap<>();
+      put(mark, SOURCE, source);
+      put(mark, IDENTITY, String.valueOf(object.identity()));
+      put(mark, SIZE, Long.toString(object.size()));
+      put(mark, ETAG, object.etag());
+      put(mark, MODIFIED, Long.toString(object.lastModifiedEpochMillis()));
+      return mark;
+    }
+
+    private static void put(Map<String, String> mark, String name, String value) {
+      if (!value.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+        throw new IllegalArgumentException(name + ": '" + value + "' cannot travel in a header");
+      }
+      mark.put(name, value);
+    }
+
+    /**
+     * The version of which an object with this user metadata is a copy; null when it is none, or
+     * one of another place's object.
+     */
+    @Nullable ObjectMetadata read(Map<String, String> userMetadata, @Nullable String contentType) {
+      String identity = userMetadata.get(IDENTITY);
+      String size = userMetadata.get(SIZE);
+      if (identity == null || size == null || !source.equals(userMetadata.get(SOURCE))) {
+        return null;
+      }
+      try {
+        return new ObjectMetadata(
+            Identity.parse(identity),
+            Long.parseLong(size),
+            Long.parseLong(userMetadata.getOrDefault(MODIFIED, "0")),
+            userMetadata.getOrDefault(ETAG, ""),
+            contentType == null ? "" : contentType);
+      } catch (IllegalArgumentException e) {
+        return null; // somebody else's idea of such a name
+      }
+    }
+
+    /** Whether an object of this size, marked so, has the wanted version's bytes. */
+    static boolean isOf(@Nullable ObjectMetadata copied, long bytes, ObjectMetadata wanted) {
+      return copied != null
+          && copied.identity() != null
+          && copied.identity().equals(wanted.identity())
+          && copied.size() == wanted.size()
+          && bytes == wanted.size();
     }
   }
 }

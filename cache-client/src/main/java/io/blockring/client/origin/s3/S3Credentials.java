@@ -1,13 +1,22 @@
 package io.blockring.client.origin.s3;
 
 import io.blockring.client.origin.OriginCredentials;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.http.SdkHttpClient;
@@ -34,11 +43,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     this.factory = factory;
   }
 
-  /**
-   * @param environment looks up a variable; null when it is not set
-   */
-  static AwsCredentialsProvider of(
-      OriginCredentials credentials, UnaryOperator<@Nullable String> environment) {
+  static AwsCredentialsProvider of(OriginCredentials credentials) {
     return switch (credentials) {
       case OriginCredentials.DefaultChain _ ->
           new S3Credentials(
@@ -49,21 +54,14 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
               "profile '" + profile.name() + "'" + in(profile.file()),
               profile.file() != null,
               () -> profile(profile));
-      case OriginCredentials.KeyFiles files ->
-          new S3Credentials(
-              "key files", true, () -> new RereadKeys(() -> RereadKeys.separate(files)));
+
       case OriginCredentials.KeyFile file ->
-          new S3Credentials(
-              "key file", true, () -> new RereadKeys(() -> RereadKeys.together(file.file())));
+          new S3Credentials("key file", true, () -> new RereadKeys(file.file(), System::nanoTime));
       case OriginCredentials.Given given -> {
         AwsCredentials keys =
-            RereadKeys.credentials(
-                given.accessKeyId(), given.secretAccessKey(), given.sessionToken());
+            credentials(given.accessKeyId(), given.secretAccessKey(), given.sessionToken());
         yield new S3Credentials("given keys", true, () -> () -> keys);
       }
-      case OriginCredentials.Environment variables ->
-          new S3Credentials(
-              "the environment", true, () -> () -> fromVariables(variables, environment));
     };
   }
 
@@ -114,25 +112,10 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     return builder.build();
   }
 
-  private static AwsCredentials fromVariables(
-      OriginCredentials.Environment variables, UnaryOperator<@Nullable String> environment) {
-    return RereadKeys.credentials(
-        variable(variables.accessKeyVariable(), environment),
-        variable(variables.secretKeyVariable(), environment),
-        variables.sessionTokenVariable() == null
-            ? null
-            : variable(variables.sessionTokenVariable(), environment));
-  }
-
-  private static String variable(String name, UnaryOperator<@Nullable String> environment) {
-    String value = environment.apply(name);
-    if (value == null || value.isBlank()) {
-      throw new CredentialsFailure(
-          "environment variable " + name + (value == null ? " is not set" : " is empty"),
-          true,
-          new IllegalStateException(name));
-    }
-    return value.strip();
+  private static AwsCredentials credentials(String access, String secret, @Nullable String token) {
+    return token == null
+        ? AwsBasicCredentials.create(access, secret)
+        : AwsSessionCredentials.create(access, secret, token);
   }
 
   private static String in(@Nullable Path file) {
@@ -181,6 +164,65 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
 
     boolean isLocal() {
       return isLocal;
+    }
+  }
+
+  /** Keys from a file that is read again every few seconds, so that they can be rotated. */
+  static final class RereadKeys implements AwsCredentialsProvider {
+    static final Duration INTERVAL = Duration.ofSeconds(10);
+    private static final int LONGEST_FILE = 16 * 1024;
+
+    private final Path file;
+    private final LongSupplier nanoClock;
+    private @Nullable AwsCredentials keys; // this and the next: guarded by this
+    private long readAtNanos;
+
+    RereadKeys(Path file, LongSupplier nanoClock) {
+      this.file = file;
+      this.nanoClock = nanoClock;
+    }
+
+    @Override
+    public synchronized AwsCredentials resolveCredentials() {
+      long now = nanoClock.getAsLong();
+      if (keys == null || now - readAtNanos >= INTERVAL.toNanos()) {
+        keys = parse(file);
+        readAtNanos = now;
+      }
+      return keys;
+    }
+
+    /** A line for each value. */
+    private static AwsCredentials parse(Path file) {
+      List<String> lines = read(file).lines().map(String::strip).toList();
+      if (lines.size() < 2 || lines.size() > 3) {
+        throw failure(file, new IOException("has " + lines.size() + " lines instead of 2 or 3"));
+      }
+      return credentials(lines.get(0), lines.get(1), lines.size() == 3 ? lines.get(2) : null);
+    }
+
+    private static String read(Path file) {
+      try (var in = Files.newInputStream(file)) {
+        byte[] bytes = in.readNBytes(LONGEST_FILE + 1);
+        String value = new String(bytes, StandardCharsets.UTF_8).strip();
+        if (value.isEmpty() || bytes.length > LONGEST_FILE) {
+          throw new IOException(
+              value.isEmpty() ? "is empty" : "is longer than " + LONGEST_FILE + " bytes");
+        }
+        return value;
+      } catch (IOException e) {
+        throw failure(file, e);
+      }
+    }
+
+    private static CredentialsFailure failure(Path file, IOException e) {
+      String why =
+          switch (e) {
+            case NoSuchFileException _ -> "does not exist";
+            case AccessDeniedException _ -> "may not be read by this user";
+            default -> String.valueOf(e.getMessage());
+          };
+      return new CredentialsFailure("key file " + file + " " + why, true, e);
     }
   }
 }

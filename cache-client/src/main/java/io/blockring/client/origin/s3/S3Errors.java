@@ -55,7 +55,7 @@ final class S3Errors {
       return refused(question, refusal);
     }
     Throwable root = root(thrown);
-    return failure(
+    return new OriginException(
         Kind.UNAVAILABLE,
         question.what() + ": no answer: " + root.getClass().getSimpleName() + ": " + text(root),
         Duration.ZERO,
@@ -69,7 +69,7 @@ final class S3Errors {
         byService == null
             ? find(IOException.class, failure) != null && !failure.isLocal()
             : byService.statusCode() >= 500 || byService.statusCode() == 429;
-    return failure(
+    return new OriginException(
         isOutage ? Kind.UNAVAILABLE : Kind.DENIED,
         question.what() + ": no credentials: " + text(failure),
         Duration.ZERO,
@@ -82,17 +82,17 @@ final class S3Errors {
     String code = details == null || details.errorCode() == null ? "" : details.errorCode();
     SdkHttpResponse response = details == null ? null : details.sdkHttpResponse();
     Kind kind = kind(status, code, question.isPinned());
-    String said = code.isEmpty() ? "without an S3 error code" : code;
+    String shown = code.isEmpty() ? "without an S3 error code" : code;
     String message = details == null ? null : details.errorMessage();
     StringBuilder text =
-        new StringBuilder(question.what()).append(": ").append(status).append(' ').append(said);
+        new StringBuilder(question.what()).append(": ").append(status).append(' ').append(shown);
     if (message != null && !message.isBlank()) {
       text.append(": ").append(shortened(message));
     }
     text.append(hint(status, code, header(response, "x-amz-bucket-region")));
     Duration retryAfter =
         kind == Kind.THROTTLED || kind == Kind.UNAVAILABLE ? retryAfter(response) : Duration.ZERO;
-    return failure(kind, text.toString(), retryAfter, refusal);
+    return new OriginException(kind, text.toString(), retryAfter, refusal);
   }
 
   private static Kind kind(int status, String code, boolean isPinned) {
@@ -127,7 +127,7 @@ final class S3Errors {
     return switch (code) {
       case "NoSuchBucket" -> Kind.NO_BUCKET;
       case "NoSuchKey", "NoSuchVersion", "NotFound" -> isPinned ? Kind.CHANGED : Kind.NOT_FOUND;
-      // Something on the way said 404, not a bucket: no reason to believe that the key is gone.
+      // Something on the way answered 404, not a bucket: no reason to believe that the key is gone.
       default -> Kind.UNAVAILABLE;
     };
   }
@@ -171,11 +171,6 @@ final class S3Errors {
 
   private static String header(@Nullable SdkHttpResponse response, String name) {
     return response == null ? "" : response.firstMatchingHeader(name).orElse("");
-  }
-
-  private static OriginException failure(
-      Kind kind, String message, Duration retryAfter, Throwable cause) {
-    return new OriginException(kind, message, retryAfter, cause);
   }
 
   private static <T extends Throwable> @Nullable T find(Class<T> type, Throwable thrown) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
-/** What identity a response's headers give, under a mount's identity mode. */
+/** Takes identities from the headers of responses, as a mount's identity mode demands. */
 record S3Identities(IdentityMode mode) {
 
   /** Null when the headers name none that is strong enough. */

@@ -1,7 +1,6 @@
 package io.blockring.client.origin.s3;
 
 import io.blockring.client.namespace.Identity;
-import io.blockring.client.origin.Backoff;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectChecksum;
 import io.blockring.client.origin.ObjectChecksum.Algorithm;
@@ -12,6 +11,7 @@ import io.blockring.client.origin.OriginLimiter;
 import io.blockring.client.origin.OriginLocation;
 import io.blockring.client.origin.OriginSettings;
 import io.blockring.client.origin.RetryBudget;
+import io.blockring.client.origin.s3.S3Calls.OpenCall;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
@@ -30,6 +29,7 @@ import software.amazon.awssdk.services.s3.model.ChecksumMode;
 import software.amazon.awssdk.services.s3.model.ChecksumType;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -52,14 +52,12 @@ public final class S3Origin implements Origin {
   // Something was found there once: a 404 without a code is then about the key.
   private volatile boolean isBucketKnown;
 
-  private S3Origin(
-      OriginLocation.Bucket location,
-      OriginSettings settings,
-      S3Connection connection,
-      OriginCounters counters) {
+  /** Opens a bucket. No request is made. */
+  public S3Origin(
+      OriginLocation.Bucket location, OriginSettings settings, OriginCounters counters) {
     this.bucket = location.bucket();
     this.prefix = location.prefix();
-    this.connection = connection;
+    this.connection = S3Connection.open(settings);
     this.s3 = connection.s3();
     this.identities = new S3Identities(settings.identityMode());
     this.counters = counters;
@@ -69,33 +67,18 @@ public final class S3Origin implements Origin {
             settings.limits().maxConcurrentRequests(),
             settings.limits().maxWaiting(),
             counters);
-    this.calls = new S3Calls(limiter, settings.limits(), counters, Backoff.DEFAULT, retries);
+    this.calls = new S3Calls(limiter, settings.limits(), counters, retries);
     this.alarms =
         new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("origin-alarms-" + bucket).factory());
     alarms.setRemoveOnCancelPolicy(true);
   }
 
-  /** Opens a bucket. No request is made. */
-  public static S3Origin open(
-      OriginLocation.Bucket location, OriginSettings settings, OriginCounters counters) {
-    return open(location, settings, counters, System::getenv);
-  }
-
-  static S3Origin open(
-      OriginLocation.Bucket location,
-      OriginSettings settings,
-      OriginCounters counters,
-      UnaryOperator<@Nullable String> environment) {
-    return new S3Origin(location, settings, S3Connection.open(settings, environment), counters);
-  }
-
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
     String what = "HEAD " + address(key);
     try {
-      HeadObjectResponse head =
-          ask(what, deadlineNanos, () -> s3.headObject(h -> h.bucket(bucket).key(prefix + key)));
+      HeadObjectResponse head = head(key, HeadObjectRequest.builder(), deadlineNanos);
       Long size = head.contentLength();
       if (size == null) {
         throw new OriginException(Kind.BROKEN, what + ": the answer has no Content-Length");
@@ -140,12 +123,11 @@ public final class S3Origin implements Origin {
     String what = "GET " + address(key) + " bytes 0+" + maxBytes;
     GetObjectRequest request = request(key, 0, maxBytes).build();
     for (int attempt = 1; ; attempt++) {
-      var exchange = get(what, request, false, deadlineNanos);
-      if (exchange.answer().stream() != null) {
-        return body(
-            what, exchange, deadlineNanos, response -> check(what).first(response, maxBytes));
+      var call = get(what, request, false, deadlineNanos);
+      if (call.answer().stream() != null) {
+        return body(what, call, deadlineNanos, response -> check(what).first(response, maxBytes));
       }
-      exchange.succeeded();
+      call.succeeded();
       // Nothing to read in a range from 0: the object is empty. The answer has no identity.
       ObjectMetadata metadata = head(key, deadlineNanos);
       if (metadata.size() == 0) {
@@ -173,10 +155,10 @@ public final class S3Origin implements Origin {
       case ETAG -> request.ifMatch(identity.value());
       case FILE -> throw new IllegalArgumentException(identity + " is not of a bucket");
     }
-    var exchange = get(what, request.build(), true, deadlineNanos);
+    var call = get(what, request.build(), true, deadlineNanos);
     return body(
         what,
-        exchange,
+        call,
         deadlineNanos,
         response -> check(what).pinned(response, identity, size, offset, length));
   }
@@ -201,29 +183,21 @@ public final class S3Origin implements Origin {
 
   @Override
   public String md5(String key, long deadlineNanos) throws OriginException {
-    HeadObjectResponse head =
-        ask(
-            "HEAD " + address(key),
-            deadlineNanos,
-            () -> s3.headObject(h -> h.bucket(bucket).key(prefix + key)));
-    return S3Identities.md5(head);
+    return S3Identities.md5(head(key, HeadObjectRequest.builder(), deadlineNanos));
+  }
+
+  HeadObjectResponse head(String key, HeadObjectRequest.Builder request, long deadlineNanos)
+      throws OriginException {
+    request.bucket(bucket).key(prefix + key);
+    return ask("HEAD " + address(key), deadlineNanos, () -> s3.headObject(request.build()));
   }
 
   @Override
   public @Nullable ObjectChecksum checksum(String key, Identity identity, long deadlineNanos)
       throws OriginException {
     String versionId = identity.kind() == Identity.Kind.VERSION_ID ? identity.value() : null;
-    HeadObjectResponse head =
-        ask(
-            "HEAD " + address(key),
-            deadlineNanos,
-            () ->
-                s3.headObject(
-                    h ->
-                        h.bucket(bucket)
-                            .key(prefix + key)
-                            .versionId(versionId)
-                            .checksumMode(ChecksumMode.ENABLED)));
+    var request = HeadObjectRequest.builder().versionId(versionId);
+    HeadObjectResponse head = head(key, request.checksumMode(ChecksumMode.ENABLED), deadlineNanos);
     return identity.equals(identities.of(head.versionId(), S3Identities.quoted(head.eTag())))
         ? ofWhole(head)
         : null;
@@ -256,15 +230,6 @@ public final class S3Origin implements Origin {
     return s3;
   }
 
-  String bucket() {
-    return bucket;
-  }
-
-  /** As the bucket calls it. */
-  String fullKey(String key) {
-    return prefix + key;
-  }
-
   @Override
   public RetryBudget retries() {
     return retries;
@@ -278,10 +243,9 @@ public final class S3Origin implements Origin {
 
   /** A whole answer without a body. */
   <A> A ask(String what, long deadlineNanos, Callable<A> send) throws OriginException {
-    Exchange<A> exchange =
-        calls.ask(new S3Calls.Question<>(what, send, _ -> {}, false), deadlineNanos);
-    exchange.succeeded();
-    return exchange.answer();
+    OpenCall<A> call = calls.ask(new S3Calls.Question<>(what, send, _ -> {}, false), deadlineNanos);
+    call.succeeded();
+    return call.answer();
   }
 
   /** The stream of a GET; null when there is nothing in the range. */
@@ -297,7 +261,7 @@ public final class S3Origin implements Origin {
     RangeCheck.Expected check(GetObjectResponse response) throws OriginException;
   }
 
-  Exchange<Got> get(String what, GetObjectRequest request, boolean isPinned, long deadlineNanos)
+  OpenCall<Got> get(String what, GetObjectRequest request, boolean isPinned, long deadlineNanos)
       throws OriginException {
     Callable<Got> send =
         () -> {
@@ -314,25 +278,25 @@ public final class S3Origin implements Origin {
     return calls.ask(new S3Calls.Question<>(what, send, Got::discard, isPinned), deadlineNanos);
   }
 
-  Body body(String what, Exchange<Got> exchange, long deadlineNanos, HeadersCheck headers)
+  Body body(String what, OpenCall<Got> call, long deadlineNanos, HeadersCheck headers)
       throws OriginException {
-    var stream = Objects.requireNonNull(exchange.answer().stream());
+    var stream = Objects.requireNonNull(call.answer().stream());
     try {
       RangeCheck.Expected expected = headers.check(stream.response());
       isBucketKnown = true;
       if (expected.length() == 0) {
         closeEmpty(stream);
-        exchange.succeeded();
+        call.succeeded();
         return new Origin.EmptyBody(expected.metadata());
       }
-      return new S3Body(what, exchange, stream, expected, counters, alarms, deadlineNanos);
+      return new S3Body(what, call, stream, expected, counters, alarms, deadlineNanos);
     } catch (OriginException e) {
       stream.abort();
-      exchange.failed(e.kind());
+      call.failed(e.kind());
       throw e;
     } catch (RejectedExecutionException e) {
       stream.abort();
-      exchange.failed(Kind.UNAVAILABLE);
+      call.failed(Kind.UNAVAILABLE);
       throw new OriginException(
           Kind.UNAVAILABLE, what + ": the origin was closed", Duration.ZERO, e);
     }

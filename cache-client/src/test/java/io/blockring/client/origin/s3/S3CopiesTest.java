@@ -11,6 +11,7 @@ import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginCredentials;
 import io.blockring.client.origin.OriginLimits;
 import io.blockring.client.origin.OriginSettings;
+import io.blockring.client.origin.s3.S3Copies.CopyMark;
 import io.blockring.client.read.OriginException.Kind;
 import java.util.HashMap;
 import java.util.Map;
@@ -56,12 +57,11 @@ class S3CopiesTest extends ScriptedBucketTests {
   private Copies copies(String source, String endpoint) {
     OriginSettings own =
         OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint())
-            .withPathStyle(true)
+            .withEndpoint(bucket.endpoint(), "", true)
             .withCredentials(new OriginCredentials.Anonymous(), "")
             .withLimits(OriginLimits.DEFAULT.withMaxAttempts(1));
     return Origins.openCopies(
-        own, OriginSettings.at(source).withEndpoint(endpoint), new OriginCounters());
+        own, OriginSettings.at(source).withEndpoint(endpoint, "", false), new OriginCounters());
   }
 
   /** The answer to a HEAD, or to a GET of the first 100 bytes. */

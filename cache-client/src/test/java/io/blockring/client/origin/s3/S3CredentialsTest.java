@@ -9,6 +9,7 @@ import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginCredentials;
 import io.blockring.client.origin.OriginLocation;
 import io.blockring.client.origin.OriginSettings;
+import io.blockring.client.origin.s3.S3Credentials.RereadKeys;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
@@ -43,21 +44,11 @@ class S3CredentialsTest {
   }
 
   @Test
-  void keys_come_from_one_file_each() throws Exception {
-    OriginCredentials credentials =
-        new OriginCredentials.KeyFiles(
-            file("id", "AKIAFILES\n"), file("secret", SECRET + "\n"), file("token", "the-token\n"));
-
-    assertSignedBy("AKIAFILES", "the-token", credentials, Map.of());
-  }
-
-  @Test
   void keys_come_from_one_file_of_lines() throws Exception {
     assertSignedBy(
         "AKIALINES",
-        "",
-        new OriginCredentials.KeyFile(file("keys", "AKIALINES\n" + SECRET + "\n")),
-        Map.of());
+        "the-token",
+        new OriginCredentials.KeyFile(file("keys", "AKIALINES\n" + SECRET + "\nthe-token\n")));
   }
 
   @Test
@@ -75,23 +66,13 @@ class S3CredentialsTest {
             """
                 .formatted(SECRET));
 
-    assertSignedBy("AKIATEAM", "", new OriginCredentials.Profile("team", file), Map.of());
-    assertSignedBy("AKIADEFAULT", "", new OriginCredentials.Profile("default", file), Map.of());
-  }
-
-  @Test
-  void keys_come_from_variables_of_ones_own() throws Exception {
-    assertSignedBy(
-        "AKIAENV",
-        "t",
-        new OriginCredentials.Environment("MODELS_ID", "MODELS_SECRET", "MODELS_TOKEN"),
-        Map.of("MODELS_ID", "AKIAENV", "MODELS_SECRET", SECRET, "MODELS_TOKEN", "t"));
+    assertSignedBy("AKIATEAM", "", new OriginCredentials.Profile("team", file));
+    assertSignedBy("AKIADEFAULT", "", new OriginCredentials.Profile("default", file));
   }
 
   @Test
   void keys_can_be_given() throws Exception {
-    assertSignedBy(
-        "AKIAGIVEN", "", new OriginCredentials.Given("AKIAGIVEN", SECRET, null), Map.of());
+    assertSignedBy("AKIAGIVEN", "", new OriginCredentials.Given("AKIAGIVEN", SECRET, null));
   }
 
   @Test
@@ -102,8 +83,7 @@ class S3CredentialsTest {
       try (Origin origin =
           open(
               new OriginCredentials.Given("AKIABASE", SECRET, null),
-              "arn:aws:iam::123456789012:role/models",
-              Map.of())) {
+              "arn:aws:iam::123456789012:role/models")) {
         origin.head("key", in(10_000));
         origin.head("key", in(10_000));
       } finally {
@@ -152,7 +132,7 @@ class S3CredentialsTest {
     Path missing = directory.resolve("missing");
     assertNoKeys(
         Kind.DENIED,
-        new OriginCredentials.KeyFiles(missing, missing, null),
+        new OriginCredentials.KeyFile(missing),
         "",
         missing.toString(),
         "does not exist");
@@ -163,11 +143,7 @@ class S3CredentialsTest {
         directory.resolve("one").toString(),
         "1 lines");
     assertNoKeys(Kind.DENIED, new OriginCredentials.KeyFile(file("empty", " \n")), "", "is empty");
-    assertNoKeys(
-        Kind.DENIED,
-        new OriginCredentials.Environment("NO_SUCH_ID", "NO_SUCH_SECRET", null),
-        "",
-        "NO_SUCH_ID is not set");
+
     assertNoKeys(
         Kind.DENIED,
         new OriginCredentials.Profile("nobody", file("credentials", "[default]\n")),
@@ -180,7 +156,7 @@ class S3CredentialsTest {
   void what_a_key_file_holds_is_never_in_a_message() throws Exception {
     OriginCredentials credentials =
         new OriginCredentials.KeyFile(file("keys", SECRET + "\n" + SECRET + "\na\nb\n"));
-    try (Origin origin = open(credentials, "", Map.of())) {
+    try (Origin origin = open(credentials, "")) {
       assertThatThrownBy(() -> origin.head("key", in(10_000)))
           .isInstanceOf(OriginException.class)
           .satisfies(
@@ -196,7 +172,7 @@ class S3CredentialsTest {
   void files_are_read_again_after_a_while() throws Exception {
     Path file = file("keys", "AKIAOLD\n" + SECRET);
     AtomicLong now = new AtomicLong();
-    RereadKeys keys = new RereadKeys(() -> RereadKeys.together(file), now::get);
+    RereadKeys keys = new RereadKeys(file, now::get);
     assertThat(keys.resolveCredentials().accessKeyId()).isEqualTo("AKIAOLD");
 
     Files.writeString(file, "AKIANEW\n" + SECRET + "\ntoken");
@@ -208,10 +184,9 @@ class S3CredentialsTest {
     assertThat(((AwsSessionCredentials) renewed).sessionToken()).isEqualTo("token");
   }
 
-  private void assertSignedBy(
-      String accessKey, String token, OriginCredentials credentials, Map<String, String> env)
+  private void assertSignedBy(String accessKey, String token, OriginCredentials credentials)
       throws OriginException {
-    try (Origin origin = open(credentials, "", env)) {
+    try (Origin origin = open(credentials, "")) {
       origin.head("key", in(10_000));
     }
     ScriptedBucket.Request request = bucket.requests().getLast();
@@ -222,7 +197,7 @@ class S3CredentialsTest {
 
   private void assertNoKeys(
       Kind kind, OriginCredentials credentials, String role, String... messageParts) {
-    try (Origin origin = open(credentials, role, Map.of())) {
+    try (Origin origin = open(credentials, role)) {
       OriginException e =
           catchThrowableOfType(OriginException.class, () -> origin.head("key", in(10_000)));
       assertThat(e).isNotNull();
@@ -231,15 +206,13 @@ class S3CredentialsTest {
     }
   }
 
-  private Origin open(OriginCredentials credentials, String role, Map<String, String> env) {
+  private Origin open(OriginCredentials credentials, String role) {
     OriginSettings settings =
         OriginSettings.at("s3://bucket")
-            .withEndpoint(bucket.endpoint())
-            .withRegion("eu-test-1")
-            .withPathStyle(true)
+            .withEndpoint(bucket.endpoint(), "eu-test-1", true)
             .withCredentials(credentials, role);
-    return S3Origin.open(
-        (OriginLocation.Bucket) settings.location(), settings, new OriginCounters(), env::get);
+    return new S3Origin(
+        (OriginLocation.Bucket) settings.location(), settings, new OriginCounters());
   }
 
   private static ScriptedBucket.Reply stsAnswer() {

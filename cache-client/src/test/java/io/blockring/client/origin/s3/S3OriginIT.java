@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeSet;
@@ -97,8 +96,7 @@ class S3OriginIT {
 
   private OriginSettings at(String location) {
     return OriginSettings.at(location)
-        .withEndpoint("http://127.0.0.1:" + server.getPort())
-        .withPathStyle(true)
+        .withEndpoint("http://127.0.0.1:" + server.getPort(), "", true)
         .withCredentials(new OriginCredentials.Given(ACCESS_KEY, SECRET_KEY, null), "");
   }
 
@@ -207,23 +205,18 @@ class S3OriginIT {
   }
 
   @Test
-  void keys_from_profile_files_and_variables_are_accepted(@TempDir Path secrets) throws Exception {
+  void keys_from_profiles_and_files_are_accepted(@TempDir Path secrets) throws Exception {
     Path profile =
         Files.writeString(
             secrets.resolve("credentials"),
             "[team]\naws_access_key_id=" + ACCESS_KEY + "\naws_secret_access_key=" + SECRET_KEY);
-    Path id = Files.writeString(secrets.resolve("id"), ACCESS_KEY);
-    Path secret = Files.writeString(secrets.resolve("secret"), SECRET_KEY + "\n");
-    Map<String, String> env = Map.of("ID", ACCESS_KEY, "SECRET", SECRET_KEY);
+    Path keys = Files.writeString(secrets.resolve("keys"), ACCESS_KEY + "\n" + SECRET_KEY);
     for (OriginCredentials credentials :
         List.of(
-            new OriginCredentials.Profile("team", profile),
-            new OriginCredentials.KeyFiles(id, secret, null),
-            new OriginCredentials.Environment("ID", "SECRET", null))) {
+            new OriginCredentials.Profile("team", profile), new OriginCredentials.KeyFile(keys))) {
       OriginSettings settings = settings().withCredentials(credentials, "");
       try (Origin opened =
-          S3Origin.open(
-              (OriginLocation.Bucket) settings.location(), settings, counters, env::get)) {
+          new S3Origin((OriginLocation.Bucket) settings.location(), settings, counters)) {
         assertThat(opened.head("model.safetensors", in(10_000)).size())
             .as(credentials.toString())
             .isEqualTo(SIZE);

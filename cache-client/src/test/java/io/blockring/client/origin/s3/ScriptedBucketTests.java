@@ -57,12 +57,11 @@ abstract class ScriptedBucketTests {
     counters = new OriginCounters();
     OriginSettings settings =
         OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint())
-            .withPathStyle(true)
+            .withEndpoint(bucket.endpoint(), "", true)
             .withIdentityMode(mode)
             .withCredentials(new OriginCredentials.Anonymous(), "")
             .withLimits(limits);
-    return S3Origin.open((OriginLocation.Bucket) settings.location(), settings, counters);
+    return new S3Origin((OriginLocation.Bucket) settings.location(), settings, counters);
   }
 
   Origin.Body getRange(int offset, int length) throws OriginException {

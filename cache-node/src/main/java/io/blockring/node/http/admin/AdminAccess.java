@@ -5,8 +5,12 @@ import io.blockring.node.security.ApiKeys;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.HostAndPort;
 import java.net.InetAddress;
+import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class AdminAccess {
   private static final String BEARER = "bearer ";
 
-  /** Everything that a key with paths may ask; of it, only what its paths allow is told. */
+  /** The routes for a key with paths. Their answers show only what the paths allow. */
   private static final Set<String> FOR_LIMITED =
       Set.of(
           "/api/v1/status",
@@ -49,12 +53,7 @@ public final class AdminAccess {
             .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** For a port without keys. */
-  public static AdminAccess ofAnyone() {
-    return new AdminAccess(ApiKeys::none, false, Set.of());
-  }
-
-  /** Who asks; throws when nobody may ask like this. */
+  /** Returns the caller's key; throws when the request is not allowed. */
   ApiKey admit(HttpServerRequest request, Route route) throws OperationException {
     requireSameOrigin(request);
     if (isOpen(route.template()) || isSigned(request, route)) {
@@ -70,10 +69,12 @@ public final class AdminAccess {
     return asker;
   }
 
-  /** Who sends events may have a secret in place of a key: the handler proves it with the body. */
+  /**
+   * A sender of events may have a secret in place of a key: the handler proves it with the body.
+   */
   private static boolean isSigned(HttpServerRequest request, Route route) {
     return route.template().equals(ListingApi.EVENTS)
-        && request.getHeader(Exchange.SIGNATURE_HEADER) != null;
+        && request.getHeader(AdminExchange.SIGNATURE_HEADER) != null;
   }
 
   /** Static files hold nothing of the cluster; what they show they ask for with a token. */
@@ -97,7 +98,7 @@ public final class AdminAccess {
             ? now.ofToken(authorization.substring(BEARER.length()).strip())
             : null;
     if (found == null) {
-      // Only now: whoever guesses behind an address locks out nobody else there.
+      // Only now: wrong guesses must not lock out other callers at the same address.
       String address = request.remoteAddress().hostAddress();
       failedLogins.requireFew(address);
       failedLogins.add(address);
@@ -120,7 +121,7 @@ public final class AdminAccess {
               + asker.name()
               + " reads "
               + String.join(", ", asker.paths())
-              + " only; this tells of other paths too");
+              + " only; this shows other paths too");
     }
   }
 
@@ -166,6 +167,52 @@ public final class AdminAccess {
       return true;
     } catch (IllegalArgumentException e) {
       return false;
+    }
+  }
+
+  /**
+   * Bounds how many wrong tokens of one address are answered as such: a few at once, then one every
+   * few seconds. A right token never comes here: guesses are kept hopeless by how long tokens are.
+   * Safe for many threads.
+   */
+  static final class FailedLogins {
+    static final int AT_ONCE = 20;
+    static final Duration ONE_PER = Duration.ofSeconds(6);
+    private static final int MAX_ADDRESSES = 10_000;
+
+    private final LongSupplier nanoClock;
+
+    /** When the address will have made up for its failures; the longest quiet is dropped first. */
+    private final Map<String, Long> clearAtNanos = // guarded by this
+        new LinkedHashMap<>(16, 0.75f, true) {
+          @Override
+          protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
+            return size() > MAX_ADDRESSES;
+          }
+        };
+
+    FailedLogins(LongSupplier nanoClock) {
+      this.nanoClock = nanoClock;
+    }
+
+    synchronized void requireFew(String address) throws OperationException {
+      Long clearAt = clearAtNanos.get(address);
+      long debt = clearAt == null ? 0 : clearAt - nanoClock.getAsLong();
+      // What is being made up for right now counts as one: hence one less.
+      long allowed = (AT_ONCE - 1) * ONE_PER.toNanos();
+      if (debt > allowed) {
+        throw new OperationException(
+            OperationException.Kind.TOO_MANY_LOGINS,
+            "too many wrong tokens from " + address,
+            Duration.ofNanos(debt - allowed));
+      }
+    }
+
+    synchronized void add(String address) {
+      long now = nanoClock.getAsLong();
+      Long clearAt = clearAtNanos.get(address);
+      long from = clearAt == null || clearAt - now < 0 ? now : clearAt;
+      clearAtNanos.put(address, from + ONE_PER.toNanos());
     }
   }
 }

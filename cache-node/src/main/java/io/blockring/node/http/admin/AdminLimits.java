@@ -30,7 +30,7 @@ public final class AdminLimits {
   public static final int MAX_LIST_ENTRIES = 10_000;
   public static final int DEFAULT_LIST_ENTRIES = 1000;
 
-  /** Levels of directories whose sizes are told by themselves. */
+  /** Levels of directories that get sums of their own. */
   public static final int MAX_DEPTH = 16;
 
   public static final int MAX_WARMUP_PATHS = WarmSets.MOST_PATHS;

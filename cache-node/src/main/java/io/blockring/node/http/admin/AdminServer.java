@@ -1,14 +1,14 @@
 package io.blockring.node.http.admin;
 
 import io.blockring.client.credentials.TlsIdentity;
-import io.blockring.node.http.ServerTls;
+import io.blockring.node.http.HttpServers;
+import io.blockring.ui.ConsoleFiles;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -55,7 +55,7 @@ public final class AdminServer implements AutoCloseable {
       Supplier<String> metrics) {
     this.tls = tls;
     this.access = access;
-    this.vertx = Vertx.vertx(oneEventLoop());
+    this.vertx = Vertx.vertx(HttpServers.eventLoops(1)); // People and tools are few.
     this.host = host;
     this.port = port;
     this.routes = new ArrayList<>(api);
@@ -66,7 +66,7 @@ public final class AdminServer implements AutoCloseable {
             () ->
                 new Reply.Text(
                     200, "text/plain; version=0.0.4; charset=utf-8", metrics.get(), List.of())));
-    // A node opens this port last: whoever reaches it may send readers.
+    // A node opens this port last, so it is ready as soon as the port answers.
     routes.add(probe("/readyz", () -> Reply.ok(Map.of("ready", true))));
     for (RequestLimit.Kind kind : RequestLimit.Kind.values()) {
       limits.put(kind, new RequestLimit(kind));
@@ -90,7 +90,8 @@ public final class AdminServer implements AutoCloseable {
   public int start() throws IOException {
     HttpServer starting = vertx.createHttpServer(options());
     starting.connectionHandler(this::admit);
-    starting.requestHandler(request -> new Exchange(vertx, request).begin(access, routes, limits));
+    starting.requestHandler(
+        request -> new AdminExchange(vertx, request).begin(access, routes, limits));
     try {
       starting.listen().await(START_SECONDS, TimeUnit.SECONDS);
     } catch (Exception e) {
@@ -116,28 +117,10 @@ public final class AdminServer implements AutoCloseable {
     }
   }
 
-  /** People and tools are few: one loop moves their bytes, and no files are served. */
-  private static VertxOptions oneEventLoop() {
-    return new VertxOptions()
-        .setEventLoopPoolSize(1)
-        // Nothing here blocks but Vert.x itself, at its start.
-        .setWorkerPoolSize(1)
-        .setInternalBlockingPoolSize(1)
-        .setFileSystemOptions(
-            new FileSystemOptions()
-                .setFileCachingEnabled(false)
-                .setClassPathResolvingEnabled(false));
-  }
-
   private HttpServerOptions options() {
-    HttpServerOptions options = new HttpServerOptions();
-    ServerTls.apply(options, tls);
-    return options
+    return HttpServers.options(tls, AdminLimits.MAX_HEADER_BYTES)
         .setHost(host)
         .setPort(port)
-        .setHttp2ClearTextEnabled(false)
-        .setMaxInitialLineLength(AdminLimits.MAX_HEADER_BYTES)
-        .setMaxHeaderSize(AdminLimits.MAX_HEADER_BYTES)
         .setIdleTimeoutUnit(TimeUnit.SECONDS)
         // A request may be silent until its deadline, so a connection may be a little longer.
         .setIdleTimeout((int) AdminLimits.MAX_DEADLINE.plusSeconds(10).toSeconds());
@@ -147,6 +130,48 @@ public final class AdminServer implements AutoCloseable {
     connection.closeHandler(closed -> connections.decrementAndGet());
     if (connections.incrementAndGet() > AdminLimits.MAX_CONNECTIONS) {
       connection.close();
+    }
+  }
+
+  /**
+   * The console's files below {@code /ui/}: some hundred KiB in memory, the same for everyone. They
+   * hold no figures, so they need no token; what they show they ask the API for.
+   */
+  private static final class ConsolePages {
+    /** Only files of this node are loaded and asked, none may frame the page. */
+    private static final List<Reply.Header> HEADERS =
+        List.of(
+            new Reply.Header(
+                "content-security-policy",
+                "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src"
+                    + " 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"),
+            new Reply.Header("x-frame-options", "DENY"),
+            new Reply.Header("referrer-policy", "no-referrer"),
+            new Reply.Header("cross-origin-opener-policy", "same-origin"),
+            // A node may have been upgraded since.
+            new Reply.Header("cache-control", "no-store"));
+
+    private ConsolePages() {}
+
+    static List<Route> routes() {
+      List<Route> routes = new ArrayList<>();
+      for (ConsoleFiles.File file : ConsoleFiles.all()) {
+        String text = new String(file.bytes(), StandardCharsets.UTF_8);
+        Reply page = new Reply.Text(200, file.contentType(), text, HEADERS);
+        routes.add(route("/ui/" + file.name(), page));
+        if (file.name().equals("index.html")) {
+          routes.add(route("/ui/", page));
+        }
+      }
+      Reply there =
+          new Reply.Text(302, "text/plain", "", List.of(new Reply.Header("location", "/ui/")));
+      routes.add(route("/", there));
+      routes.add(route("/ui", there));
+      return routes;
+    }
+
+    private static Route route(String path, Reply reply) {
+      return new Route("GET", path, Set.of(), RequestLimit.Kind.REQUESTS, call -> reply);
     }
   }
 }

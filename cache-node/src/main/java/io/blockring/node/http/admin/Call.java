@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.security.ApiKey;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Iterator;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param query decoded, each name once
  * @param body empty when there is none
  * @param range the header, null when there is none
- * @param signature of the body, by who sends events; null when there is none
- * @param asker who may do what the route asks for; which paths is checked by the handler
+ * @param signature of the body, by a sender of events; null when there is none
+ * @param asker a key that may use the route; the handler checks the paths
  */
 public record Call(
     Map<String, String> variables,
@@ -60,33 +61,24 @@ public record Call(
 
   public int parameter(String name, int otherwise, int least, int most) throws OperationException {
     String value = query.get(name);
-    if (value == null) {
-      return otherwise;
-    }
-    try {
-      int number = Integer.parseInt(value);
-      if (number >= least && number <= most) {
-        return number;
-      }
-    } catch (NumberFormatException e) {
-      // Said below, like a number that is out of range.
-    }
-    throw OperationException.badInput(
-        "parameter " + name, value, "a whole number from " + least + " to " + most);
+    return value == null ? otherwise : (int) number("parameter " + name, value, least, most);
   }
 
   /** A parameter with a whole number of at least 0; 0 when it is not given. */
   public long wholeNumber(String name) throws OperationException {
-    String value = query.getOrDefault(name, "0");
+    return number("parameter " + name, query.getOrDefault(name, "0"), 0, Long.MAX_VALUE);
+  }
+
+  static long number(String input, String value, long least, long most) throws OperationException {
     try {
       long number = Long.parseLong(value);
-      if (number >= 0) {
+      if (number >= least && number <= most) {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Said below, like a number that is out of range.
+      // Refused below, like a number that is out of range.
     }
-    throw OperationException.badInput("parameter " + name, value, "a whole number of at least 0");
+    throw OperationException.badInput(input, value, "a whole number from " + least + " to " + most);
   }
 
   /** Refuses a path that the asker may not read, before it is known whether it exists. */
@@ -109,7 +101,7 @@ public record Call(
    * @param known all that may be there
    */
   public Fields fields(Set<String> known) throws OperationException {
-    JsonNode tree = object();
+    JsonNode tree = object("body", body);
     for (Iterator<String> names = tree.fieldNames(); names.hasNext(); ) {
       onlyKnown("field", names.next(), known);
     }
@@ -122,20 +114,21 @@ public record Call(
    * @throws OperationException when one is not known, or its value is not of the field's type
    */
   public void read(Message.Builder message) throws OperationException {
-    MessageJson.read(object(), message);
+    MessageJson.read(object("body", body), message);
   }
 
-  private JsonNode object() throws OperationException {
+  /** Parses an input that must be a JSON object. */
+  static JsonNode object(String input, byte[] json) throws OperationException {
     JsonNode tree;
     try {
-      tree = JSON.readTree(body);
-    } catch (JsonProcessingException e) {
-      throw OperationException.badInput("body", e.getOriginalMessage(), "a JSON object");
-    } catch (java.io.IOException e) {
-      throw new IllegalStateException("reading from memory cannot fail", e);
+      tree = JSON.readTree(json);
+    } catch (IOException e) {
+      String why =
+          e instanceof JsonProcessingException bad ? bad.getOriginalMessage() : e.toString();
+      throw OperationException.badInput(input, why, "a JSON object");
     }
     if (!tree.isObject()) {
-      throw OperationException.badInput("body", tree.toString(), "a JSON object");
+      throw OperationException.badInput(input, tree.toString(), "a JSON object");
     }
     return tree;
   }

@@ -103,7 +103,7 @@ public final class ListingApi {
     return MountPath.of(namespace, call.asker(), "path", path);
   }
 
-  /** From the index where the caller takes what the last import said and there is one. */
+  /** From the index if the caller asks for it and there is one. */
   private ListPage page(Call call, MountPath in, String delimiter, String startAfter, int limit)
       throws OperationException, ReadException {
     String from = call.parameter("from", "bucket");
@@ -153,7 +153,7 @@ public final class ListingApi {
     return message(path, found, new ListPage(matches, startAfter, page.asOfEpochMillis()));
   }
 
-  private UsageStatus usage(Call call) throws OperationException, ReadException {
+  private UsageSums.Usage usage(Call call) throws OperationException, ReadException {
     MountPath found = found(call, call.parameter("path"));
     UsageSums sums = new UsageSums(found, call.parameter("depth", 0, 0, AdminLimits.MAX_DEPTH));
     String startAfter = call.parameter("start-after", "");
@@ -199,10 +199,61 @@ public final class ListingApi {
     if (signature == null && call.asker().equals(ApiKey.ANYONE) && listings.mustBeSigned()) {
       throw new OperationException(
           OperationException.Kind.UNAUTHORIZED,
-          "send " + Exchange.SIGNATURE_HEADER + ": sha256=HMAC of the body in hex");
+          "send " + AdminExchange.SIGNATURE_HEADER + ": sha256=HMAC of the body in hex");
     }
-    ObjectEvents events = ObjectEvents.parse(call.body());
+    BucketEvents events = BucketEvents.parse(call.body());
     listings.changed(events.changed());
     return Map.of("taken", events.changed().size(), "ignored", events.ignored());
+  }
+
+  /**
+   * What a search looks for.
+   *
+   * @param glob of the last part of a key: {@code *} any characters, {@code ?} one, {@code \} takes
+   *     the next as it is; empty: any name
+   * @param leastBytes of the object
+   * @param newerEpochMillis modified after that moment
+   */
+  record NameFilter(String glob, long leastBytes, long newerEpochMillis) {
+
+    boolean accepts(ListPage.Entry entry) {
+      if (entry.isPrefix()
+          || entry.size() < leastBytes
+          || (newerEpochMillis > 0 && entry.lastModifiedEpochMillis() <= newerEpochMillis)) {
+        return false;
+      }
+      return glob.isEmpty() || matches(entry.name().substring(entry.name().lastIndexOf('/') + 1));
+    }
+
+    /**
+     * Goes back to the last star only: no pattern takes longer than its length times the name's.
+     */
+    private boolean matches(String name) {
+      int at = 0;
+      int in = 0;
+      int star = -1;
+      int starIn = 0;
+      while (in < name.length()) {
+        boolean isEscaped = at + 1 < glob.length() && glob.charAt(at) == '\\';
+        char wanted = at < glob.length() ? glob.charAt(isEscaped ? at + 1 : at) : 0;
+        if (at < glob.length() && !isEscaped && wanted == '*') {
+          star = at++;
+          starIn = in;
+        } else if (at < glob.length()
+            && ((!isEscaped && wanted == '?') || wanted == name.charAt(in))) {
+          at += isEscaped ? 2 : 1;
+          in++;
+        } else if (star >= 0) {
+          at = star + 1;
+          in = ++starIn;
+        } else {
+          return false;
+        }
+      }
+      while (at < glob.length() && glob.charAt(at) == '*') {
+        at++;
+      }
+      return at == glob.length();
+    }
   }
 }

@@ -34,7 +34,7 @@ final class ObjectStream implements ByteSink {
   /** Bytes of one read; each has {@link AdminLimits#MAX_STALL}, so a whole object needs no time. */
   static final int WINDOW_BYTES = 16 * 1024 * 1024;
 
-  private final Exchange exchange;
+  private final AdminExchange exchange;
   private final Call call;
   private TierName deepest = TierName.MEMORY;
   // A fresh array for every chunk: the socket may still read the last one.
@@ -42,7 +42,7 @@ final class ObjectStream implements ByteSink {
   private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
   private Reply.@Nullable Bytes head;
 
-  ObjectStream(Exchange exchange, Call call) {
+  ObjectStream(AdminExchange exchange, Call call) {
     this.exchange = exchange;
     this.call = call;
   }
@@ -135,7 +135,7 @@ final class ObjectStream implements ByteSink {
     HttpServerResponse response = exchange.response();
     response
         .setStatusCode(part == null ? 200 : 206)
-        .putHeader(Exchange.TRACE_HEADER, exchange.traceId())
+        .putHeader(AdminExchange.TRACE_HEADER, exchange.traceId())
         .putHeader("content-length", Long.toString(part == null ? object.size() : part.length()))
         .putHeader(
             "content-type",

@@ -20,7 +20,7 @@ final class UsageSums {
   private Sum all = new Sum(0, 0);
 
   /**
-   * @param depth levels of directories that are told by themselves
+   * @param depth levels of directories that get sums of their own
    */
   UsageSums(MountPath below, int depth) {
     this.below = below;
@@ -38,17 +38,37 @@ final class UsageSums {
   }
 
   /** What was added. */
-  UsageStatus status(String nextStartAfter, long asOfEpochMillis) {
-    List<UsageStatus.Directory> told = new ArrayList<>();
+  Usage status(String nextStartAfter, long asOfEpochMillis) {
+    List<Usage.Directory> sums = new ArrayList<>();
     directories.forEach(
         (name, sum) ->
-            told.add(new UsageStatus.Directory(below.pathOf(name), sum.objects(), sum.bytes())));
-    return new UsageStatus(
+            sums.add(new Usage.Directory(below.pathOf(name), sum.objects(), sum.bytes())));
+    return new Usage(
         below.pathOf(below.key()),
         all.objects(),
         all.bytes(),
-        told,
+        sums,
         nextStartAfter,
         asOfEpochMillis);
+  }
+
+  /**
+   * Objects and bytes below a path.
+   *
+   * @param directories each with what is in it and below
+   * @param nextStartAfter of the part that follows, whose figures are to be added; empty after the
+   *     last
+   * @param asOfEpochMillis when the bucket was listed; 0 for now
+   */
+  record Usage(
+      String path,
+      long objects,
+      long sizeBytes,
+      List<Directory> directories,
+      String nextStartAfter,
+      long asOfEpochMillis) {
+
+    /** A part of a key up to a slash. */
+    public record Directory(String path, long objects, long sizeBytes) {}
   }
 }

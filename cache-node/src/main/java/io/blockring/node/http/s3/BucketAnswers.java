@@ -57,7 +57,7 @@ final class BucketAnswers {
     } else {
       ReadScope scope =
           new ReadScope(reply.traceId(), TrafficClass.READ, System.nanoTime() + deadline.toNanos());
-      reply.begin(200).end(listObjects(mount, ListQuery.parse(request), scope));
+      reply.begin(200).end(listObjects(mount, ListObjects.Query.parse(request), scope));
     }
   }
 
@@ -67,7 +67,7 @@ final class BucketAnswers {
     return xml.text(region.equals("us-east-1") ? "" : region).toBytes();
   }
 
-  private byte[] listObjects(Mount mount, ListQuery query, ReadScope scope)
+  private byte[] listObjects(Mount mount, ListObjects.Query query, ReadScope scope)
       throws S3Exception, ReadException {
     ListPage page =
         query.maxKeys() == 0
@@ -79,6 +79,6 @@ final class BucketAnswers {
                 query.startAfter(),
                 query.maxKeys(),
                 scope);
-    return ListAnswer.of(mount.name(), query, page);
+    return ListObjects.of(mount.name(), query, page);
   }
 }

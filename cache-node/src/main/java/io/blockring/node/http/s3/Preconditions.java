@@ -1,7 +1,6 @@
 package io.blockring.node.http.s3;
 
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 
 /** The conditional headers of RFC 9110, in its order of precedence. */
 enum Preconditions {
@@ -18,22 +17,18 @@ enum Preconditions {
    */
   static Preconditions check(S3Request request, String etag, long lastModifiedEpochMillis) {
     String ifMatch = request.header("If-Match");
-    if (ifMatch != null) {
-      if (!matches(ifMatch, etag, true)) {
-        return FAILED;
-      }
-    } else if (isModifiedSince(request.header("If-Unmodified-Since"), lastModifiedEpochMillis)
-        == Answer.YES) {
+    long modified = lastModifiedEpochMillis / 1000;
+    Instant until = modified == 0 ? null : Netty.parseDate(request.header("If-Unmodified-Since"));
+    boolean isTooNew = until != null && modified > until.getEpochSecond();
+    if (ifMatch != null ? !matches(ifMatch, etag, true) : isTooNew) {
       return FAILED;
     }
     String ifNoneMatch = request.header("If-None-Match");
     if (ifNoneMatch != null) {
       return matches(ifNoneMatch, etag, false) ? NOT_MODIFIED : MET;
     }
-    return isModifiedSince(request.header("If-Modified-Since"), lastModifiedEpochMillis)
-            == Answer.NO
-        ? NOT_MODIFIED
-        : MET;
+    Instant since = modified == 0 ? null : Netty.parseDate(request.header("If-Modified-Since"));
+    return since != null && modified <= since.getEpochSecond() ? NOT_MODIFIED : MET;
   }
 
   /**
@@ -69,19 +64,5 @@ enum Preconditions {
     String strong = tag.startsWith("W/") ? tag.substring(2) : tag;
     boolean isQuoted = strong.length() >= 2 && strong.startsWith("\"") && strong.endsWith("\"");
     return isQuoted ? strong.substring(1, strong.length() - 1) : strong;
-  }
-
-  private enum Answer {
-    YES,
-    NO,
-    UNKNOWN
-  }
-
-  private static Answer isModifiedSince(@Nullable String header, long lastModifiedEpochMillis) {
-    Instant since = Netty.parseDate(header);
-    if (since == null || lastModifiedEpochMillis == 0) {
-      return Answer.UNKNOWN;
-    }
-    return lastModifiedEpochMillis / 1000 > since.getEpochSecond() ? Answer.YES : Answer.NO;
   }
 }

@@ -199,10 +199,10 @@ final class RequestHandler {
   }
 
   /**
-   * Accepts nothing new, lets responses under way end until the deadline, resets the rest. Whoever
-   * has all permits knows that no response is under way. Vert.x's own graceful shutdown would not
-   * do: it closes a connection when its response's last bytes are queued, not when they are sent,
-   * and so cuts them off for a reader that is not quick.
+   * Accepts nothing new, lets responses under way end until the deadline, resets the rest. With all
+   * permits taken, no response is under way. Vert.x's own graceful shutdown would not do: it closes
+   * a connection when its response's last bytes are queued, not when they are sent, and so cuts
+   * them off for a reader that is not quick.
    */
   void drain(Duration deadline) {
     isClosing = true;

@@ -1,6 +1,6 @@
 package io.blockring.node.http.s3;
 
-/** What an S3 client is told went wrong. The names on the wire are Amazon's. */
+/** The error codes of the S3 endpoint. The names on the wire are Amazon's. */
 public enum S3Code {
   ACCESS_DENIED("AccessDenied", 403),
   AUTHORIZATION_HEADER_MALFORMED("AuthorizationHeaderMalformed", 400),

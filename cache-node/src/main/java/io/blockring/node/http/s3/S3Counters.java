@@ -11,7 +11,7 @@ public final class S3Counters {
 
   /** Things that happen. */
   public enum Event {
-    /** A request waited too long for its turn and got 503. */
+    /** A request waited too long for a permit and got 503. */
     SHED_REQUEST,
     /** A connection beyond the limit was closed. */
     SHED_CONNECTION,
@@ -32,7 +32,7 @@ public final class S3Counters {
   /** Requests at work at the moment. */
   public final LongAdder active = new LongAdder();
 
-  /** Requests that wait for their turn at the moment. */
+  /** Requests that wait for a permit at the moment. */
   public final LongAdder queued = new LongAdder();
 
   private final LongAdder[] events = adders(Event.values().length);

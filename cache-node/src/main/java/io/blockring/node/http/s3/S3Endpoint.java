@@ -2,13 +2,12 @@ package io.blockring.node.http.s3;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.credentials.TlsIdentity;
-import io.blockring.node.http.ServerTls;
+import io.blockring.node.http.HttpServers;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
@@ -61,7 +60,8 @@ public final class S3Endpoint implements AutoCloseable {
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
     this.settings = settings;
     this.tls = tls;
-    this.vertx = Vertx.vertx(eventLoops(settings.limits().eventLoops()));
+    VertxOptions loops = HttpServers.eventLoops(settings.limits().eventLoops());
+    this.vertx = Vertx.vertx(loops.setPreferNativeTransport(true));
     this.requests =
         new RequestHandler(new S3Service(settings, namespace), settings.limits(), counters);
   }
@@ -113,20 +113,6 @@ public final class S3Endpoint implements AutoCloseable {
     return servers.getFirst().actualPort();
   }
 
-  /** Native transport where there is one; no files are served, so none are cached. */
-  private static VertxOptions eventLoops(int count) {
-    return new VertxOptions()
-        .setEventLoopPoolSize(count)
-        // Nothing here blocks but Vert.x itself, at its start.
-        .setWorkerPoolSize(1)
-        .setInternalBlockingPoolSize(1)
-        .setPreferNativeTransport(true)
-        .setFileSystemOptions(
-            new FileSystemOptions()
-                .setFileCachingEnabled(false)
-                .setClassPathResolvingEnabled(false));
-  }
-
   private static InetAddress resolve(String host) throws IOException {
     try {
       return InetAddress.getByName(host);
@@ -175,15 +161,10 @@ public final class S3Endpoint implements AutoCloseable {
   private HttpServerOptions options() {
     S3Settings.Limits limits = settings.limits();
     long idleSeconds = limits.requestDeadline().plus(limits.stallDeadline()).toSeconds() + 15;
-    HttpServerOptions options = new HttpServerOptions();
+    HttpServerOptions options = HttpServers.options(tls, limits.maxHeaderBytes());
     options.setIdleTimeout((int) idleSeconds).setIdleTimeoutUnit(TimeUnit.SECONDS);
     options.setSendBufferSize(limits.sendBufferBytes());
-    options.setTcpNoDelay(true);
-    ServerTls.apply(options, tls);
-    return options
-        .setHttp2ClearTextEnabled(false)
-        .setMaxInitialLineLength(limits.maxHeaderBytes())
-        .setMaxHeaderSize(limits.maxHeaderBytes());
+    return options.setTcpNoDelay(true);
   }
 
   /** Drains for 5 s at most. */

@@ -68,7 +68,7 @@ record S3Request(
   private static String decoded(String path) throws S3Exception {
     for (int i = 0; i < path.length(); i++) {
       if (path.charAt(i) == '%' || path.charAt(i) > 0x7F) {
-        return Percent.decodePath(path);
+        return PercentCoding.decodePath(path);
       }
     }
     return path;
@@ -81,7 +81,8 @@ record S3Request(
         int equals = pair.indexOf('=');
         String name = equals < 0 ? pair : pair.substring(0, equals);
         String value = equals < 0 ? "" : pair.substring(equals + 1);
-        parameters.add(new Parameter(Percent.decodeQuery(name), Percent.decodeQuery(value)));
+        parameters.add(
+            new Parameter(PercentCoding.decodeQuery(name), PercentCoding.decodeQuery(value)));
       }
     }
     return parameters;

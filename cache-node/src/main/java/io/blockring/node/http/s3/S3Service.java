@@ -111,7 +111,7 @@ final class S3Service {
     }
   }
 
-  /** Before it is known whether there is such a mount or key: that is told to nobody else. */
+  /** Runs first: a caller without access must not learn whether a mount or key exists. */
   private static void requireAllowed(S3Request request, ApiKey asker) throws S3Exception {
     boolean isOfBucket = request.key().isEmpty();
     boolean isListing = isOfBucket && !request.isHead() && request.parameter("location") == null;

@@ -31,7 +31,7 @@ public record S3Settings(
 
   /** No authentication, loopback only, path style, the default limits. */
   public static S3Settings loopback() {
-    return new S3Settings(ApiKeys::none, false, "", "us-east-1", Limits.defaults());
+    return new S3Settings(ApiKeys::none, false, "", "us-east-1", Limits.of(2));
   }
 
   /**
@@ -39,7 +39,7 @@ public record S3Settings(
    *
    * @param maxConnections more are closed as soon as they are accepted
    * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
-   * @param queueTimeout how long a request waits for its turn before it is answered 503
+   * @param queueTimeout how long a request waits for a permit before it is answered 503
    * @param maxHeaderBytes of the request line, and again of all headers together
    * @param requestDeadline without a byte from any tier before a request fails
    * @param stallDeadline without a byte taken by the reader before its connection is reset
@@ -56,22 +56,7 @@ public record S3Settings(
       int eventLoops,
       int sendBufferBytes) {
 
-    public Limits {
-      requireAtLeast(1, maxConnections, "maxConnections");
-      requireAtLeast(1, maxRequests, "maxRequests");
-      requireAtLeast(1024, maxHeaderBytes, "maxHeaderBytes");
-      requireAtLeast(1, eventLoops, "eventLoops");
-      requireAtLeast(4096, sendBufferBytes, "sendBufferBytes");
-      requirePositive(queueTimeout, "queueTimeout");
-      requirePositive(requestDeadline, "requestDeadline");
-      requirePositive(stallDeadline, "stallDeadline");
-    }
-
-    public static Limits defaults() {
-      return of(2);
-    }
-
-    /** The defaults with another number of event loops. */
+    /** The limits of a node. No setting changes them. */
     public static Limits of(int eventLoops) {
       return new Limits(
           1024,
@@ -82,19 +67,6 @@ public record S3Settings(
           Duration.ofSeconds(30),
           eventLoops,
           256 * 1024);
-    }
-
-    private static void requireAtLeast(int least, int value, String name) {
-      if (value < least) {
-        throw new IllegalArgumentException(
-            "S3 limit " + name + " is at least " + least + ", not " + value);
-      }
-    }
-
-    private static void requirePositive(Duration value, String name) {
-      if (!value.isPositive()) {
-        throw new IllegalArgumentException("S3 limit " + name + " is positive, not " + value);
-      }
     }
   }
 }

@@ -9,6 +9,7 @@ import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
+import io.blockring.node.http.admin.AdminAccess.FailedLogins;
 import io.blockring.node.operate.StatusApi;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;

@@ -2,6 +2,7 @@ package io.blockring.node.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.node.security.ApiKeys;
 import io.blockring.ui.ConsoleFiles;
 import java.io.IOException;
 import java.net.URI;
@@ -9,6 +10,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,7 +24,14 @@ class ConsolePagesTest {
 
   @BeforeEach
   void start() throws IOException {
-    server = new AdminServer("127.0.0.1", 0, null, AdminAccess.ofAnyone(), List.of(), () -> "");
+    server =
+        new AdminServer(
+            "127.0.0.1",
+            0,
+            null,
+            new AdminAccess(ApiKeys::none, false, Set.of()),
+            List.of(),
+            () -> "");
     port = server.start();
   }
 

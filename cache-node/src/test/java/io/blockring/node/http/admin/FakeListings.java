@@ -2,6 +2,7 @@ package io.blockring.node.http.admin;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.origin.ListPage;
+import io.blockring.node.http.admin.BucketEvents.ChangedObject;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.RefusedKey;
 import java.util.ArrayList;

@@ -33,6 +33,7 @@ import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.Warmups;
 import io.blockring.node.operate.WarmupsApi;
 import io.blockring.node.read.MountTable;
+import io.blockring.node.security.ApiKeys;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.RecordKey;
 import io.blockring.wire.v1.DeclaredObject;
@@ -44,6 +45,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
@@ -134,7 +136,12 @@ final class LoneNode implements AutoCloseable {
     List<Route> all = new ArrayList<>(routes);
     all.addAll(List.of(more));
     return new AdminServer(
-        "127.0.0.1", port, null, AdminAccess.ofAnyone(), all, () -> "reads_total 42\n");
+        "127.0.0.1",
+        port,
+        null,
+        new AdminAccess(ApiKeys::none, false, Set.of()),
+        all,
+        () -> "reads_total 42\n");
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.blockring.node.http.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.origin.ListPage;
+import io.blockring.node.http.admin.ListingApi.NameFilter;
 import org.junit.jupiter.api.Test;
 
 class NameFilterTest {

@@ -59,7 +59,7 @@ public final class ReferencePage {
 
   /** The same for what a handler returns. */
   public static void assertLike(String endpoint, Object answer) throws IOException {
-    assertLike(endpoint, new ObjectMapper().readTree(Exchange.encoded(answer)));
+    assertLike(endpoint, new ObjectMapper().readTree(AdminExchange.encoded(answer)));
   }
 
   /** Checks that an answer has the fields that the page shows for its endpoint, in their types. */

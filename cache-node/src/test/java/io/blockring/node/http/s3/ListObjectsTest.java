@@ -160,7 +160,7 @@ class ListObjectsTest {
     namespace.put("data", awkward, 1);
     assertThat(texts(list("/data?list-type=2"), "Key", "Contents")).containsExactly(awkward);
     Document encoded = list("/data?list-type=2&encoding-type=url&prefix=x%3C");
-    assertThat(texts(encoded, "Key", "Contents")).containsExactly(Percent.encodeKey(awkward));
+    assertThat(texts(encoded, "Key", "Contents")).containsExactly(PercentCoding.encodeKey(awkward));
     assertThat(text(encoded, "Prefix")).isEqualTo("x%3C");
     assertThat(text(encoded, "EncodingType")).isEqualTo("url");
   }

@@ -158,7 +158,7 @@ class S3EndpointTest {
     for (String key :
         new String[] {"a//b", "/lead", "dir/", "a/../b", "€ ü+&=?#%", "x\u0001\n", "q\"<>'"}) {
       Cells cells = namespace.put("models", key, 100);
-      RawHttp.Response response = http.get("/models/" + Percent.encodeKey(key));
+      RawHttp.Response response = http.get("/models/" + PercentCoding.encodeKey(key));
       assertThat(response.status()).as(key).isEqualTo(200);
       assertThat(response.body()).as(key).isEqualTo(cells.bytes(0, 100));
     }

@@ -24,7 +24,7 @@ class S3ReferenceTest {
 
   @Test
   void every_limit_is_documented_with_its_default() {
-    S3Settings.Limits limits = S3Settings.Limits.defaults();
+    S3Settings.Limits limits = S3Settings.Limits.of(2);
     long requestKib = (long) S3Reply.WINDOW * S3Reply.SEGMENT_BYTES / 1024;
     assertThat(page)
         .contains("| connections | " + limits.maxConnections() + " |")
@@ -34,7 +34,7 @@ class S3ReferenceTest {
         .contains("| request line; headers | " + limits.maxHeaderBytes() + " bytes each |")
         .contains("| a read without any byte | " + limits.requestDeadline().toSeconds() + " s |")
         .contains("| a reader that takes no byte | " + limits.stallDeadline().toSeconds() + " s |")
-        .contains("max-keys` (0 to " + ListQuery.MAX_KEYS + ")")
+        .contains("max-keys` (0 to " + ListObjects.Query.MAX_KEYS + ")")
         .contains("At most " + S3Request.MAX_KEY_BYTES + " bytes");
   }
 }

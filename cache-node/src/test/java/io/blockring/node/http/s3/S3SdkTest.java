@@ -39,7 +39,7 @@ import software.amazon.awssdk.services.s3.presigner.S3Presigner;
 
 /** The AWS SDK for Java, with signatures checked. */
 class S3SdkTest {
-  private static final ApiKey ALICE = ApiKey.ofS3("ALICE", "alice's secret/+=");
+  private static final ApiKey ALICE = SigV4Test.reader("ALICE", "alice's secret/+=");
   private static final ApiKey LIMITED =
       new ApiKey(
           "limited",
@@ -79,7 +79,7 @@ class S3SdkTest {
                 false,
                 "",
                 "eu-central-1",
-                S3Settings.Limits.defaults()),
+                S3Settings.Limits.of(2)),
             tls(),
             namespace);
     String scheme = tls() == null ? "http" : "https";

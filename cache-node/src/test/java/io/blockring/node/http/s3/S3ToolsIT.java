@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The AWS command line and boto3 as they are installed, each a process, signatures checked. */
 class S3ToolsIT {
-  private static final ApiKey ALICE = ApiKey.ofS3("ALICE", "alice's secret/+=");
+  private static final ApiKey ALICE = SigV4Test.reader("ALICE", "alice's secret/+=");
   private static final int BIG = 64 * 1024 * 1024 + 12_345;
   private static final String AWKWARD = "€ ü+&=?#%";
 
@@ -47,7 +47,7 @@ class S3ToolsIT {
     endpoint =
         new S3Endpoint(
             new S3Settings(
-                () -> ApiKeys.of(ALICE), false, "", "us-east-1", S3Settings.Limits.defaults()),
+                () -> ApiKeys.of(ALICE), false, "", "us-east-1", S3Settings.Limits.of(2)),
             namespace);
     address = "http://127.0.0.1:" + endpoint.listen("127.0.0.1", 0);
   }

@@ -3,6 +3,8 @@ package io.blockring.node.http.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.node.config.KeysFileSettings.Key.RoleName;
+import io.blockring.node.config.Secret;
 import io.blockring.node.http.s3.S3Request.Parameter;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
@@ -29,7 +31,7 @@ import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 /** Against Amazon's published example and the SDK's own signer. */
 class SigV4Test {
   private static final Instant NOW = Instant.parse("2026-11-20T08:00:00Z");
-  private static final ApiKey ALICE = ApiKey.ofS3("ALICE", "alice's secret/+=");
+  private static final ApiKey ALICE = reader("ALICE", "alice's secret/+=");
 
   private static final ApiKeys KEYS = ApiKeys.of(ALICE);
 
@@ -107,7 +109,7 @@ class SigV4Test {
   @Test
   void agrees_with_the_example_that_amazon_publishes() throws S3Exception {
     SigV4 example = new SigV4(InstantSource.fixed(Instant.parse("2013-05-24T00:00:00Z")));
-    ApiKey key = ApiKey.ofS3("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY");
+    ApiKey key = reader("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY");
     MultiMap headers =
         MultiMap.caseInsensitiveMultiMap()
             .add("Host", "examplebucket.s3.amazonaws.com")
@@ -160,10 +162,9 @@ class SigV4Test {
   @Test
   void refuses_strangers_and_wrong_secrets() throws S3Exception {
     assertRefused(
-        signed(ApiKey.ofS3("MALLORY", ALICE.secretAccessKey().reveal()), NOW),
+        signed(reader("MALLORY", ALICE.secretAccessKey().reveal()), NOW),
         S3Code.INVALID_ACCESS_KEY_ID);
-    assertRefused(
-        signed(ApiKey.ofS3("ALICE", "another secret"), NOW), S3Code.SIGNATURE_DOES_NOT_MATCH);
+    assertRefused(signed(reader("ALICE", "another secret"), NOW), S3Code.SIGNATURE_DOES_NOT_MATCH);
     assertRefused(
         S3Request.parse("GET", "/m/k", MultiMap.caseInsensitiveMultiMap(), ""),
         S3Code.ACCESS_DENIED);
@@ -268,5 +269,16 @@ class SigV4Test {
   @Test
   void a_credential_never_shows_its_secret() {
     assertThat(ALICE.toString()).contains("ALICE").doesNotContain("alice's secret");
+  }
+
+  /** A key that reads everything through S3. */
+  static ApiKey reader(String accessKeyId, String secretAccessKey) {
+    return new ApiKey(
+        accessKeyId,
+        RoleName.READER,
+        accessKeyId,
+        new Secret(secretAccessKey),
+        new Secret(""),
+        List.of());
   }
 }

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * One request and its answer. The response is touched on the connection's event loop only; {@link
  * #isAnswered} too, so the first of the handler's thread and the deadline's timer answers, once.
  */
-final class Exchange {
+final class AdminExchange {
   static final String DEADLINE_HEADER = "x-blockring-deadline-millis";
 
   /** HMAC-SHA256 of the body, {@code sha256=} and hex digits: in place of a key. */
@@ -36,7 +36,7 @@ final class Exchange {
 
   static final String TRACE_HEADER = "x-blockring-trace-id";
 
-  private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
+  private static final Logger LOG = LoggerFactory.getLogger(AdminExchange.class);
   private static final ObjectMapper JSON =
       JsonMapper.builder()
           .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
@@ -53,7 +53,7 @@ final class Exchange {
   private @Nullable Thread handlerThread;
 
   /** Call it on the request's event loop. */
-  Exchange(Vertx vertx, HttpServerRequest request) {
+  AdminExchange(Vertx vertx, HttpServerRequest request) {
     this.vertx = vertx;
     this.eventLoop = vertx.getOrCreateContext();
     this.request = request;
@@ -61,8 +61,8 @@ final class Exchange {
   }
 
   /**
-   * Finds the route and who asks, reads the body, takes a place among the requests of the route's
-   * kind, starts the handler.
+   * Finds the route and the caller's key, reads the body, takes a place among the requests of the
+   * route's kind, starts the handler.
    */
   void begin(AdminAccess access, List<Route> routes, Map<RequestLimit.Kind, RequestLimit> limits) {
     if (request.path() != null && request.path().equals("/healthz")) {
@@ -139,18 +139,8 @@ final class Exchange {
     if (millis == null) {
       return AdminLimits.DEFAULT_DEADLINE;
     }
-    try {
-      long value = Long.parseLong(millis);
-      if (value >= 1 && value <= AdminLimits.MAX_DEADLINE.toMillis()) {
-        return Duration.ofMillis(value);
-      }
-    } catch (NumberFormatException e) {
-      // Said below, like a number that is out of range.
-    }
-    throw OperationException.badInput(
-        "header " + DEADLINE_HEADER,
-        millis,
-        "a whole number from 1 to " + AdminLimits.MAX_DEADLINE.toMillis());
+    long most = AdminLimits.MAX_DEADLINE.toMillis();
+    return Duration.ofMillis(Call.number("header " + DEADLINE_HEADER, millis, 1, most));
   }
 
   /** Answers and interrupts when the handler does not come to an end by itself. */

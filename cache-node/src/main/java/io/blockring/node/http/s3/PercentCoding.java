@@ -5,12 +5,12 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Percent-coding as S3 and its signatures want it. */
-final class Percent {
+/** PercentCoding-coding as S3 and its signatures want it. */
+final class PercentCoding {
   private static final String UNRESERVED =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
 
-  private Percent() {}
+  private PercentCoding() {}
 
   /** A path: {@code +} is a plus. */
   static String decodePath(String raw) throws S3Exception {

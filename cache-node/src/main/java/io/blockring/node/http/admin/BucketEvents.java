@@ -1,9 +1,6 @@
 package io.blockring.node.http.admin;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,23 +13,13 @@ import java.util.List;
  *
  * @param ignored events of another kind, such as reads: asking the bucket causes those itself
  */
-record ObjectEvents(List<ChangedObject> changed, int ignored) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+public record BucketEvents(List<ChangedObject> changed, int ignored) {
+
   private static final List<String> CHANGES =
       List.of("ObjectCreated:", "ObjectRemoved:", "LifecycleExpiration:");
 
-  static ObjectEvents parse(byte[] body) throws OperationException {
-    JsonNode tree;
-    try {
-      tree = JSON.readTree(body);
-    } catch (JsonProcessingException e) {
-      throw OperationException.badInput("body", e.getOriginalMessage(), "a JSON object");
-    } catch (IOException e) {
-      throw new IllegalStateException("reading from memory cannot fail", e);
-    }
-    if (!tree.isObject()) {
-      throw OperationException.badInput("body", tree.toString(), "a JSON object with Records");
-    }
+  static BucketEvents parse(byte[] body) throws OperationException {
+    JsonNode tree = Call.object("body", body);
     List<ChangedObject> changed = new ArrayList<>();
     int ignored = 0;
     // A test event, which is sent when notifications are set up, has none.
@@ -44,7 +31,7 @@ record ObjectEvents(List<ChangedObject> changed, int ignored) {
         ignored++;
       }
     }
-    return new ObjectEvents(changed, ignored);
+    return new BucketEvents(changed, ignored);
   }
 
   private static ChangedObject object(JsonNode s3) throws OperationException {
@@ -60,4 +47,11 @@ record ObjectEvents(List<ChangedObject> changed, int ignored) {
       throw OperationException.badInput("s3.object.key", key, "url-encoded UTF-8");
     }
   }
+
+  /**
+   * An object that came, changed or went, by the names of the store.
+   *
+   * @param key in the bucket, not in a mount
+   */
+  public record ChangedObject(String bucket, String key) {}
 }

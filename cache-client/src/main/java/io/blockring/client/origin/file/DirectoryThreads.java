@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The named platform threads that touch one directory's disk, as blocked file reads would starve
- * virtual threads. As many tasks as threads: who comes on top waits at the limiter, in its bounded
- * queue. A task that hangs in the kernel keeps its thread and its turn until it comes back.
+ * virtual threads. As many tasks as threads: further callers wait at the limiter, in its bounded
+ * queue. A task that hangs in the kernel keeps its thread and its permit until it comes back.
  */
-final class DiskThreads implements AutoCloseable {
+final class DirectoryThreads implements AutoCloseable {
   private static final long IDLE_SECONDS = 30;
 
   private final DirectoryRoot root;
   private final OriginLimiter limiter;
   private final ThreadPoolExecutor threads;
 
-  DiskThreads(DirectoryRoot root, int count, OriginLimiter limiter) {
+  DirectoryThreads(DirectoryRoot root, int count, OriginLimiter limiter) {
     this.root = root;
     this.limiter = limiter;
     this.threads =
