@@ -4,7 +4,7 @@ import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.MountId;
 import io.blockring.node.store.StoreSettings.DiskSettings;
 import io.blockring.node.store.disk.Directory;
-import io.blockring.node.store.disk.DiskThreads;
+import io.blockring.node.store.disk.DiskExecutor;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ final class Disk implements AutoCloseable {
   final SlotFiles files;
   final FreeSpace space;
 
-  final DiskThreads threads;
+  final DiskExecutor threads;
   final DiskHealth health;
   final DiskWatch watch;
   final ScratchBuffers buffers = new ScratchBuffers();
@@ -93,9 +93,9 @@ final class Disk implements AutoCloseable {
     files.open(table.highWater());
     this.commits = new GroupCommit(table, files, log);
     this.threads =
-        new DiskThreads(
-            name, settings.readThreads(), settings.writeThreads(), settings.queueBound(), nanoTime);
-    this.watch = new DiskWatch(this, nanoTime);
+        new DiskExecutor(
+            name, settings.readThreads(), settings.writeThreads(), settings.queueBound());
+    this.watch = new DiskWatch(this);
     this.writer = new BlockWriter(this);
     this.pins = new Pins(this);
     this.upkeep = new Upkeep(this, nanoTime, name + "-flush");

@@ -171,7 +171,7 @@ final class DiskBay implements AutoCloseable {
       if (device != null) {
         requireSomethingThere();
         new DiskTrial(settings.path())
-            .readWithin(DiskWatch.trialPatience(storeSettings), lastFailedRead);
+            .readWithin(DiskWatch.trialPatience(storeSettings), nanoTime, lastFailedRead);
       }
       open();
       LOG.info("{} is back", settings.path());

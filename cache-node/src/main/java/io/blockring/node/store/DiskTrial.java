@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,17 +38,15 @@ final class DiskTrial {
    *
    * @throws IOException also when it took longer: to readers a slow disk is as good as none
    */
-  void readWithin(Duration limit, DiskWatch.@Nullable FailedRead last) throws IOException {
-    long begun = System.nanoTime();
+  void readWithin(Duration limit, LongSupplier clock, DiskWatch.@Nullable FailedRead last)
+      throws IOException {
+    long begun = clock.getAsLong();
     read(last);
-    Duration took = Duration.ofNanos(System.nanoTime() - begun);
+    Duration took = Duration.ofNanos(clock.getAsLong() - begun);
     if (took.compareTo(limit) > 0) {
       throw new IOException(
-          "a trial read took "
-              + took.toMillis()
-              + " ms, at most "
-              + limit.toMillis()
-              + " are well");
+          "a trial read took %d ms, the limit is %d ms"
+              .formatted(took.toMillis(), limit.toMillis()));
     }
   }
 

@@ -1,11 +1,13 @@
 package io.blockring.node.store;
 
-import io.blockring.node.store.disk.UnderWay;
+import io.blockring.node.store.disk.DeviceCalls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,27 +21,24 @@ final class DiskWatch {
   /** A disk whose reads stay suspect for so many trials is given up. */
   private static final int TRIALS = 3;
 
-  final ProcessPauses pauses;
+  /** Between two calls of {@link #look}. */
+  static final Duration INTERVAL = Duration.ofMillis(100);
+
+  /** The loads that readers wait for. */
+  final Set<BlockLoads.Load> loads = ConcurrentHashMap.newKeySet();
+
   private final Disk disk;
   private final DiskTrial trial;
-  private final UnderWay trials;
+  private final DeviceCalls trials = new DeviceCalls();
 
   /**
    * What made the reads suspect, until a trial has succeeded: an old flaw says nothing of today.
    */
   private final AtomicReference<@Nullable FailedRead> lastFailedRead = new AtomicReference<>();
 
-  /** At the last look no read had been answered for too long; on the thread that looks only. */
-  private boolean stoodStill;
-
-  /**
-   * @param nanoTime a monotonic clock
-   */
-  DiskWatch(Disk disk, LongSupplier nanoTime) {
+  DiskWatch(Disk disk) {
     this.disk = disk;
     this.trial = new DiskTrial(disk.directory.path());
-    this.trials = new UnderWay(nanoTime);
-    this.pauses = new ProcessPauses(nanoTime);
   }
 
   /** A read that was not for nothing: the trial after it reads the same bytes. */
@@ -53,22 +52,24 @@ final class DiskWatch {
     return lastFailedRead.get();
   }
 
-  /**
-   * Sees whether calls to the disk return. Touches no disk, so that it does not hang with it;
-   * called several times a second.
-   */
+  /** Advances the device clocks and enforces their limits. Touches no disk, so it never hangs. */
   void look() {
-    Duration patience = disk.settings.readDeadline();
-    Duration longer = patience.multipliedBy(WRITE_DEADLINES);
-    // What a paused process finds unanswered has been answered by the next look.
-    boolean isAfterPause = pauses.look();
-    boolean areReadsHanging =
-        isLonger(disk.threads.reads().longest(), patience) || isLonger(trials.longest(), longer);
-    if (areReadsHanging && !isAfterPause) {
-      disk.health.reads.suspect("a read has not returned for " + patience.toMillis() + " ms");
+    DeviceCalls reads = disk.threads.reads();
+    for (DeviceCalls calls : List.of(reads, disk.threads.writes(), disk.upkeep.flushes, trials)) {
+      if (calls.isWaitingForDevice()) {
+        calls.advance(INTERVAL);
+      }
     }
-    lookForStandstill();
-    if (areWritesHanging() && !isAfterPause) {
+    loads.forEach(BlockLoads.Load::failIfLate);
+    Duration deadline = disk.settings.readDeadline();
+    Duration longer = deadline.multipliedBy(WRITE_DEADLINES);
+    Duration slow = disk.settings.readPatience();
+    if (isLonger(reads.longest(), deadline) || isLonger(trials.longest(), longer)) {
+      disk.health.reads.suspect("a read has not returned for " + deadline.toMillis() + " ms");
+    } else if (isLonger(reads.standstill(), slow.plus(INTERVAL))) {
+      disk.health.reads.suspect("no read has returned for " + slow.toMillis() + " ms");
+    }
+    if (areWritesHanging()) {
       disk.health.writes.suspect("a write has not returned for " + longer.toMillis() + " ms");
     }
     if (!disk.health.isReadable()) {
@@ -77,16 +78,6 @@ final class DiskWatch {
     if (!disk.health.isWritable()) {
       disk.threads.refuseWaitingWrites();
     }
-  }
-
-  /** Seen twice: after a pause of this process the disk has answered by the second time. */
-  private void lookForStandstill() {
-    Duration patience = disk.settings.readPatience();
-    boolean standsStill = isLonger(disk.threads.reads().standstill(), patience);
-    if (standsStill && stoodStill) {
-      disk.health.reads.suspect("no read has returned for " + patience.toMillis() + " ms");
-    }
-    stoodStill = standsStill;
   }
 
   /**
@@ -122,7 +113,7 @@ final class DiskWatch {
       disk.health.reads.succeeded();
       lastFailedRead.compareAndSet(failed, null);
     } else if (disk.health.reads.isTrialDue()) {
-      trial.readWithin(trialPatience(disk.settings), failed);
+      trial.readWithin(trialPatience(disk.settings), trials::waitedNanos, failed);
       if (!isLonger(disk.threads.reads().longest(), disk.settings.readDeadline())) {
         lastFailedRead.compareAndSet(failed, null);
         disk.health.reads.recovered();

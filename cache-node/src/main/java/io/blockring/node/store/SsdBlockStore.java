@@ -35,7 +35,7 @@ public final class SsdBlockStore implements BlockStore {
     this.bays = List.copyOf(all);
     this.watch =
         new PacedThread(
-            "store-watch", ProcessPauses.REGULAR, () -> disks.forEach(disk -> disk.watch.look()));
+            "store-watch", DiskWatch.INTERVAL, () -> disks.forEach(disk -> disk.watch.look()));
   }
 
   /**

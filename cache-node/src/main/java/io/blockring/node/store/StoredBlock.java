@@ -12,7 +12,6 @@ import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -167,8 +166,7 @@ final class StoredBlock implements BlockLease {
     try {
       loaded.get();
     } catch (ExecutionException e) {
-      String why = e.getCause() instanceof TimeoutException ? loads().whyLate() : e.getMessage();
-      throw new IOException("block " + key + " could not be read: " + why, e);
+      throw new IOException("block " + key + " could not be read: " + e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while waiting for block " + key, e);

@@ -1,7 +1,7 @@
 package io.blockring.node.store;
 
+import io.blockring.node.store.disk.DeviceCalls;
 import io.blockring.node.store.disk.KernelException;
-import io.blockring.node.store.disk.UnderWay;
 import java.io.IOException;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -27,7 +27,7 @@ final class Upkeep {
   private static final int ROUNDS_PER_LOOK = 16;
 
   /** The flush that runs, if one does. */
-  final UnderWay flushes;
+  final DeviceCalls flushes = new DeviceCalls();
 
   final PacedThread thread;
   private final Disk disk;
@@ -48,7 +48,6 @@ final class Upkeep {
   Upkeep(Disk disk, LongSupplier nanoTime, String name) {
     this.disk = disk;
     this.table = disk.table;
-    this.flushes = new UnderWay(nanoTime);
     this.nanoTime = nanoTime;
     this.noRewriteBeforeNanos = nanoTime.getAsLong();
     this.thread = new PacedThread(name, disk.settings.flushInterval(), this::tend);

@@ -16,21 +16,21 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A disk whose threads are held up: by others who read, or by a device that does not answer. */
 @Timeout(120)
 class SlowDiskTest {
   private static final BlockKey KEY = TestBlocks.key(1);
-  private static final Duration SHORT = Duration.ofMillis(100);
   private static final Duration DEADLINE = Duration.ofSeconds(40);
 
   /** Than a disk that relapses is left alone. */
@@ -48,8 +48,8 @@ class SlowDiskTest {
     return Objects.requireNonNull(opened);
   }
 
-  private void open(Duration readDeadline) throws Exception {
-    opened = Disk.open(TestBlocks.disk(path, 4), settings(readDeadline), "disk-test", now::get);
+  private void open() throws Exception {
+    opened = Disk.open(TestBlocks.disk(path, 4), settings(DEADLINE), "disk-test", now::get);
     Reservation reservation =
         Objects.requireNonNull(
             disk()
@@ -84,7 +84,11 @@ class SlowDiskTest {
   }
 
   /** Until it answers, whatever is asked of it waits. */
-  private void holdUp() throws InterruptedException {
+  private void holdUp() {
+    holdUp(() -> await(answers));
+  }
+
+  private void holdUp(Runnable wait) {
     CountDownLatch isHeldUp = new CountDownLatch(2);
     for (int i = 0; i < 2; i++) {
       disk()
@@ -92,7 +96,7 @@ class SlowDiskTest {
           .tryRead(
               () -> {
                 isHeldUp.countDown();
-                await(answers);
+                wait.run();
               },
               () -> {});
     }
@@ -112,14 +116,13 @@ class SlowDiskTest {
   }
 
   @Test
-  void reader_of_a_busy_disk_gives_up_and_the_disk_is_not_blamed() throws Exception {
-    open(SHORT);
+  void reader_of_a_disk_that_is_too_busy_gives_up_and_holds_nothing() throws Exception {
+    open();
     holdUp();
     try (BlockLease lease = lease()) {
       CompletableFuture<Void> loaded = lease.load(0, lease.length());
-      assertThatThrownBy(loaded::get)
-          .isInstanceOf(ExecutionException.class)
-          .hasCauseInstanceOf(TimeoutException.class);
+      waitInQueueForTooLong();
+      assertThatThrownBy(loaded::get).hasMessageContaining("is busy");
     }
     answers.countDown();
     assertThat(disk().threads.finish(Duration.ofSeconds(30))).isTrue();
@@ -128,18 +131,18 @@ class SlowDiskTest {
     assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
   }
 
+  private void waitInQueueForTooLong() {
+    disk().threads.reads().advance(DEADLINE.plusSeconds(1));
+    disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
+  }
+
   @Test
-  void disk_that_answers_nobody_is_left_alone_at_the_second_look_and_its_readers_go()
-      throws Exception {
-    open(DEADLINE);
+  void disk_that_answers_nobody_is_left_alone_and_its_readers_go() throws Exception {
+    open();
     holdUp();
     try (BlockLease lease = lease()) {
       CompletableFuture<Void> waiting = lease.load(0, lease.length());
-      now.addAndGet(BEYOND_PATIENCE.toNanos());
-      disk().watch.look();
-      assertThat(disk().health.state())
-          .as("this process may have paused")
-          .isEqualTo(DiskState.HEALTHY);
+      disk().threads.reads().advance(BEYOND_PATIENCE);
       disk().watch.look();
       assertThat(disk().health.state()).isEqualTo(DiskState.SUSPECT);
       assertThatThrownBy(waiting::get).hasRootCauseInstanceOf(IOException.class);
@@ -148,65 +151,82 @@ class SlowDiskTest {
   }
 
   @Test
-  void disk_that_answers_anybody_is_busy_and_no_more() throws Exception {
-    open(DEADLINE);
+  void disk_that_answers_anybody_is_busy_until_one_read_hangs() throws Exception {
+    open();
     holdUp();
-    now.addAndGet(BEYOND_PATIENCE.toNanos());
-    disk().watch.look();
+    answerOneReadAfter(BEYOND_PATIENCE);
+    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+    answerOneReadAfter(DEADLINE);
+    assertThat(disk().health.trouble()).contains("a read has not returned");
+  }
+
+  private void answerOneReadAfter(Duration wait) {
+    disk().threads.reads().advance(wait);
     disk().threads.reads().begins();
     disk().watch.look();
-    now.addAndGet(BEYOND_PATIENCE.dividedBy(2).toNanos());
-    disk().watch.look();
     disk().threads.reads().ends();
-    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
   }
 
-  @Test
-  void reads_that_hang_after_a_pause_of_this_process_hang_at_the_second_look() throws Exception {
-    open(DEADLINE);
-    holdUp();
-    now.addAndGet(DEADLINE.multipliedBy(2).toNanos());
-    disk().watch.look();
-    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
-    disk().watch.look();
-    assertThat(disk().health.state()).isEqualTo(DiskState.SUSPECT);
-  }
-
-  @Test
-  void reads_that_take_too_long_are_the_disks_fault() throws Exception {
-    open(SHORT);
-    try (BlockLease lease = lease()) {
-      while (disk().health.state() == DiskState.HEALTHY) {
-        isLoaded(lease);
-      }
-    }
-    assertThat(disk().health.trouble()).contains("not read within 25 ms");
-  }
-
-  @Test
-  void reads_that_take_too_long_while_this_process_paused_are_not_the_disks_fault()
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void threads_that_wait_for_a_processor_or_a_lock_are_no_fault_of_the_disk(boolean isRunnable)
       throws Exception {
-    open(SHORT);
+    open();
+    holdUp(
+        () -> {
+          while (isRunnable && answers.getCount() > 0) {
+            Thread.yield();
+          }
+          await(answers);
+        });
     try (BlockLease lease = lease()) {
-      while (isLoaded(lease)) {
-        // Until its work has taken too long: so does whatever follows.
+      CompletableFuture<Void> waiting = lease.load(0, lease.length());
+      for (int i = 0; i < BEYOND_PATIENCE.dividedBy(DiskWatch.INTERVAL); i++) {
+        now.addAndGet(DiskWatch.INTERVAL.toNanos());
+        disk().watch.look();
+        // Samples are apart, so that one short page fault is not seen by all of them.
+        LockSupport.parkNanos(2_000_000);
       }
-      now.addAndGet(ProcessPauses.REGULAR.multipliedBy(2).toNanos());
-      for (int i = 0; i < 100; i++) {
-        isLoaded(lease);
-      }
+      answers.countDown();
+      assertThat(waiting).as("no miss").succeedsWithin(Duration.ofSeconds(60));
     }
     assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
-    assertThat(disk().health.trouble()).isEmpty();
   }
 
-  private static boolean isLoaded(BlockLease lease) throws Exception {
-    return lease.load(0, lease.length()).handle((done, failure) -> failure == null).get();
+  @Test
+  void three_blocks_for_which_the_device_takes_too_long_make_the_disk_suspect() throws Exception {
+    open();
+    // To stop a load halfway: it finds no header here, and waits for the table to drop the block.
+    BlockKey key = TestBlocks.packedKey(1);
+    long fingerprint = FingerprintMap.of(key);
+    Place place = Place.packed(0, 0, 1000);
+    for (int i = 0; i < 3; i++) {
+      assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+      synchronized (disk().table) {
+        CompletableFuture<Void> loaded =
+            new StoredBlock(disk(), key, fingerprint, place).load(0, 1);
+        while (!isReadWaitingForTable()) {
+          Thread.yield();
+        }
+        disk().threads.reads().advance(BEYOND_PATIENCE);
+        disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
+        assertThat(loaded).isCompletedExceptionally();
+      }
+      while (disk().table.leases() > 0) {
+        Thread.yield();
+      }
+    }
+    assertThat(disk().health.trouble()).contains("the device took more than 10000 ms");
+  }
+
+  private static boolean isReadWaitingForTable() {
+    return Thread.getAllStackTraces().values().stream()
+        .anyMatch(stack -> stack.length > 0 && stack[0].getMethodName().equals("dropCorrupt"));
   }
 
   @Test
   void old_flaw_is_forgotten_once_the_disk_reads_well() throws Exception {
-    open(DEADLINE);
+    open();
     FailedRead flaw = new FailedRead(path, 0, 4096); // A directory: it can be opened, not read.
     failReads(2, flaw);
     assertThat(disk().watch.lastFailedRead()).as("borne").isNull();
@@ -232,8 +252,8 @@ class SlowDiskTest {
   }
 
   @Test
-  void whoever_waited_in_vain_spares_others_the_wait_for_seconds() throws Exception {
-    open(SHORT);
+  void a_reader_who_waited_in_vain_spares_others_the_wait_for_seconds() throws Exception {
+    open();
     disk().upkeep.tend();
     DiskFile file = disk().files.of(0);
     file.dropPages(0, file.size());
@@ -241,7 +261,9 @@ class SlowDiskTest {
     try (BlockLease lease = lease()) {
       assumeTrue(!lease.isInPageCache(0, 1), "this file system keeps its files in memory");
       assertThat(lease.isWorthWaitingFor(0, 1)).isTrue();
-      assertThatThrownBy(lease.load(0, 1)::get).hasCauseInstanceOf(TimeoutException.class);
+      CompletableFuture<Void> loaded = lease.load(0, 1);
+      waitInQueueForTooLong();
+      assertThat(loaded).isCompletedExceptionally();
       assertThat(lease.isWorthWaitingFor(0, 1)).isFalse();
       now.addAndGet(Duration.ofSeconds(5).toNanos());
       assertThat(lease.isWorthWaitingFor(0, 1)).isTrue();

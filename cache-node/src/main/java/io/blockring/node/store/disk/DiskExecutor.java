@@ -8,46 +8,41 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 
 /**
  * The threads of one disk: platform threads, because blocked file I/O would hold the carriers of
  * virtual ones. Reads and writes have threads and a bounded queue each, so that neither starves the
  * other; what does not fit is refused at once.
  */
-public final class DiskThreads {
+public final class DiskExecutor {
   /**
    * Work for one thread.
    *
    * @param refused instead of {@code work}, should the disk fail while this waits
    */
-  private record Task(Runnable work, Runnable refused, UnderWay underWay) implements Runnable {
+  private record Task(Runnable work, Runnable refused, DeviceCalls calls) implements Runnable {
     @Override
     public void run() {
-      underWay.begins();
+      calls.begins();
       try {
         work.run();
       } finally {
-        underWay.ends();
+        calls.ends();
       }
     }
   }
 
   private final ThreadPoolExecutor readers;
   private final ThreadPoolExecutor writers;
-  private final UnderWay reads;
-  private final UnderWay writes;
+  private final DeviceCalls reads = new DeviceCalls();
+  private final DeviceCalls writes = new DeviceCalls();
   private final LongAdder shed = new LongAdder();
 
   /**
    * @param name of the disk, in the threads' names
    * @param queueBound tasks that may wait, for reads and for writes each
-   * @param nanoTime a monotonic clock
    */
-  public DiskThreads(
-      String name, int readThreads, int writeThreads, int queueBound, LongSupplier nanoTime) {
-    reads = new UnderWay(nanoTime);
-    writes = new UnderWay(nanoTime);
+  public DiskExecutor(String name, int readThreads, int writeThreads, int queueBound) {
     readers = pool(name + "-read-", readThreads, queueBound);
     writers = pool(name + "-write-", writeThreads, queueBound);
   }
@@ -89,12 +84,12 @@ public final class DiskThreads {
   }
 
   /** Reads that threads are busy with; a long one says how far it is by beginning again. */
-  public UnderWay reads() {
+  public DeviceCalls reads() {
     return reads;
   }
 
   /** Writes that threads are busy with. */
-  public UnderWay writes() {
+  public DeviceCalls writes() {
     return writes;
   }
 

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class DiskThreadsTest {
+class DiskExecutorTest {
 
   @Test
   void refuses_what_the_queue_cannot_hold_and_runs_the_rest() throws InterruptedException {
-    DiskThreads threads = new DiskThreads("disk-test", 1, 1, 3, System::nanoTime);
+    DiskExecutor threads = new DiskExecutor("disk-test", 1, 1, 3);
     CountDownLatch isStarted = new CountDownLatch(1);
     CountDownLatch mayGoOn = new CountDownLatch(1);
     AtomicInteger done = new AtomicInteger();
