@@ -8,7 +8,7 @@ import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockStore;
-import io.blockring.node.store.KeepAction;
+import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.ring.Ring;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.HandoffProgress;

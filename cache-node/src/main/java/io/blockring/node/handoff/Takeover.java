@@ -13,7 +13,7 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockStore;
-import io.blockring.node.store.KeepAction;
+import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.blockring.node.http.admin.MountPath;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockStore;
-import io.blockring.node.store.KeepAction;
+import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.node.store.StoreStatistics;
 import io.blockring.wire.v1.Figures;
 import java.util.List;

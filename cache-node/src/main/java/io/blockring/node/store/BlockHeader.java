@@ -5,6 +5,8 @@ import static io.blockring.client.namespace.Blocks.CELL_BYTES;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.Blocks;
 import io.blockring.client.namespace.Digest;
+import io.blockring.node.store.BlockWalk.BlockHome;
+import io.blockring.node.store.Place.Encoding;
 import io.blockring.node.store.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReferenceArray;

@@ -101,4 +101,54 @@ public interface BlockStore extends AutoCloseable {
     @Override
     void close();
   }
+
+  /** What an operator asks for blocks that are in a store. */
+  enum KeepAction {
+    /** Never evict it, whatever is read. */
+    PIN,
+    /** Treat it as any other of its mount again. */
+    UNPIN,
+    /** Forget it, unless it is pinned. */
+    EVICT;
+
+    /**
+     * At least this part of a disk is not pinned, so that what is not pinned can be read at all.
+     */
+    public static final int LEAST_UNPINNED_SHARE = 8;
+  }
+
+  /**
+   * What became of blocks for which a {@link KeepAction} was asked.
+   *
+   * @param done as asked, now or before
+   * @param doneBytes of these
+   * @param absent not in the store
+   * @param refused no room to pin it, or pinned and so not evicted
+   * @param reason of the first refusal, with values and limits; empty without one
+   */
+  record KeepCounts(int done, long doneBytes, int absent, int refused, String reason) {
+    public static final KeepCounts NONE = new KeepCounts(0, 0, 0, 0, "");
+
+    static KeepCounts ofDone(int bytes) {
+      return new KeepCounts(1, bytes, 0, 0, "");
+    }
+
+    static KeepCounts ofAbsent() {
+      return new KeepCounts(0, 0, 1, 0, "");
+    }
+
+    static KeepCounts ofRefused(String reason) {
+      return new KeepCounts(0, 0, 0, 1, reason);
+    }
+
+    /** Both together. */
+    public KeepCounts plus(KeepCounts other) {
+      return new KeepCounts(
+          done + other.done,
+          doneBytes + other.doneBytes,
+          absent + other.absent,
+          refused + other.refused,
+          reason.isEmpty() ? other.reason : reason);
+    }
+  }
 }

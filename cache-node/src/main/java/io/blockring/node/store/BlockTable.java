@@ -1,6 +1,8 @@
 package io.blockring.node.store;
 
 import io.blockring.client.namespace.MountId;
+import io.blockring.node.store.BlockStore.KeepCounts;
+import io.blockring.node.store.Place.Encoding;
 import io.blockring.node.store.SlotTable.State;
 import io.blockring.node.store.eviction.Eviction;
 import java.time.Duration;

@@ -1,9 +1,17 @@
 package io.blockring.node.store;
 
 import io.blockring.client.namespace.BlockKey;
+import io.blockring.client.namespace.MountId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Goes once through the blocks of a store, pinned ones first, then those that were used most of
@@ -19,8 +27,8 @@ public final class BlockWalk {
   /**
    * @param hasAllDisks whether these are all that the store has
    */
-  BlockWalk(List<DiskWalk> disks, boolean hasAllDisks) {
-    this.disks = disks;
+  BlockWalk(List<Disk> disks, boolean hasAllDisks) {
+    this.disks = disks.stream().map(DiskWalk::new).toList();
     this.hasAllDisks = hasAllDisks;
   }
 
@@ -45,4 +53,108 @@ public final class BlockWalk {
 
   /** A block that is kept, as its header names it. */
   public record KeptBlock(BlockKey key, int length, BlockHome home, boolean isPinned) {}
+
+  /** A {@link BlockWalk} of one disk. */
+  private static final class DiskWalk {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskWalk.class);
+
+    private final Disk disk;
+    private final byte[] heat;
+
+    /** Slots with blocks, hottest first. */
+    private final int[] order;
+
+    private final Deque<KeptBlock> ready = new ArrayDeque<>();
+    private int next;
+    private boolean hasFailed;
+
+    DiskWalk(Disk disk) {
+      this.disk = disk;
+      this.heat = disk.table.heat();
+      this.order = order(heat);
+    }
+
+    /** Of the next block; 0 when there is none. */
+    int heat() {
+      if (!ready.isEmpty()) {
+        return heat[order[next - 1]];
+      }
+      return next < order.length ? heat[order[next]] : 0;
+    }
+
+    /** Null when what was in the slot is gone, or nothing is left. */
+    @Nullable KeptBlock next() {
+      if (ready.isEmpty() && next < order.length) {
+        read(order[next++]);
+      }
+      return ready.poll();
+    }
+
+    boolean hasReadAll() {
+      return !hasFailed;
+    }
+
+    private void read(int slot) {
+      if (disk.table.isClosed() || !disk.health.isReadable()) {
+        hasFailed = true;
+        return;
+      }
+      List<IndexRecord> blocks = disk.table.holdBlocks(slot);
+      if (blocks.isEmpty()) {
+        return;
+      }
+      ByteBuffer header = disk.buffers.take();
+      try {
+        for (IndexRecord block : blocks) {
+          read(block, header.clear().limit(BlockHeader.FIXED_BYTES));
+        }
+      } catch (IOException e) {
+        hasFailed = true;
+        // Whoever reads the block itself finds out, and the disk is judged by that.
+        LOG.debug("{}: headers of slot {} cannot be read: {}", disk, slot, e.getMessage());
+      } finally {
+        disk.buffers.giveBack(header);
+        disk.table.release(blocks.getFirst().place());
+      }
+    }
+
+    private void read(IndexRecord block, ByteBuffer header) throws IOException {
+      Place place = block.place();
+      disk.files.of(place.slot()).read(header, disk.files.headerPosition(place));
+      BlockKey key = BlockHeader.key(header.flip());
+      if (key != null && FingerprintMap.of(key) == block.fingerprint()) {
+        boolean isPinned = Tenants.isPinned(block.tenant());
+        ready.add(new KeptBlock(key, place.length(), BlockHeader.home(header), isPinned));
+      }
+    }
+
+    private static int[] order(byte[] heat) {
+      return IntStream.range(0, heat.length)
+          .filter(slot -> heat[slot] > 0)
+          .mapToLong(slot -> (long) (Byte.MAX_VALUE - heat[slot]) << Integer.SIZE | slot)
+          .sorted()
+          .mapToInt(sorted -> (int) sorted)
+          .toArray();
+    }
+  }
+
+  /**
+   * Where in the cluster a block belongs: enough to hand it to its owner without knowing the key it
+   * is of, whose names are not on the disk.
+   *
+   * @param placementHash its top bits are its slot
+   * @param mount the first 8 bytes of the mount's id; 0 where nothing is known
+   */
+  public record BlockHome(long placementHash, long mount) {
+    /** Of blocks that were written before homes were. */
+    static final BlockHome UNKNOWN = new BlockHome(0, 0);
+
+    static BlockHome of(MountId mount, long placementHash) {
+      return new BlockHome(placementHash, mount.digest().high());
+    }
+
+    public boolean isKnown() {
+      return mount != 0;
+    }
+  }
 }

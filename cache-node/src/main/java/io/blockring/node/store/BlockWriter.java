@@ -2,7 +2,9 @@ package io.blockring.node.store;
 
 import io.blockring.client.compression.Lz4;
 import io.blockring.client.namespace.BlockKey;
+import io.blockring.node.store.BlockWalk.BlockHome;
 import io.blockring.node.store.MountKeeping.Compression;
+import io.blockring.node.store.Place.Encoding;
 import io.blockring.node.store.disk.DiskFile;
 import io.blockring.node.store.disk.KernelException;
 import io.blockring.node.store.eviction.Eviction;

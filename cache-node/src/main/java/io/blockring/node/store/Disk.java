@@ -2,15 +2,19 @@ package io.blockring.node.store;
 
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.MountId;
+import io.blockring.node.store.BlockWalk.BlockHome;
+import io.blockring.node.store.StoreSettings.Budget;
 import io.blockring.node.store.StoreSettings.DiskSettings;
 import io.blockring.node.store.disk.Directory;
 import io.blockring.node.store.disk.DiskExecutor;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +49,7 @@ final class Disk implements AutoCloseable {
   final BlockHeader.Recent headers = new BlockHeader.Recent();
 
   final BlockWriter writer;
-  final Pins pins;
+  final DiskPins pins;
   final Upkeep upkeep;
   final Scrub scrub;
 
@@ -97,7 +101,7 @@ final class Disk implements AutoCloseable {
             name, settings.readThreads(), settings.writeThreads(), settings.queueBound());
     this.watch = new DiskWatch(this);
     this.writer = new BlockWriter(this);
-    this.pins = new Pins(this);
+    this.pins = new DiskPins(this);
     this.upkeep = new Upkeep(this, nanoTime, name + "-flush");
     this.scrub = new Scrub(this, name + "-scrub");
     upkeep.thread.start();
@@ -288,6 +292,77 @@ final class Disk implements AutoCloseable {
       }
     } catch (IOException e) {
       LOG.warn("{}: closing failed: {}", this, e.getMessage());
+    }
+  }
+
+  /**
+   * Direct buffers for headers and cells on their way. Not per thread: virtual threads are many.
+   * What does not fit back into the pool is left to the collector.
+   */
+  static final class ScratchBuffers {
+    /** Holds the largest header, and is a multiple of a cell. */
+    static final int BYTES = 128 * 1024;
+
+    private static final int POOLED = 64;
+
+    private final ArrayBlockingQueue<ByteBuffer> pool = new ArrayBlockingQueue<>(POOLED);
+
+    /** A cleared buffer, the caller's until {@link #giveBack}. */
+    ByteBuffer take() {
+      @Nullable ByteBuffer pooled = pool.poll();
+      return pooled == null ? ByteBuffer.allocateDirect(BYTES) : pooled.clear();
+    }
+
+    void giveBack(ByteBuffer buffer) {
+      pool.offer(buffer);
+    }
+  }
+
+  /**
+   * What a disk's budget buys. Slots, their headers and the index at its largest fit into it.
+   *
+   * @param indexBytes set aside for the index; while it is rewritten there are two
+   */
+  record Capacity(long budgetBytes, long indexBytes, int slots, int maxBlocks) {
+    private static final int INDEX_SHARE = 32;
+    private static final long MIN_INDEX_BYTES = 1 << 20;
+
+    /** Three records and a share of their pages: the index, twice as long as needed, and a copy. */
+    private static final int INDEX_BYTES_PER_BLOCK = 100;
+
+    private static final int MIN_SLOTS = 4;
+
+    /**
+     * @param totalBytes of the file system
+     */
+    static Capacity of(DiskSettings disk, StoreSettings settings, long totalBytes) {
+      long budget =
+          switch (disk.budget()) {
+            case Budget.Bytes given -> given.bytes();
+            case Budget.Percent share -> totalBytes / 100 * share.percent();
+          };
+      long mostNeeded =
+          MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
+      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), mostNeeded);
+      long perSlot = settings.slotBytes() + (long) SlotFiles.headerBytes(settings.slotBytes());
+      long slots = Math.min((budget - index) / perSlot, SmallBlocks.SLOT_LIMIT - 1);
+      if (slots < MIN_SLOTS) {
+        throw new IllegalArgumentException(
+            "store: the budget of %s is %d bytes, must be at least %d (%d slots of %d bytes and the index)"
+                .formatted(
+                    disk.path(),
+                    budget,
+                    MIN_SLOTS * perSlot + MIN_INDEX_BYTES,
+                    MIN_SLOTS,
+                    settings.slotBytes()));
+      }
+      long maxBlocks = Math.min(settings.maxBlocksPerDisk(), index / INDEX_BYTES_PER_BLOCK);
+      return new Capacity(budget, index, (int) slots, (int) maxBlocks);
+    }
+
+    /** Whether an index of this length, naming so many blocks, should be rewritten. */
+    boolean isWorthRewriting(long indexLength, int blocks) {
+      return indexLength > Math.max(indexBytes / 3, 2L * IndexRecord.BYTES * blocks);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.store;
 
 import io.blockring.client.namespace.MountId;
+import io.blockring.node.store.DiskWatch.DiskTrial;
 import io.blockring.node.store.StoreSettings.DiskSettings;
 import io.blockring.node.store.disk.Directory;
 import java.io.IOException;

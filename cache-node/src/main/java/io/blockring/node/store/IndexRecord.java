@@ -1,5 +1,6 @@
 package io.blockring.node.store;
 
+import io.blockring.node.store.Place.Encoding;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

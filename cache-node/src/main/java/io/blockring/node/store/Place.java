@@ -1,5 +1,7 @@
 package io.blockring.node.store;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Where a block is on its disk, and how.
  *
@@ -28,5 +30,35 @@ record Place(int slot, int offset, int length, boolean isSmall, Encoding encodin
   /** What a block of this length, stored as so many bytes, takes of its region. */
   static int recordBytes(int length, int storedBytes) {
     return (BlockHeader.bytes(length) + storedBytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES;
+  }
+
+  /** How a block's bytes lie on the disk; a byte in headers and index records. */
+  enum Encoding {
+    /** As they are. */
+    PLAIN(0),
+    /** In {@link Pieces}, each compressed by itself. */
+    LZ4(1);
+
+    private static final Encoding[] ALL = values();
+
+    private final byte number;
+
+    Encoding(int number) {
+      this.number = (byte) number;
+    }
+
+    byte number() {
+      return number;
+    }
+
+    /** Null when this build does not know it. */
+    static @Nullable Encoding of(byte number) {
+      for (Encoding encoding : ALL) {
+        if (encoding.number == number) {
+          return encoding;
+        }
+      }
+      return null;
+    }
   }
 }

@@ -190,7 +190,7 @@ public final class SsdBlockStore implements BlockStore {
   @Override
   public BlockWalk walk() {
     List<Disk> open = disks;
-    return new BlockWalk(open.stream().map(DiskWalk::new).toList(), open.size() == bays.size());
+    return new BlockWalk(open, open.size() == bays.size());
   }
 
   @Override

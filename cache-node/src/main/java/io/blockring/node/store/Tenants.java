@@ -1,6 +1,7 @@
 package io.blockring.node.store;
 
 import io.blockring.client.namespace.MountId;
+import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.node.store.eviction.Eviction;
 import io.blockring.node.store.eviction.Eviction.Share;
 import java.time.Duration;

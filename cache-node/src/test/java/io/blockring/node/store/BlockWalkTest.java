@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.node.store.BlockStore.DropReason;
+import io.blockring.node.store.BlockStore.KeepAction;
+import io.blockring.node.store.BlockWalk.BlockHome;
 import io.blockring.node.store.BlockWalk.KeptBlock;
+import io.blockring.node.store.Disk.ScratchBuffers;
+import io.blockring.node.store.Place.Encoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

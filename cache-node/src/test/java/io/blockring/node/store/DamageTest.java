@@ -3,6 +3,7 @@ package io.blockring.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.namespace.BlockKey;
+import io.blockring.node.store.IndexLog.IndexPage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -3,6 +3,7 @@ package io.blockring.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.namespace.BlockKey;
+import io.blockring.node.store.BlockStore.KeepAction;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.SplittableRandom;

@@ -2,6 +2,7 @@ package io.blockring.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.node.store.IndexLog.IndexPage;
 import io.blockring.node.store.StoreSettings.DiskSettings;
 import io.blockring.node.store.disk.Directory;
 import java.io.IOException;

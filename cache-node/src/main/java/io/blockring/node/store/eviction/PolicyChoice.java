@@ -1,5 +1,6 @@
 package io.blockring.node.store.eviction;
 
+import io.blockring.node.store.eviction.SegmentedOrder.Policy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,7 @@ package io.blockring.node.store.eviction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.node.store.eviction.SegmentedOrder.Policy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -3,13 +3,15 @@ package io.blockring.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.namespace.BlockKey;
+import io.blockring.node.store.BlockStore.KeepAction;
+import io.blockring.node.store.BlockStore.KeepCounts;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What is pinned stays, whatever is read, until it is unpinned. */
-class PinsTest {
+class DiskPinsTest {
   private static final int SLOT = TestBlocks.SLOT_BYTES;
   private static final int SLOTS = 14;
   private static final int SMALL = 20_000;

@@ -1,7 +1,10 @@
 package io.blockring.node.store;
 
 import io.blockring.client.namespace.BlockKey;
+import io.blockring.node.store.BlockStore.KeepCounts;
+import io.blockring.node.store.BlockWalk.BlockHome;
 import io.blockring.node.store.MountKeeping.Compression;
+import io.blockring.node.store.Place.Encoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ExecutionException;
@@ -13,13 +16,13 @@ import java.util.concurrent.TimeoutException;
  * only changes hands; one in a region, beside others, is written anew in a region of the other
  * share, so that nothing is pinned with it.
  */
-final class Pins {
+final class DiskPins {
   private static final int SLOTS_AT_ONCE = 64;
 
   private final Disk disk;
   private final BlockTable table;
 
-  Pins(Disk disk) {
+  DiskPins(Disk disk) {
     this.disk = disk;
     this.table = disk.table;
   }
