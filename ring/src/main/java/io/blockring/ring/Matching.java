@@ -1,10 +1,13 @@
 package io.blockring.ring;
 
+import java.math.BigInteger;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,5 +123,129 @@ final class Matching {
       }
     }
     return times;
+  }
+
+  /**
+   * What the matching found. The arrays are not copied: nobody writes to them from here on.
+   *
+   * @param owners racer per slot; all 0 if there is no racer
+   * @param counts slots per racer
+   * @param caps the most slots each racer may own
+   * @param refusesAfter per racer, the time of the latest slot it owns if it is at its cap: it
+   *     would refuse later ones; {@link Race#NEVER} below the cap
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared; the arrays are the point.
+  record Assignment(char[] owners, int[] counts, int[] caps, long[] refusesAfter) {
+
+    /** Without any racer: every entry of the table is 0. */
+    static Assignment empty(int slots) {
+      return new Assignment(new char[slots], new int[0], new int[0], new long[0]);
+    }
+
+    boolean wouldRefuse(long arrival) {
+      return Race.timeOf(arrival) > refusesAfter[Race.racerOf(arrival)];
+    }
+  }
+
+  /**
+   * The slots a full racer holds, the one it arrives at latest on top: a binary heap by time, then
+   * slot. Not thread-safe.
+   */
+  private static final class HeldSlots {
+
+    private long[] times;
+    private int[] slots;
+    private int size;
+
+    HeldSlots(int expectedSize) {
+      times = new long[expectedSize];
+      slots = new int[expectedSize];
+    }
+
+    int size() {
+      return size;
+    }
+
+    long latestTime() {
+      return times[0];
+    }
+
+    void add(long time, int slot) {
+      if (size == times.length) {
+        times = Arrays.copyOf(times, size * 2 + 1);
+        slots = Arrays.copyOf(slots, size * 2 + 1);
+      }
+      int at = size++;
+      while (at > 0 && isLater(time, slot, (at - 1) / 2)) {
+        move((at - 1) / 2, at);
+        at = (at - 1) / 2;
+      }
+      put(time, slot, at);
+    }
+
+    /** Lets go of the latest slot and returns it. */
+    int removeLatest() {
+      int removed = slots[0];
+      size--;
+      long time = times[size];
+      int slot = slots[size];
+      int at = 0;
+      for (int child = 1; child < size; child = 2 * at + 1) {
+        if (child + 1 < size && isLater(times[child + 1], slots[child + 1], child)) {
+          child++;
+        }
+        if (isLater(time, slot, child)) {
+          break;
+        }
+        move(child, at);
+        at = child;
+      }
+      put(time, slot, at);
+      return removed;
+    }
+
+    private boolean isLater(long time, int slot, int than) {
+      return time > times[than] || (time == times[than] && slot > slots[than]);
+    }
+
+    private void move(int from, int to) {
+      times[to] = times[from];
+      slots[to] = slots[from];
+    }
+
+    private void put(long time, int slot, int at) {
+      times[at] = time;
+      slots[at] = slot;
+    }
+  }
+
+  /**
+   * How many slots each racer may own, in exact integers: {@code floor(slots · weight · (1 + ε) ÷
+   * total weight)}, at least 1. Where rounding down leaves fewer places than slots, the largest
+   * remainders get one more; ties go to the lower index.
+   */
+  static int[] caps(int slots, int epsilonPpm, int[] weights) {
+    long total = Arrays.stream(weights).asLongStream().sum();
+    BigInteger scale = BigInteger.valueOf(RingParameters.ONE_IN_PPM + epsilonPpm);
+    BigInteger divisor =
+        BigInteger.valueOf(total).multiply(BigInteger.valueOf(RingParameters.ONE_IN_PPM));
+    int[] caps = new int[weights.length];
+    BigInteger[] remainders = new BigInteger[weights.length];
+    long places = 0;
+    for (int racer = 0; racer < weights.length; racer++) {
+      BigInteger[] share =
+          BigInteger.valueOf((long) slots * weights[racer])
+              .multiply(scale)
+              .divideAndRemainder(divisor);
+      caps[racer] = Math.max(1, share[0].intValueExact());
+      remainders[racer] = share[1];
+      places += caps[racer];
+    }
+    IntStream.range(0, weights.length)
+        .boxed()
+        .sorted(Comparator.comparing((Integer racer) -> remainders[racer]).reversed())
+        .limit(Math.max(0, slots - places))
+        .forEach(racer -> caps[racer]++);
+    return caps;
   }
 }

@@ -1,5 +1,7 @@
 package io.blockring.ring;
 
+import io.blockring.ring.FirstChoices.RacerChange;
+import io.blockring.ring.Matching.Assignment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -52,7 +54,7 @@ public final class Ring {
       this.assignment = Assignment.empty(parameters.slotCount());
       this.answers = List.of(Optional.empty());
     } else {
-      int[] caps = Caps.of(parameters.slotCount(), parameters.epsilonPpm(), weights);
+      int[] caps = Matching.caps(parameters.slotCount(), parameters.epsilonPpm(), weights);
       this.choices = choicesAfter(before, racers, race);
       this.assignment = Matching.of(race, caps, choices);
       this.answers = racers.members().stream().map(Optional::of).toList();

@@ -30,7 +30,7 @@ final class SegmentPool {
     return segments;
   }
 
-  /** A free segment with one holder, or null when all are in use. */
+  /** A free segment with one reference, or null when all are in use. */
   synchronized @Nullable Segment take() {
     int number;
     if (freeCount > 0) {
@@ -63,31 +63,31 @@ final class SegmentPool {
     return Math.max(1, SLAB_BYTES / segmentBytes);
   }
 
-  /** Bytes that go back to the pool when their last holder has let go. */
+  /** Bytes that go back to the pool when their last reference is released. */
   final class Segment {
     private final int number;
     private final ByteBuffer bytes;
-    private final AtomicInteger holders = new AtomicInteger(1);
+    private final AtomicInteger references = new AtomicInteger(1);
 
     private Segment(int number, ByteBuffer bytes) {
       this.number = number;
       this.bytes = bytes;
     }
 
-    /** False when the last holder has let go: the bytes may be another block's by now. */
+    /** False when the last reference was released: the bytes may be another block's by now. */
     boolean hold() {
-      int now = holders.get();
+      int now = references.get();
       while (now > 0) {
-        if (holders.compareAndSet(now, now + 1)) {
+        if (references.compareAndSet(now, now + 1)) {
           return true;
         }
-        now = holders.get();
+        now = references.get();
       }
       return false;
     }
 
     void letGo() {
-      if (holders.decrementAndGet() == 0) {
+      if (references.decrementAndGet() == 0) {
         giveBack(number);
       }
     }

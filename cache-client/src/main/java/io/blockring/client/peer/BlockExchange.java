@@ -100,13 +100,15 @@ final class BlockExchange {
     long firstNanos = sinceSentNanos();
     head.requireAbout(cells, scope.traceId());
     head.requireRange(cells);
+    ReplyBody body = new ReplyBody(connection, delivery, cells, head.tier(), counters);
     if (head.isResident()) {
-      takeResident(head, firstNanos, usual);
+      head.requireLength(BlockWire.residentBytes(cells.length()));
+      takeResident(body, firstNanos, usual);
       isReplyWhole = true;
       return new Answer.Complete();
     }
     head.requireLength(BlockWire.fillingBytes(cells.length(), head.heartbeats()));
-    Trouble trouble = new FillingBody(connection, delivery, cells, head, counters).take();
+    Trouble trouble = body.takeFilling(head.heartbeats());
     if (trouble != null && trouble.refusal() == Refusal.LAGGED) {
       throw new PeerFault(PeerFault.Kind.LAGGED, peer + ": " + trouble.message());
     }
@@ -114,13 +116,12 @@ final class BlockExchange {
     return trouble == null ? new Answer.Complete() : trouble.toAnswer(peer);
   }
 
-  private void takeResident(ReplyHead head, long firstNanos, PeerLatencies.Usual usual)
+  private void takeResident(ReplyBody body, long firstNanos, PeerLatencies.Usual usual)
       throws PeerFault, IOException {
-    head.requireLength(BlockWire.residentBytes(cells.length()));
     boolean isForReader = scope.trafficClass().isForReader();
     connection.expect(isForReader ? usual : PeerLatencies.Usual.UNKNOWN);
     try {
-      new ResidentBody(connection, delivery, cells, head.tier()).take();
+      body.takeResident();
     } catch (PeerFault fault) {
       if (isForReader && fault.kind() == PeerFault.Kind.SLOW) {
         latencies.brokeOff(peer, firstNanos, connection.waitedNanos(), connection.receivedBytes());
@@ -128,7 +129,7 @@ final class BlockExchange {
       throw fault;
     }
     if (isForReader) {
-      // Whatever else moves gives way to readers: its latency says nothing of the peer.
+      // Other traffic has a lower priority: its latency says nothing of the peer.
       latencies.waited(peer, firstNanos, connection.waitedNanos(), connection.receivedBytes());
     }
   }

@@ -5,8 +5,8 @@ import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Blocks;
 
 /**
- * The words and the arithmetic of the block port, shared by both sides. The whole wire is told in
- * {@code docs/design/block-port.md}.
+ * The words and the arithmetic of the block port, shared by both sides. The whole wire is described
+ * in {@code docs/design/block-port.md}.
  */
 public final class BlockWire {
   /** Where blocks are: followed by mount id, block index and key, each after a slash. */
@@ -109,11 +109,11 @@ public final class BlockWire {
 
   /**
    * A waiting verified reader sees a keep-alive after this long, then every {@link
-   * #NEXT_SIGN_MILLIS}.
+   * #KEEP_ALIVE_MILLIS}.
    */
-  public static final int FIRST_SIGN_MILLIS = 50;
+  public static final int FIRST_KEEP_ALIVE_MILLIS = 50;
 
-  public static final int NEXT_SIGN_MILLIS = 200;
+  public static final int KEEP_ALIVE_MILLIS = 200;
 
   private BlockWire() {}
 
@@ -170,7 +170,7 @@ public final class BlockWire {
 
   /** Empty frames that keep a reader patient for this long, so that the reply's length is known. */
   public static int heartbeats(long remainingMillis) {
-    return (int) (Math.min(remainingMillis, MAX_DEADLINE_MILLIS) / NEXT_SIGN_MILLIS) + 2;
+    return (int) (Math.min(remainingMillis, MAX_DEADLINE_MILLIS) / KEEP_ALIVE_MILLIS) + 2;
   }
 
   /** Value of Range for a part of a block. */

@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
@@ -37,19 +38,48 @@ final class HedgedRequest {
     }
   }
 
-  /** The reply is here, or its peer has said that it fills: returns whether that came first. */
+  /** The reply is here, or its peer has reported a fill: returns whether that came first. */
   boolean settles() {
     return state.compareAndSet(State.WAITING, State.SETTLED)
         || state.compareAndSet(State.LOOKING, State.SETTLED)
         || state.get() == State.SETTLED;
   }
 
-  /** Somebody else has the block: returns whether the reader shall go there. */
+  /** Somebody else has the block: returns whether the reader should go there. */
   boolean leaves() {
     return state.compareAndSet(State.LOOKING, State.LEFT);
   }
 
   boolean hasLeft() {
     return state.get() == State.LEFT;
+  }
+
+  /**
+   * Lets one read in 25 cost a second request, and a few more at once after a quiet time: in a
+   * cluster that is slow all over, hedged requests would only be more load. Safe for many threads.
+   */
+  static final class Budget {
+    private static final int READS_FOR_ONE = 25;
+    private static final int MOST_AT_ONCE = 8;
+
+    private final AtomicInteger reads = new AtomicInteger(MOST_AT_ONCE * READS_FOR_ONE);
+
+    /** A read began. */
+    void read() {
+      if (reads.get() < MOST_AT_ONCE * READS_FOR_ONE) {
+        reads.incrementAndGet();
+      }
+    }
+
+    /** Takes one if there is one. */
+    boolean allowsOne() {
+      return reads.getAndUpdate(had -> had >= READS_FOR_ONE ? had - READS_FOR_ONE : had)
+          >= READS_FOR_ONE;
+    }
+
+    /** For a request that is made in any case: others have to wait for it. */
+    void takeOne() {
+      reads.addAndGet(-READS_FOR_ONE);
+    }
   }
 }

@@ -18,7 +18,7 @@ interface PeerChannel extends AutoCloseable {
 
   boolean isOpen();
 
-  /** At once, whoever waits in it. */
+  /** Closes at once, even while a thread waits in it. */
   @Override
   void close() throws IOException;
 

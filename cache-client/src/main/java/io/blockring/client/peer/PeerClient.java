@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  * and every wait has an end: the peer's silence or the reader's deadline, whichever comes first.
  */
 public final class PeerClient implements AutoCloseable {
-  /** A reading thread tells of a ring that is not the one it asked with. Must return soon. */
+  /** Called on a reading thread when a reply names another ring. Must return soon. */
   @FunctionalInterface
   public interface OtherRing {
     void seen(PeerAddress peer, String fingerprint);
   }
 
-  /** A try of a peer that is left alone reads so many bytes at most. */
+  /** A try of a peer that is left alone reads this many bytes at most. */
   private static final int PROBE_BYTES = 64 * 1024;
 
   private final PeerSettings settings;
@@ -47,7 +47,7 @@ public final class PeerClient implements AutoCloseable {
   private final PeerHealth health;
   private final PeerLatencies latencies;
   private final Spreads spreads = new Spreads(System::nanoTime);
-  private final HedgeBudget hedges = new HedgeBudget();
+  private final HedgedRequest.Budget hedges = new HedgedRequest.Budget();
   private final PeerNames names = new PeerNames();
   private final Watchdog watchdog;
   private final ConcurrentMap<PeerAddress, PeerConnections> forReaders = new ConcurrentHashMap<>();
@@ -104,18 +104,18 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * The members of a line in the order to ask them for a block: of the first few, which are as good
-   * as one another, those in the same zone come first, and of them whoever has fewer of our
-   * requests, by chance where that is the same; then the others; then those who are left alone.
+   * Sorts candidates in the order to ask them. The owners come first: those in this zone, then
+   * those with the fewest of our requests, ties by chance. Members that are left alone come last.
    *
-   * @param equals how many at the front of the line keep the block
+   * @param equals how many of the first candidates own the block
    */
-  public List<Routes.Member> inOrder(List<Routes.Member> line, int equals, BlockRange range) {
-    if (equals == 1 || line.size() < 2) {
-      return wellFirst(line, range);
+  public List<Routes.Member> inOrder(List<Routes.Member> candidates, int equals, BlockRange range) {
+    if (equals == 1 || candidates.size() < 2) {
+      return wellFirst(candidates, range);
     }
     record Ranked(Routes.Member member, boolean isFar, int inFlight) {}
-    List<Routes.Member> front = new ArrayList<>(line.subList(0, Math.min(equals, line.size())));
+    List<Routes.Member> front =
+        new ArrayList<>(candidates.subList(0, Math.min(equals, candidates.size())));
     Collections.shuffle(front, ThreadLocalRandom.current());
     List<Routes.Member> ordered =
         front.stream()
@@ -123,13 +123,13 @@ public final class PeerClient implements AutoCloseable {
             .sorted(Comparator.comparing(Ranked::isFar).thenComparing(Ranked::inFlight))
             .map(Ranked::member)
             .collect(Collectors.toCollection(ArrayList::new));
-    ordered.addAll(line.subList(front.size(), line.size()));
+    ordered.addAll(candidates.subList(front.size(), candidates.size()));
     return wellFirst(ordered, range);
   }
 
   /**
    * Whether to peek at a member before the bucket is asked: one that is slow takes longer than
-   * that. It is tried now and then, as those in a line are.
+   * that. It is tried now and then, as candidates are.
    */
   public boolean isWorthAPeek(Routes.Member member, BlockRange range) {
     PeerAddress peer = addressOf(member);
@@ -147,21 +147,21 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Puts those who are left alone at the end of a line. Now and then, beside the reader, a part of
-   * what they would have been asked for is asked of them, to learn whether they are well again.
+   * Puts those who are left alone last. Now and then, beside the reader, a part of what they would
+   * have been asked for is asked of them, to learn whether they are well again.
    */
-  private List<Routes.Member> wellFirst(List<Routes.Member> line, BlockRange range) {
+  private List<Routes.Member> wellFirst(List<Routes.Member> candidates, BlockRange range) {
     List<Routes.Member> last = new ArrayList<>(0);
-    for (Routes.Member member : line) {
+    for (Routes.Member member : candidates) {
       if (!member.isSelf() && health.isLeftAlone(addressOf(member))) {
         last.add(member);
       }
     }
-    if (last.isEmpty() || last.size() == line.size()) {
-      return line; // When nobody else is there, the reader itself is the try.
+    if (last.isEmpty() || last.size() == candidates.size()) {
+      return candidates; // When nobody else is there, the reader itself is the try.
     }
     last.forEach(member -> probeIfDue(addressOf(member), range));
-    List<Routes.Member> ordered = new ArrayList<>(line);
+    List<Routes.Member> ordered = new ArrayList<>(candidates);
     ordered.removeAll(last);
     ordered.addAll(last);
     return ordered;
@@ -402,7 +402,7 @@ public final class PeerClient implements AutoCloseable {
     }
   }
 
-  private void tellOfOtherRing(PeerAddress peer, String theirs, String ours) {
+  private void reportOtherRing(PeerAddress peer, String theirs, String ours) {
     if (!theirs.isEmpty() && !theirs.equals(ours)) {
       otherRing.seen(peer, theirs);
     }
@@ -483,7 +483,7 @@ public final class PeerClient implements AutoCloseable {
         Answer answer = exchange.run(question, isMember, isSuspect, hasOthers);
         health.answered(peer);
         spreads.said(range, exchange.spread());
-        tellOfOtherRing(peer, exchange.ring(), question.ringFingerprint());
+        reportOtherRing(peer, exchange.ring(), question.ringFingerprint());
         return answer;
       } catch (PeerFault fault) {
         if (fault.kind() == PeerFault.Kind.ELSEWHERE) {
@@ -519,7 +519,7 @@ public final class PeerClient implements AutoCloseable {
       return null;
     }
 
-    /** From whom a late peer was left for; when that fails too, the line goes on. */
+    /** Reads from the peer that the hedged request found. If that fails, the next tier is asked. */
     private Answer fromElsewhere(PeerAddress other) throws IOException {
       counters.leftLate.increment();
       Question peek =

@@ -31,7 +31,7 @@ final class PeerConnection implements Watchdog.Watched {
   private final SocketChannel socket;
   private PeerChannel channel;
   private final Watchdog watchdog;
-  private final PeerConnections.PeerSigns signs;
+  private final PeerConnections pool;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BlockWire.MAX_HEAD_BYTES).limit(0);
   private final AtomicLong overdueAt = new AtomicLong(NOT_WAITING);
   private ByteBuffer scratch = ByteBuffer.allocate(0);
@@ -49,9 +49,9 @@ final class PeerConnection implements Watchdog.Watched {
       PeerSettings settings,
       SocketChannel socket,
       Watchdog watchdog,
-      PeerConnections.PeerSigns signs,
+      PeerConnections pool,
       ReadScope scope) {
-    this.signs = signs;
+    this.pool = pool;
     this.peer = peer;
     this.settings = settings;
     this.socket = socket;
@@ -66,7 +66,7 @@ final class PeerConnection implements Watchdog.Watched {
       PeerSettings settings,
       PeerCredentials credentials,
       Watchdog watchdog,
-      PeerConnections.PeerSigns signs,
+      PeerConnections pool,
       ReadScope scope)
       throws PeerFault {
     SocketChannel socket;
@@ -75,8 +75,8 @@ final class PeerConnection implements Watchdog.Watched {
     } catch (IOException e) {
       throw new PeerFault(PeerFault.Kind.GIVEN_UP, "no socket for " + peer + ": " + e.getMessage());
     }
-    PeerConnection connection = new PeerConnection(peer, settings, socket, watchdog, signs, scope);
-    signs.add(connection);
+    PeerConnection connection = new PeerConnection(peer, settings, socket, watchdog, pool, scope);
+    pool.opened(connection);
     watchdog.watch(connection);
     watchdog.began();
     try {
@@ -134,7 +134,7 @@ final class PeerConnection implements Watchdog.Watched {
   }
 
   /**
-   * The reply is here, or its peer has said why it takes its time.
+   * The reply is here, or its peer has reported a fill.
    *
    * @throws PeerFault when the reader is on its way to somebody else
    */
@@ -299,7 +299,7 @@ final class PeerConnection implements Watchdog.Watched {
     }
     hasReplyBegun = true;
     long now = System.nanoTime();
-    signs.seen(now);
+    pool.heard(now);
     waitedNanos += now - waitsSince;
     receivedBytes += (int) received;
     if (usual.isTooSlow(waitedNanos, receivedBytes)) {
@@ -328,8 +328,8 @@ final class PeerConnection implements Watchdog.Watched {
   }
 
   /**
-   * Its peer is silent on every connection: whoever waits here need not wait for as long again. On
-   * any thread.
+   * Its peer is silent on every connection: a thread that waits here need not wait for as long
+   * again. On any thread.
    */
   void closeIfWaiting() {
     long at = overdueAt.get();
@@ -387,7 +387,7 @@ final class PeerConnection implements Watchdog.Watched {
   @Override
   public void close() {
     watchdog.forget(this);
-    signs.remove(this);
+    pool.closed(this);
     try {
       socket.close();
     } catch (IOException e) {

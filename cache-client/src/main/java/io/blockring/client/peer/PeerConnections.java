@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to one peer. Only so many are in use at a time; a new one is made by a thread
- * that may use one and found none idle.
+ * The connections to one peer. The number in use is limited; a new one is made by a thread that may
+ * use one and found none idle.
  */
 final class PeerConnections {
   private final PeerAddress peer;
@@ -21,8 +21,9 @@ final class PeerConnections {
   private final Watchdog watchdog;
   private final PeerCounters counters;
   private final Semaphore permits;
-  private final PeerSigns signs = new PeerSigns();
+  private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
   private final ConcurrentLinkedDeque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
+  private volatile long heardNanos = System.nanoTime();
 
   PeerConnections(
       PeerAddress peer,
@@ -87,7 +88,7 @@ final class PeerConnections {
           Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
       PeerConnection connection =
           PeerConnection.open(
-              peer, names.resolve(peer, patience), settings, credentials, watchdog, signs, scope);
+              peer, names.resolve(peer, patience), settings, credentials, watchdog, this, scope);
       counters.connections.increment();
       return connection;
     } catch (PeerFault e) {
@@ -106,7 +107,9 @@ final class PeerConnections {
 
   /** One connection was silent for too long: when all are, nobody waits for as long again. */
   void silent() {
-    signs.silentFor(settings.silence().toNanos());
+    if (System.nanoTime() - heardNanos >= settings.silence().toNanos()) {
+      open.forEach(PeerConnection::closeIfWaiting);
+    }
   }
 
   /** Closes what has not been used for too long. */
@@ -121,28 +124,16 @@ final class PeerConnections {
     }
   }
 
-  /** The open connections to one peer, and when a byte last came on any of them. */
-  static final class PeerSigns {
-    private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
-    private volatile long lastNanos = System.nanoTime();
+  void opened(PeerConnection connection) {
+    open.add(connection);
+  }
 
-    void add(PeerConnection connection) {
-      open.add(connection);
-    }
+  void closed(PeerConnection connection) {
+    open.remove(connection);
+  }
 
-    void remove(PeerConnection connection) {
-      open.remove(connection);
-    }
-
-    void seen(long nowNanos) {
-      lastNanos = nowNanos;
-    }
-
-    /** Lets all who wait see the peer fail, if no byte has come from it for so long. */
-    void silentFor(long nanos) {
-      if (System.nanoTime() - lastNanos >= nanos) {
-        open.forEach(PeerConnection::closeIfWaiting);
-      }
-    }
+  /** A byte has come on one of the connections. */
+  void heard(long nowNanos) {
+    heardNanos = nowNanos;
   }
 }

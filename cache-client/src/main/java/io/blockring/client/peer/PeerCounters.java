@@ -44,7 +44,7 @@ public final class PeerCounters {
   public final LongAdder probes = new LongAdder();
 
   /** 102 replies and empty frames seen. */
-  public final LongAdder signsOfLife = new LongAdder();
+  public final LongAdder keepAlives = new LongAdder();
 
   /** Reads refused at once because their peer is left alone for a while. */
   public final LongAdder paused = new LongAdder();

@@ -16,7 +16,7 @@ final class PeerFault extends Exception {
     BROKEN,
     /** No keep-alive for too long. */
     SILENT,
-    /** It was late, and somebody else said that it has the block. */
+    /** It was late, and another peer has the block. */
     ELSEWHERE,
     /** Bytes that it has came much slower than from others. */
     SLOW,

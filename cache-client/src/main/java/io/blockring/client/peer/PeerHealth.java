@@ -47,21 +47,21 @@ public final class PeerHealth {
 
   private static final long PAUSE_AFTER_SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** A slow peer is taken back after so many quick answers in a row. */
+  /** A slow peer is taken back after this many quick answers in a row. */
   private static final int QUICK_TRIES = 3;
 
   private static final long UNASKED_NANOS = Duration.ofSeconds(30).toNanos();
   private static final long BETWEEN_QUICK_TRIES_NANOS = Duration.ofMillis(300).toNanos();
 
   /**
-   * A slow peer that only ever says that it does not have the block is taken back so long after it
-   * was slow last; each time that it was slow again doubles it.
+   * A slow peer that only ever says that it does not have the block is taken back this long after
+   * it was slow last; each time that it was slow again doubles it.
    */
   private static final long SLOW_FOR_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final int MOST_DOUBLINGS = 4;
 
-  /** Who has not been slow for so long begins anew: twice the longest of the above. */
+  /** A peer that has not been slow for this long begins anew: twice the longest of the above. */
   private static final long REMEMBERED_NANOS = SLOW_FOR_NANOS << (MOST_DOUBLINGS + 1);
 
   /**
@@ -111,7 +111,7 @@ public final class PeerHealth {
 
   /**
    * Whether this peer may be asked now. Of many callers after a pause one gets true, and the rest
-   * are told no for as long as the next pause would be.
+   * get false for as long as the next pause would be.
    */
   public boolean mayAsk(PeerAddress peer) {
     Trouble trouble = troubled.get(peer);
@@ -164,7 +164,7 @@ public final class PeerHealth {
     return trouble == null ? 0 : trouble.failures;
   }
 
-  /** It answered, whatever it said. */
+  /** The peer answered, with bytes or with a refusal. */
   public void answered(PeerAddress peer) {
     // Almost always nothing is known of it; do not take the map's lock for that.
     Trouble trouble = troubled.isEmpty() ? null : troubled.get(peer);
@@ -215,11 +215,6 @@ public final class PeerHealth {
     troubled(peer, 1, 0, false, what);
   }
 
-  /** It gave no keep-alive: nobody waits for it again until a pause is over. */
-  public void silent(PeerAddress peer) {
-    silent(peer, "no keep-alive");
-  }
-
   /**
    * It gave no keep-alive.
    *
@@ -250,7 +245,7 @@ public final class PeerHealth {
 
   /**
    * @param more failures
-   * @param atLeast so many failures it counts for; with the limit it is paused for a second at
+   * @param atLeast how many failures it counts for; with the limit it is paused for a second at
    *     least
    */
   private void troubled(PeerAddress peer, int more, int atLeast, boolean isSlow, String what) {

@@ -23,24 +23,24 @@ final class PeerLatencies {
   private static final int IN_TIME_OF_SILENCE = 10;
 
   /**
-   * Nobody hedges its request sooner: by then the owner of a block that is being filled has said
-   * so.
+   * Nobody hedges its request sooner: by then the owner of a block that is being filled has sent a
+   * keep-alive.
    */
-  static final Duration LEAST_PATIENCE = Duration.ofMillis(BlockWire.FIRST_SIGN_MILLIS + 10);
+  static final Duration LEAST_PATIENCE = Duration.ofMillis(BlockWire.FIRST_KEEP_ALIVE_MILLIS + 10);
 
-  /** Bytes behind the first may take so long, whatever others take. */
+  /** Bytes behind the first may take this long, whatever others take. */
   private static final Duration ALWAYS_QUICK = Duration.ofMillis(400);
 
   /** Bytes that come faster are never too slow, whatever others do: 1 MB/s for one reader. */
   private static final double ALWAYS_FAST_NANOS_PER_BYTE = 1_000;
 
-  /** Slow is who takes so many times as long to the first byte as others do. */
+  /** A slow peer takes this many times as long to the first byte as others do. */
   private static final double LATE = 4;
 
-  /** Slow is who takes so many times as long for each byte behind the first. */
+  /** A slow peer takes this many times as long for each byte behind the first. */
   private static final double SLUGGISH = 10;
 
-  /** Of so many bytes or more it can be said what one takes. */
+  /** The smallest reply that gives a time per byte. */
   private static final int LEAST_BYTES = 16 * 1024;
 
   private static final int LEAST_SAMPLES = 4;
@@ -69,7 +69,7 @@ final class PeerLatencies {
       return perByte > 0 && nanosPerByte > Math.max(ALWAYS_FAST_NANOS_PER_BYTE, SLUGGISH * perByte);
     }
 
-    /** Whether so many bytes behind the first took too long. */
+    /** Whether the bytes behind the first took too long. */
     boolean isTooSlow(long nanos, int bytes) {
       return perByte > 0
           && nanos

@@ -7,8 +7,8 @@ import java.time.Duration;
  *
  * @param connectTimeout for looking up a name and connecting
  * @param silence how long a peer may show no keep-alive (a byte of a reply, or a 102) before it is
- *     taken for dead. A healthy node signs after 50 ms and then every 200 ms, whatever its bucket
- *     does
+ *     taken for dead. A healthy node sends a keep-alive after 50 ms and then every 200 ms, whatever
+ *     its bucket does
  * @param connectionsPerPeer open at the same time, used and idle
  * @param queueing how long a read waits for a connection when all are in use; then it is Busy
  * @param idleTimeout an unused connection is closed after this; shorter than the node's own
@@ -27,10 +27,10 @@ public record PeerSettings(
     Duration longestPause) {
 
   public PeerSettings {
-    if (silence.toMillis() <= BlockWire.NEXT_SIGN_MILLIS) {
+    if (silence.toMillis() <= BlockWire.KEEP_ALIVE_MILLIS) {
       throw new IllegalArgumentException(
-          "a peer signs every "
-              + BlockWire.NEXT_SIGN_MILLIS
+          "a peer sends a keep-alive every "
+              + BlockWire.KEEP_ALIVE_MILLIS
               + " ms, so it cannot be taken for dead after "
               + silence.toMillis());
     }

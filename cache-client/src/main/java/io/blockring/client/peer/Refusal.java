@@ -10,7 +10,7 @@ public enum Refusal {
   MALFORMED(400, "malformed", "Bad Request"),
   /** A verified reply was asked for a range that is not of whole cells. */
   MISALIGNED(400, "misaligned", "Bad Request"),
-  /** No token of the cluster, or none that is still good. Not told which. */
+  /** No token of the cluster, or none that is still good. The reply does not say which. */
   UNAUTHORISED(401, "unauthorised", "Unauthorized"),
   ABSENT(404, "absent", "Not Found"),
   UNKNOWN_MOUNT(404, "unknown-mount", "Not Found"),

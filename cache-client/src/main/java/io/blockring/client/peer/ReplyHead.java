@@ -38,7 +38,7 @@ final class ReplyHead {
         connection.settled();
         return head;
       }
-      counters.signsOfLife.increment();
+      counters.keepAlives.increment();
       if (!BlockWire.RESIDENT.equals(head.value(BlockWire.FORM))) {
         connection.settled();
       }

@@ -42,7 +42,7 @@ final class TlsChannel implements PeerChannel {
         case NEED_TASK -> runTasks();
         case NEED_WRAP -> wrap(nothing);
         case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
-          if (unwrapAside() < 0) {
+          if (unwrapToBuffer() < 0) {
             throw new EOFException("closed during the TLS handshake: is it a TLS port?");
           }
         }
@@ -62,7 +62,7 @@ final class TlsChannel implements PeerChannel {
         if (unwrap(target) < 0) {
           return -1;
         }
-      } else if (unwrapAside() < 0) {
+      } else if (unwrapToBuffer() < 0) {
         return -1;
       }
       if (target.position() > before) {
@@ -84,7 +84,7 @@ final class TlsChannel implements PeerChannel {
     return taken;
   }
 
-  private int unwrapAside() throws IOException {
+  private int unwrapToBuffer() throws IOException {
     decrypted.clear();
     try {
       return unwrap(decrypted);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * filling reply early.
  *
  * @param message for people: what happened, to what, with values and limits
- * @param retryAfter zero when nothing is said
+ * @param retryAfter zero when the peer names no time
  * @param origin with {@link Refusal#ORIGIN_TROUBLE} only
  */
 public record Trouble(

@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 final class Watchdog implements AutoCloseable {
   /** What has a deadline. */
   interface Watched {
-    /** Lets whoever waits for it see it fail, if it is overdue by now. */
+    /** Lets a thread that waits for it see it fail, if it is overdue by now. */
     void closeIfOverdue(long nowNanos);
 
     void close();
@@ -32,7 +32,8 @@ final class Watchdog implements AutoCloseable {
   private final AtomicInteger inUse = new AtomicInteger();
   private final Runnable idleSweep;
   private final Thread thread;
-  // Set before the thread looks at inUse a last time and sleeps; whoever raises inUse looks at it
+  // Set before the thread looks at inUse a last time and sleeps; a thread that raises inUse looks
+  // at it
   // afterwards. So one of the two always sees the other.
   private volatile boolean isAsleep;
   private volatile boolean isClosed;
@@ -112,7 +113,7 @@ final class Watchdog implements AutoCloseable {
     }
   }
 
-  /** Also closes every connection: whoever waits for one sees it fail. */
+  /** Also closes every connection: a thread that waits for one sees it fail. */
   @Override
   public void close() {
     isClosed = true;

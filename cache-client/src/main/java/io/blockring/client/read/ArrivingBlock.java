@@ -2,9 +2,9 @@ package io.blockring.client.read;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * arrive in its middle: then the bytes from there to its end come first, those before it
  * afterwards. Bytes that are there never change.
  *
- * <p>The buffer belongs to whoever made this; it must outlive every reader.
+ * <p>The buffer belongs to the creator of this object; it must outlive every reader.
  */
 public final class ArrivingBlock implements ByteSink {
   private final int length;
@@ -24,8 +24,8 @@ public final class ArrivingBlock implements ByteSink {
   private volatile @Nullable ByteBuffer buffer;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition progress = lock.newCondition();
-  // Copied on write under the lock, called outside of it.
-  private List<Runnable> listeners = List.of();
+  // Called outside of the lock.
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile int arrived;
   private volatile TierName deepest = TierName.MEMORY;
   private volatile @Nullable Answer outcome;
@@ -105,12 +105,12 @@ public final class ArrivingBlock implements ByteSink {
   @Override
   public void commit(int bytes, TierName tier) {
     deepest = arrived == 0 ? tier : deepest.deeper(tier);
-    tell(() -> arrived += bytes);
+    publish(() -> arrived += bytes);
   }
 
   /** Ends it. The first call counts. */
   public void finish(Answer answer) {
-    tell(
+    publish(
         () -> {
           if (outcome == null) {
             outcome = answer;
@@ -133,27 +133,13 @@ public final class ArrivingBlock implements ByteSink {
    * Listeners must not block.
    */
   public void onProgress(Runnable listener) {
-    lock.lock();
-    try {
-      List<Runnable> more = new ArrayList<>(listeners);
-      more.add(listener);
-      listeners = more;
-    } finally {
-      lock.unlock();
-    }
+    listeners.add(listener);
     listener.run();
   }
 
   /** Stops calling back; a call that runs now may still be seen. */
   public void removeListener(Runnable listener) {
-    lock.lock();
-    try {
-      List<Runnable> fewer = new ArrayList<>(listeners);
-      fewer.remove(listener);
-      listeners = fewer;
-    } finally {
-      lock.unlock();
-    }
+    listeners.remove(listener);
   }
 
   /**
@@ -206,7 +192,7 @@ public final class ArrivingBlock implements ByteSink {
     }
   }
 
-  /** What a reader is told for whom the byte at {@code offset} did not come. */
+  /** The answer for a reader when the byte at {@code offset} did not come. */
   public Answer whyNoMore(int offset) {
     Answer ended = outcome;
     return ended == null || ended instanceof Answer.Complete
@@ -218,16 +204,14 @@ public final class ArrivingBlock implements ByteSink {
     return Objects.requireNonNull(buffer, "bytes of a block that has no room yet");
   }
 
-  private void tell(Runnable change) {
-    List<Runnable> toCall;
+  private void publish(Runnable change) {
     lock.lock();
     try {
       change.run();
       progress.signalAll();
-      toCall = listeners;
     } finally {
       lock.unlock();
     }
-    toCall.forEach(Runnable::run);
+    listeners.forEach(Runnable::run);
   }
 }

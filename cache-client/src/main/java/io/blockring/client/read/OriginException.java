@@ -58,7 +58,7 @@ public final class OriginException extends Exception {
     this.isOfOrigin = isOfOrigin;
   }
 
-  /** The caller was interrupted, or had no turn: that says nothing about the origin. */
+  /** The caller was interrupted, or got no permit: that says nothing about the origin. */
   public static OriginException ofCaller(
       Kind kind,
       String message,
@@ -67,7 +67,7 @@ public final class OriginException extends Exception {
     return new OriginException(kind, message, retryAfter, cause, false);
   }
 
-  /** Whether it tells how the origin is; else the caller left, or this process did not ask. */
+  /** Whether it shows how the origin is; else the caller left, or this process did not ask. */
   public boolean isOfOrigin() {
     return isOfOrigin;
   }

@@ -19,7 +19,7 @@ public final class ReadPath {
    *
    * @param tiers nearest first
    * @return {@link Answer.Complete}, the answer that ended the search, or a failure that lists what
-   *     each tier said
+   *     each tier answered
    * @throws IOException only what the sink throws: the reader is gone
    */
   public static Answer read(List<Tier> tiers, BlockRange range, ByteSink sink, ReadScope scope)

@@ -32,8 +32,8 @@ public interface Routes {
   }
 
   /**
-   * The owner first, then the next in line, {@link #MOST_CANDIDATES} at most; members that are away
-   * are left out.
+   * The owner first, then the next candidate, {@link #MOST_CANDIDATES} at most; members that are
+   * away are left out.
    */
   List<Member> candidates(long placementHash);
 

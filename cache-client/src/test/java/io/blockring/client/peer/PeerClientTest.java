@@ -54,7 +54,7 @@ class PeerClientTest {
       assertThat(read(peer, WHOLE, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
       assertThat(sink.deepest).isEqualTo(TierName.ORIGIN);
-      assertThat(client.counters().signsOfLife.sum()).isEqualTo(2);
+      assertThat(client.counters().keepAlives.sum()).isEqualTo(2);
     }
   }
 
@@ -311,7 +311,7 @@ class PeerClientTest {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(read(peer, WHOLE, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
-      assertThat(client.counters().signsOfLife.sum()).isEqualTo(8 + 2);
+      assertThat(client.counters().keepAlives.sum()).isEqualTo(8 + 2);
     }
   }
 

@@ -74,7 +74,7 @@ class PeerHealthTest {
 
   @Test
   void a_silent_peer_is_waited_for_once_and_tried_again_after_a_second() {
-    health.silent(PEER);
+    health.silent(PEER, "no keep-alive");
     assertThat(health.mayAsk(PEER)).isFalse();
     now.addAndGet(999_999_999);
     assertThat(health.mayAsk(PEER)).isFalse();

@@ -123,7 +123,7 @@ class PeerLatenciesTest {
 
   @Test
   void one_read_in_25_may_cost_a_second_request() {
-    HedgeBudget budget = new HedgeBudget();
+    HedgedRequest.Budget budget = new HedgedRequest.Budget();
     int atFirst = 0;
     while (budget.allowsOne()) {
       atFirst++;

@@ -43,7 +43,7 @@ class ReplicaOrderTest {
 
   @Test
   void who_is_left_alone_comes_after_all_others() {
-    client.health().silent(PeerClient.addressOf(NEAR));
+    client.health().silent(PeerClient.addressOf(NEAR), "no keep-alive");
     assertThat(client.inOrder(List.of(NEAR, FAR, NEXT), 2, BLOCK)).containsExactly(FAR, NEXT, NEAR);
   }
 

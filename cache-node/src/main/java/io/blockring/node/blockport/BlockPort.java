@@ -25,6 +25,10 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -41,8 +45,8 @@ public final class BlockPort implements AutoCloseable {
 
   private final BlockPortSettings settings;
   private final BlockPortCounters counters = new BlockPortCounters();
-  private final ConnectionSet connections;
-  private final Verifier verifier;
+  private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+  private final ThreadPoolExecutor verifier;
   private final PortContext context;
   private final boolean isEpoll;
   private final ByteBufAllocator allocator;
@@ -52,7 +56,7 @@ public final class BlockPort implements AutoCloseable {
   /**
    * @param admission what readers must show
    * @param ringFingerprint of this node's ring now; empty while it has none
-   * @param otherRing told of each request whose ring is another one; must return at once
+   * @param otherRing called for each request whose ring is another one; must return at once
    */
   public BlockPort(
       BlockPortSettings settings,
@@ -80,8 +84,15 @@ public final class BlockPort implements AutoCloseable {
       ByteBufAllocator allocator) {
     this.allocator = allocator;
     this.settings = settings;
-    this.connections = new ConnectionSet(settings.maxConnections(), counters);
-    this.verifier = new Verifier(settings.verifyThreads(), settings.verifyQueue());
+    this.verifier =
+        new ThreadPoolExecutor(
+            settings.verifyThreads(),
+            settings.verifyThreads(),
+            10,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(settings.verifyQueue()),
+            Thread.ofPlatform().daemon().name("blockport-verify-", 0).factory());
+    verifier.allowCoreThreadTimeOut(true);
     this.context =
         new PortContext(
             settings, admission, service, counters, verifier, ringFingerprint, otherRing);
@@ -146,7 +157,7 @@ public final class BlockPort implements AutoCloseable {
 
   /** Those that are open, for tests. */
   List<Connection> connections() {
-    return connections.snapshot();
+    return List.copyOf(connections);
   }
 
   /**
@@ -158,22 +169,21 @@ public final class BlockPort implements AutoCloseable {
     if (listener != null) {
       listener.close().awaitUninterruptibly();
     }
-    connections.snapshot().forEach(Connection::drain);
+    connections.forEach(Connection::drain);
     boolean isDrained = awaitEmpty(settings.drain().toNanos());
     if (!isDrained) {
-      connections.snapshot().forEach(connection -> connection.channel().close());
+      connections.forEach(connection -> connection.channel().close());
       awaitEmpty(TimeUnit.SECONDS.toNanos(1));
     }
-    verifier.close();
+    verifier.shutdown(); // No interrupt: it would close the store's file.
     loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 
   private boolean awaitEmpty(long nanos) {
-    try {
-      return connections.awaitEmpty(nanos);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+    long end = System.nanoTime() + nanos;
+    return connections.stream()
+        .map(connection -> connection.channel().closeFuture())
+        .allMatch(
+            closed -> closed.awaitUninterruptibly(end - System.nanoTime(), TimeUnit.NANOSECONDS));
   }
 }

@@ -1,22 +1,9 @@
 package io.blockring.node.blockport;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.ObjLongConsumer;
 
 /** What a {@link BlockPort} has done since it was made. Gauges say so; the rest only grows. */
 public final class BlockPortCounters {
-
-  /**
-   * A kind of request.
-   *
-   * @param form {@code resident}, {@code filling} or {@code plain}; {@code none} for refusals
-   * @param kind {@code read} or {@code peek}; {@code none} when the request could not be read
-   */
-  public record Label(String form, String kind, int status) {}
-
-  private final Map<Label, LongAdder> requests = new ConcurrentHashMap<>();
 
   /** Bytes of blocks handed to the kernel, without heads, checksums and frames. */
   public final LongAdder bytes = new LongAdder();
@@ -34,7 +21,7 @@ public final class BlockPortCounters {
   public final LongAdder inFlight = new LongAdder();
 
   /** 102 replies and empty frames sent. */
-  public final LongAdder signsOfLife = new LongAdder();
+  public final LongAdder keepAlives = new LongAdder();
 
   /** Replies broken off after their head had left. */
   public final LongAdder brokenOff = new LongAdder();
@@ -46,21 +33,4 @@ public final class BlockPortCounters {
   public final LongAdder suspects = new LongAdder();
 
   BlockPortCounters() {}
-
-  void answered(String form, String kind, int status) {
-    requests.computeIfAbsent(new Label(form, kind, status), label -> new LongAdder()).increment();
-  }
-
-  /** How many requests of each kind have been answered. */
-  public void forEachRequestCount(ObjLongConsumer<Label> consumer) {
-    requests.forEach((label, count) -> consumer.accept(label, count.sum()));
-  }
-
-  /** Requests answered with this form and status. */
-  public long requests(String form, int status) {
-    long[] sum = new long[1];
-    forEachRequestCount(
-        (label, count) -> sum[0] += label.form.equals(form) && label.status == status ? count : 0);
-    return sum[0];
-  }
 }

@@ -8,9 +8,9 @@ import java.time.Duration;
  * @param eventLoops threads that serve all connections
  * @param sendBufferBytes SO_SNDBUF. Bounded because the kernel's own growth doubles the CPU per
  *     byte; at least bandwidth times round trip of one connection
- * @param turnBytes sent for one connection before others on its loop have their turn, so that whole
- *     blocks do not starve small ranges
- * @param maxConnections open at the same time; further ones are told 503, and many more are closed
+ * @param chunkBytes sent for one connection before the loop serves its other connections, so that
+ *     whole blocks do not starve small ranges
+ * @param maxConnections open at the same time; further ones get a 503, and many more are closed
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
  * @param stallTimeout a reader that takes no byte for this long is reset
@@ -24,7 +24,7 @@ import java.time.Duration;
 public record BlockPortSettings(
     int eventLoops,
     int sendBufferBytes,
-    int turnBytes,
+    int chunkBytes,
     int maxConnections,
     Duration idleTimeout,
     Duration headTimeout,
@@ -38,7 +38,7 @@ public record BlockPortSettings(
   public BlockPortSettings {
     requireAtLeast("eventLoops", eventLoops, 1);
     requireAtLeast("sendBufferBytes", sendBufferBytes, 4096);
-    requireAtLeast("turnBytes", turnBytes, 65_536);
+    requireAtLeast("chunkBytes", chunkBytes, 65_536);
     requireAtLeast("maxConnections", maxConnections, 1);
     requireAtLeast("verifyThreads", verifyThreads, 1);
     requireAtLeast("verifyQueue", verifyQueue, 1);
@@ -65,7 +65,7 @@ public record BlockPortSettings(
     return new BlockPortSettings(
         loops,
         sendBufferBytes,
-        turnBytes,
+        chunkBytes,
         connections,
         idleTimeout,
         headTimeout,

@@ -7,6 +7,7 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.http.ByteRange;
@@ -293,5 +294,21 @@ record BlockRequest(
 
   private static RefusedException malformed(String message) {
     return new RefusedException(Refusal.MALFORMED, message);
+  }
+
+  /** A request that is answered with a refusal. Made often and handled at once: no stack trace. */
+  static final class RefusedException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Trouble trouble;
+
+    RefusedException(Refusal refusal, String message) {
+      super(message, null, false, false);
+      this.trouble = new Trouble(refusal, message);
+    }
+
+    Trouble trouble() {
+      return trouble;
+    }
   }
 }

@@ -9,6 +9,7 @@ import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.blockport.BlockRequest.RefusedException;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -17,6 +18,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -37,13 +39,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** DSCP CS1 in an IP header's traffic class. */
   static final int BACKGROUND = 0x20;
 
+  /** Connections beyond the limit that get a 503. Further ones are closed. */
+  private static final int MOST_TURNED_AWAY = 64;
+
   private final PortContext port;
-  private final ConnectionSet all;
+  private final Set<Connection> all;
   private final SocketChannel channel;
   private byte[] pending = new byte[1024];
   private int pendingBytes;
   private int scannedBytes;
-  private @Nullable Exchange exchange;
+  private @Nullable PortExchange exchange;
   private @Nullable NamedVersion named;
   private @Nullable Future<?> tick;
   private long quietSinceNanos;
@@ -53,7 +58,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private boolean isDraining;
   private boolean isMarked;
 
-  Connection(PortContext port, ConnectionSet all, SocketChannel channel) {
+  Connection(PortContext port, Set<Connection> all, SocketChannel channel) {
     this.port = port;
     this.all = all;
     this.channel = channel;
@@ -61,17 +66,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    switch (all.add(this)) {
-      case TAKEN -> {}
-      case TURNED_AWAY -> {
-        port.counters().shed.increment();
-        isTurnedAway = true;
-      }
-      case CLOSED -> {
-        port.counters().shed.increment();
-        channel.close();
-        return;
-      }
+    all.add(this);
+    port.counters().openConnections.increment();
+    int excess = all.size() - port.settings().maxConnections();
+    isTurnedAway = excess > 0;
+    (isTurnedAway ? port.counters().shed : port.counters().connections).increment();
+    if (excess > MOST_TURNED_AWAY) {
+      channel.close();
+      return;
     }
     quietSinceNanos = System.nanoTime();
     long tickNanos = tickNanos();
@@ -83,7 +85,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    all.remove(this);
+    if (all.remove(this)) {
+      port.counters().openConnections.decrement();
+    }
     if (tick != null) {
       tick.cancel(false);
     }
@@ -172,7 +176,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     channel.config().setAutoRead(true);
   }
 
-  /** On the event loop: runs this on it, after so long and after what others have to do now. */
+  /** On the event loop: runs the step after the delay and after the loop's pending work. */
   Future<?> later(Runnable step, long nanos) {
     return channel.eventLoop().schedule(step, nanos, TimeUnit.NANOSECONDS);
   }
@@ -246,7 +250,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       named = request.named();
       consume(end);
       mark(request.scope().trafficClass());
-      begin(new Exchange(this, port, request));
+      begin(new PortExchange(this, port, request));
     } catch (HttpHead.MalformedHeadException e) {
       refuse(new Trouble(Refusal.MALFORMED, String.valueOf(e.getMessage())));
     } catch (RefusedException e) {
@@ -276,7 +280,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return "a request to the block port from " + channel.remoteAddress();
   }
 
-  private void begin(Exchange begun) {
+  private void begin(PortExchange begun) {
     exchange = begun;
     if (isTurnedAway) {
       begun.refuse(
@@ -291,7 +295,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** For a head that is no request: where the next would start is in doubt, so there is none. */
   private void refuse(Trouble trouble) {
-    port.counters().answered("none", "none", trouble.refusal().status());
     ByteBuf reply = channel.alloc().directBuffer(2 * ReplyHeads.HEAD_BYTES);
     String ring = trouble.refusal() == Refusal.UNAUTHORISED ? "" : port.ring().get();
     ReplyHeads.refusal(reply, trouble, "", null, ring, false, true);

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A reply from a block that is being filled: its bytes leave as they come in, framed for verified
  * readers. What waits for the kernel are copies, bounded by the channel's water mark. A verified
- * reader that lags behind the end of the fill is told to ask again: it reads on from the slot.
+ * reader that lags behind the end of the fill must ask again: it reads on from the slot.
  */
-final class FillingReply implements Reply {
-  private static final long NEXT_SIGN_NANOS =
-      TimeUnit.MILLISECONDS.toNanos(BlockWire.NEXT_SIGN_MILLIS);
+final class FillingReply implements PortExchange.Body {
+  private static final long KEEP_ALIVE_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS);
 
-  private final Exchange exchange;
+  private final PortExchange exchange;
   private final PortContext port;
   private final BlockRequest request;
   private final BlockRange range;
@@ -33,12 +33,12 @@ final class FillingReply implements Reply {
   private int heartbeatsLeft;
   private boolean isHeadSent;
   private long movedNanos;
-  private boolean isTurnOver;
+  private boolean hasYielded;
   private boolean isPumping;
   private boolean isClosing;
 
   FillingReply(
-      Exchange exchange,
+      PortExchange exchange,
       PortContext port,
       BlockRequest request,
       BlockRange range,
@@ -90,7 +90,7 @@ final class FillingReply implements Reply {
   /** Sends what is there, as far as the connection takes it. */
   private void pump() {
     // A flush may call back that the connection takes bytes again, right into the middle of this.
-    if (isClosing || isTurnOver || isPumping) {
+    if (isClosing || hasYielded || isPumping) {
       return;
     }
     isPumping = true;
@@ -155,7 +155,7 @@ final class FillingReply implements Reply {
   private void sendHead(int available) {
     isHeadSent = true;
     if (available < range.length()) {
-      // From here on signs are empty frames, and the deadline breaks off.
+      // From here on keep-alives are empty frames, and the deadline breaks off.
       exchange.waits();
       heartbeatsLeft =
           request.isVerified() ? BlockWire.heartbeats(request.scope().remainingMillis()) : 0;
@@ -174,9 +174,7 @@ final class FillingReply implements Reply {
         spread(),
         port.ring().get(),
         exchange.isLast());
-    exchange.headLeaves(
-        request.isVerified() ? BlockWire.FILLING : "plain",
-        request.range() == null && !request.isVerified() ? 200 : 206);
+    exchange.headLeaves();
     write(head, false);
   }
 
@@ -188,24 +186,24 @@ final class FillingReply implements Reply {
 
   private void sendPieces(int available) {
     int piece = nextPiece(available);
-    int turn = 0;
-    while (piece > 0 && turn < port.settings().turnBytes() && exchange.isWritable()) {
+    int chunk = 0;
+    while (piece > 0 && chunk < port.settings().chunkBytes() && exchange.isWritable()) {
       if (!sendPiece(piece)) {
         lags();
         return;
       }
-      turn += piece;
+      chunk += piece;
       piece = nextPiece(available);
     }
     exchange.flush();
     if (piece > 0 && exchange.isWritable()) {
-      isTurnOver = true;
-      exchange.nextTurn(this::nextTurn);
+      hasYielded = true;
+      exchange.yieldThen(this::resume);
     }
   }
 
-  private void nextTurn() {
-    isTurnOver = false;
+  private void resume() {
+    hasYielded = false;
     pump();
   }
 
@@ -245,12 +243,12 @@ final class FillingReply implements Reply {
    * the reader. So never more than 300 ms go by without a byte.
    */
   @Override
-  public void sign() {
-    boolean isQuiet = System.nanoTime() - movedNanos > NEXT_SIGN_NANOS / 2 && writesUnderWay == 0;
+  public void keepAlive() {
+    boolean isQuiet = System.nanoTime() - movedNanos > KEEP_ALIVE_NANOS / 2 && writesUnderWay == 0;
     if (!isHeadSent || isClosing || !isQuiet || heartbeatsLeft == 0) {
       return;
     }
-    port.counters().signsOfLife.increment();
+    port.counters().keepAlives.increment();
     int there = Math.min(BlockWire.FRAME_BYTES, available() - sent);
     if (there == 0) {
       heartbeatsLeft--;
@@ -270,8 +268,8 @@ final class FillingReply implements Reply {
   }
 
   /**
-   * A verified reader is told why in a frame, and then the connection ends in order: a reset could
-   * overtake the frame. The reply stays short of its length, so nobody takes it for whole.
+   * A verified reader gets the reason in a frame, and then the connection ends in order: a reset
+   * could overtake the frame. The reply stays short of its length, so nobody takes it for whole.
    */
   @Override
   public void breakOff(Trouble trouble) {

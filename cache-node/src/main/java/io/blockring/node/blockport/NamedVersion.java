@@ -8,6 +8,7 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.WireText;
+import io.blockring.node.blockport.BlockRequest.RefusedException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 

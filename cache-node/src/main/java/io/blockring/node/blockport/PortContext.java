@@ -2,6 +2,7 @@ package io.blockring.node.blockport;
 
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.read.TierName;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -9,15 +10,16 @@ import java.util.function.Supplier;
  * What all connections of one port share.
  *
  * @param admission what a request must show
+ * @param verifier proves large ranges for plain readers: 4 MiB would hold up an event loop
  * @param ring this node's ring, as a fingerprint; empty while it has none
- * @param otherRing told of a reader's fingerprint that is not ours; must return at once
+ * @param otherRing called for a reader's fingerprint that is not ours; must return at once
  */
 record PortContext(
     BlockPortSettings settings,
     PeerAdmission admission,
     BlockService service,
     BlockPortCounters counters,
-    Verifier verifier,
+    Executor verifier,
     Supplier<String> ring,
     Consumer<String> otherRing) {
 

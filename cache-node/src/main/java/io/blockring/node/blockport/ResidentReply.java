@@ -16,22 +16,26 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reply from the store. Up to 64 KiB leave as one copy in one write; more by sendfile, a turn at
+ * A reply from the store. Up to 64 KiB leave as one copy in one write; more by sendfile, a chunk at
  * a time, or as copies too where they must be encrypted or are stored compressed. Cold bytes are
  * brought in by the disk's own threads first. Holds the lease until the last byte is with the
  * kernel, and as long as another thread works with it.
  */
-final class ResidentReply implements Reply {
+final class ResidentReply implements PortExchange.Body {
   /** Up to here one write of a copy is cheaper than a head and a sendfile. */
   static final int COPY_BYTES = 64 * 1024;
 
-  private final Exchange exchange;
+  private static final ThreadLocal<ByteBuffer> SCRATCH =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(256 * 1024));
+
+  private final PortExchange exchange;
   private final PortContext port;
   private final BlockRequest request;
   private final BlockRange range;
@@ -47,10 +51,10 @@ final class ResidentReply implements Reply {
   // Another thread or the kernel uses the lease.
   private boolean isInUse;
   private int sent;
-  private int stretch;
+  private int chunk;
 
   ResidentReply(
-      Exchange exchange,
+      PortExchange exchange,
       PortContext port,
       BlockRequest request,
       BlockRange range,
@@ -95,10 +99,30 @@ final class ResidentReply implements Reply {
   }
 
   private void loaded() {
-    if (isProvedHere()) {
-      await(port.verifier().verify(lease, range), () -> send(true));
-    } else {
+    if (!isProvedHere()) {
       send(true);
+      return;
+    }
+    try {
+      await(CompletableFuture.runAsync(this::prove, port.verifier()), () -> send(true));
+    } catch (RejectedExecutionException e) {
+      failed(e);
+    }
+  }
+
+  /** On a thread of the verifier. */
+  private void prove() {
+    ByteBuffer buffer = SCRATCH.get();
+    int end = range.offset() + range.length();
+    try {
+      for (int offset = range.offset(); offset < end; offset += buffer.limit()) {
+        buffer.clear().limit(Math.min(buffer.capacity(), end - offset));
+        if (!lease.readAtOnce(offset, buffer, true)) {
+          lease.readVerified(offset, buffer);
+        }
+      }
+    } catch (IOException e) {
+      throw new CompletionException(e);
     }
   }
 
@@ -163,15 +187,13 @@ final class ResidentReply implements Reply {
       load(() -> send(true));
       return;
     }
-    exchange.headLeaves(
-        request.isVerified() ? BlockWire.RESIDENT : "plain",
-        request.range() == null && !request.isVerified() ? 200 : 206);
+    exchange.headLeaves();
     if (request.isHead() || isCopied) {
       release();
       exchange.write(out, true, this::copied);
     } else {
       exchange.write(out, false, written -> {});
-      sendStretch();
+      sendChunk();
     }
   }
 
@@ -254,27 +276,27 @@ final class ResidentReply implements Reply {
     }
   }
 
-  private void sendStretch() {
+  private void sendChunk() {
     if (isAbandoned) {
       release();
       return;
     }
     isInUse = true;
-    stretch = Math.min(port.settings().turnBytes(), range.length() - sent);
+    chunk = Math.min(port.settings().chunkBytes(), range.length() - sent);
     if (port.isEncrypted() || !lease.isPlain()) {
       sendCopy();
     } else {
       BlockRegion region =
-          new BlockRegion(lease.channel(), lease.position() + range.offset() + sent, stretch);
-      exchange.write(region, true, this::stretchSent);
+          new BlockRegion(lease.channel(), lease.position() + range.offset() + sent, chunk);
+      exchange.write(region, true, this::chunkSent);
     }
   }
 
   /** The bytes were in the page cache a moment ago, so reading them here waits for no disk. */
   private void sendCopy() {
-    ByteBuf copy = exchange.buffer(stretch);
+    ByteBuf copy = exchange.buffer(chunk);
     try {
-      read(room(copy, stretch), range.offset() + sent);
+      read(room(copy, chunk), range.offset() + sent);
     } catch (IOException e) {
       copy.release();
       isInUse = false;
@@ -282,19 +304,19 @@ final class ResidentReply implements Reply {
       exchange.reset();
       return;
     }
-    exchange.write(copy, true, this::stretchSent);
+    exchange.write(copy, true, this::chunkSent);
   }
 
-  private void stretchSent(boolean isWritten) {
+  private void chunkSent(boolean isWritten) {
     isInUse = false;
     if (!isWritten) {
       release();
       return;
     }
-    sent += stretch;
-    port.sent(request, tier, stretch);
+    sent += chunk;
+    port.sent(request, tier, chunk);
     if (sent < range.length()) {
-      exchange.nextTurn(this::sendStretch);
+      exchange.yieldThen(this::sendChunk);
     } else {
       release();
       end();
@@ -306,16 +328,6 @@ final class ResidentReply implements Reply {
       port.service().taken(range);
     }
     exchange.end();
-  }
-
-  @Override
-  public void writable() {
-    // One stretch at a time: its own end asks for the next.
-  }
-
-  @Override
-  public void sign() {
-    // The bytes themselves are on their way.
   }
 
   @Override
@@ -338,7 +350,7 @@ final class ResidentReply implements Reply {
     }
   }
 
-  /** A stretch of a store's file for sendfile. The file stays open: it belongs to the store. */
+  /** A chunk of a store's file for sendfile. The file stays open: it belongs to the store. */
   static final class BlockRegion extends DefaultFileRegion {
     BlockRegion(FileChannel file, long position, long bytes) {
       super(file, position, bytes);

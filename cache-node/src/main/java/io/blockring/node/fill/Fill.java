@@ -8,6 +8,7 @@ import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.blockport.Filling;
+import io.blockring.node.fill.Fills.FillEnd;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +28,7 @@ final class Fill {
   private final BlockRange block;
   private final ArrivingBlock arriving;
   private final Executor afterLag;
-  private final AtomicInteger holders = new AtomicInteger(1);
+  private final AtomicInteger references = new AtomicInteger(1);
   private final CompletableFuture<FillEnd> end = new CompletableFuture<>();
   private final AtomicReference<TrafficClass> trafficClass;
   private final List<Tier> fillers;
@@ -37,7 +38,7 @@ final class Fill {
   private volatile boolean cameFromElsewhere;
 
   /**
-   * The maker is its first holder.
+   * The caller has the first reference.
    *
    * @param first the byte that arrives first
    * @param begunFor whom
@@ -76,7 +77,7 @@ final class Fill {
     return fillers;
   }
 
-  /** A source brought bytes in. A member has counted and told where it got them. */
+  /** A source brought bytes in. A member has counted and reported where it got them. */
   void brought(boolean isMember) {
     cameFromMember |= isMember;
     cameFromElsewhere |= !isMember;
@@ -103,20 +104,20 @@ final class Fill {
     arriving.begin(borrowed.buffer());
   }
 
-  /** One more holder's view, or null when the last has let go and the bytes may be gone. */
+  /** One more reference, or null when the last one was released and the bytes may be gone. */
   @Nullable View follow() {
-    int now = holders.get();
+    int now = references.get();
     while (now > 0) {
-      if (holders.compareAndSet(now, now + 1)) {
+      if (references.compareAndSet(now, now + 1)) {
         return new View();
       }
-      now = holders.get();
+      now = references.get();
     }
     return null;
   }
 
   void letGo() {
-    if (holders.decrementAndGet() == 0) {
+    if (references.decrementAndGet() == 0) {
       ByteBudget.Loan borrowed = loan;
       if (borrowed != null) {
         borrowed.close();

@@ -28,10 +28,10 @@ public final class FillCounters {
   /** Fills that began in the middle of their block, and so may cost two requests. */
   public final LongAdder midBlock = new LongAdder();
 
-  /** Fills from the bucket of what the own SSD has, and did not give in time. */
+  /** Fills from the bucket of blocks that this node's SSD has but did not deliver in time. */
   public final LongAdder besideDisk = new LongAdder();
 
-  /** Fills from the bucket while the first in the block's line is there, and was passed over. */
+  /** Fills from the bucket while the block's first candidate is alive but was skipped. */
   public final LongAdder besideOwner = new LongAdder();
 
   /** Bytes brought in, kept or not, by the deepest tier of their block. */

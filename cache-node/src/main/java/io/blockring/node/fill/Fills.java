@@ -1,5 +1,6 @@
 package io.blockring.node.fill;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
@@ -42,7 +43,7 @@ public final class Fills {
    * Limits of filling.
    *
    * @param maxFills running and waiting together, of those that wait for other members and of the
-   *     rest; one more is told to come back
+   *     rest; one more is refused as busy
    * @param bufferWait how long a fill waits for a buffer
    * @param deadline for all of one block
    * @param lag how long after its end a follower may still read from a fill's buffer when it can
@@ -61,7 +62,16 @@ public final class Fills {
   private final FillTiers tiers;
   private final Limits limits;
   private final FillCounters counters;
-  private final FirstReads firstReads = new FirstReads(System::nanoTime);
+
+  /** Blocks that came in with an open and have not been read yet, with the tier they came from. */
+  private final ConcurrentMap<BlockKey, TierName> unread =
+      Caffeine.newBuilder()
+          .maximumSize(4_096)
+          .expireAfterWrite(Duration.ofSeconds(10))
+          .executor(Runnable::run)
+          .<BlockKey, TierName>build()
+          .asMap();
+
   private final List<Filled> listeners;
 
   /** Fills that wait for no other member: anyone may join them. They alone ask the bucket. */
@@ -168,9 +178,14 @@ public final class Fills {
     }
   }
 
-  /** What the readers of resident blocks are told where those came from. */
-  public FirstReads firstReads() {
-    return firstReads;
+  /**
+   * The tier to report for a read of a resident block. The first read of a block that came in with
+   * an open reports the bucket. Otherwise a cold small object would look like a hit.
+   */
+  public TierName tierOfResident(BlockKey key) {
+    // Every hit comes here, and only the removal takes a lock.
+    TierName first = unread.containsKey(key) ? unread.remove(key) : null;
+    return first == null ? TierName.SSD : first;
   }
 
   /**
@@ -193,7 +208,7 @@ public final class Fills {
     }
     // What a warm-up opened is there before any reader: to them it is a hit.
     if (scope.trafficClass() == TrafficClass.READ) {
-      firstReads.expect(block.key(), tier);
+      unread.put(block.key(), tier);
     }
     start(fill, open, body, scope);
   }
@@ -258,7 +273,7 @@ public final class Fills {
       return null;
     }
     known.servesToo(scope.trafficClass());
-    firstReads.tierOf(key);
+    unread.remove(key);
     counters.followed.increment();
     return joined;
   }
@@ -305,7 +320,7 @@ public final class Fills {
       count(fill, answer, scope);
       fill.arriving().finish(answer);
       try {
-        tellOf(fill, answer);
+        notifyListeners(fill, answer);
       } finally {
         keep(fill, answer, reservation);
       }
@@ -318,7 +333,7 @@ public final class Fills {
     return fill.fillers().isEmpty() ? budget.borrow(wait) : budget.borrowSpare(wait);
   }
 
-  private void tellOf(Fill fill, Answer answer) {
+  private void notifyListeners(Fill fill, Answer answer) {
     if (answer instanceof Answer.Complete && !fill.isCopy()) {
       countDetour(fill);
       listeners.forEach(listener -> listener.block(fill.block(), fill.ownTier()));
@@ -404,12 +419,10 @@ public final class Fills {
       counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving().arrived());
     }
     switch (answer) {
-      case Answer.Complete complete -> counters.completed.increment();
-      case Answer.Changed changed -> counters.changed.increment();
-      case Answer.Absent absent -> counters.failed.increment();
-      case Answer.Failed failed -> counters.failed.increment();
-      case Answer.Busy busy -> counters.failed.increment();
-      case Answer.OriginTrouble trouble -> counters.failed.increment();
+      case Answer.Complete _ -> counters.completed.increment();
+      case Answer.Changed _ -> counters.changed.increment();
+      case Answer.Absent _, Answer.Failed _, Answer.Busy _, Answer.OriginTrouble _ ->
+          counters.failed.increment();
     }
   }
 
@@ -449,4 +462,12 @@ public final class Fills {
     fill.end().complete(new FillEnd(answer, store.contains(fill.block().key())));
     fill.letGo();
   }
+
+  /**
+   * How a fill ended.
+   *
+   * @param answer {@link Answer.Complete} when every byte arrived
+   * @param isResident whether the block can be leased from the store now
+   */
+  public record FillEnd(Answer answer, boolean isResident) {}
 }

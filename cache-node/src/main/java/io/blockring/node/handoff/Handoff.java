@@ -4,6 +4,7 @@ import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.OfferedBlock;
 import io.blockring.client.rate.TokenBucket;
+import io.blockring.node.handoff.Targets.Mounts;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -27,10 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives others what they shall have and this node keeps: what it does not own any more, and copies
- * of what several members keep. After each change of the members it walks its store and offers,
- * until a walk finds nothing to give; then it says in the cluster state that the slots are handed
- * over. What it has given goes first where room is needed.
+ * Hands blocks over to their owners: blocks that this node no longer owns, and missing replicas.
+ * After each change of the members it walks its store and offers, until a walk finds nothing to
+ * give; then it says in the cluster state that the slots are handed over. What it has given goes
+ * first where room is needed.
  *
  * <p>One thread of its own. Which slots are held is in the cluster state, so that a restart goes
  * on.
@@ -43,7 +45,7 @@ public final class Handoff implements AutoCloseable {
   private static final int MOST_DOUBLINGS = 6;
   private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
 
-  /** Offers blocks to the member that shall have them. */
+  /** Offers blocks to the member that should have them. */
   @FunctionalInterface
   public interface Offers {
     /** As {@link io.blockring.client.cluster.ControlClient#offer}. */
@@ -87,7 +89,7 @@ public final class Handoff implements AutoCloseable {
   private final Offers offers;
   private final Consumer<ClusterView> versions;
   private final Limits limits;
-  private final HandoffCounters counters = new HandoffCounters();
+  private final Counters counters = new Counters();
   private final TokenBucket rate;
   private final Semaphore wake = new Semaphore(0);
   private final Thread thread = Thread.ofPlatform().name("handoff").daemon().unstarted(this::run);
@@ -103,7 +105,7 @@ public final class Handoff implements AutoCloseable {
 
   /**
    * @param mounts this node's
-   * @param versions tells the members what this node knew of the keys that they resolve now
+   * @param versions sends the known versions of keys to their new resolvers
    */
   public Handoff(
       Cluster cluster,
@@ -128,7 +130,7 @@ public final class Handoff implements AutoCloseable {
     thread.start();
   }
 
-  public HandoffCounters counters() {
+  public Counters counters() {
     return counters;
   }
 
@@ -144,7 +146,7 @@ public final class Handoff implements AutoCloseable {
    * Takes these bytes' part of the rate and returns when they may move. The wait goes by the rate
    * of each moment: that of a drain ends with it.
    */
-  void pace(long bytes) throws InterruptedException {
+  void throttle(long bytes) throws InterruptedException {
     for (long pause = rate.pauseNanos(0); pause > 0 && !isStopped(); pause = rate.pauseNanos(0)) {
       TimeUnit.NANOSECONDS.sleep(Math.min(pause, LONGEST_SLEEP.toNanos()));
     }
@@ -188,11 +190,10 @@ public final class Handoff implements AutoCloseable {
   }
 
   /** Whether somebody keeps the slot now who did not when all had what is theirs. */
-  boolean hasNewKeeper(Ring now, int slot, int replicas) {
+  boolean hasNewOwner(Ring now, int slot, int replicas) {
     Ring before = settled.ring();
     return before != now
-        && !Targets.keepers(before, slot, replicas)
-            .containsAll(Targets.keepers(now, slot, replicas));
+        && !Targets.owners(before, slot, replicas).containsAll(Targets.owners(now, slot, replicas));
   }
 
   private double bytesPerSecond() {
@@ -392,5 +393,25 @@ public final class Handoff implements AutoCloseable {
     private long done(HandoffWalk last) {
       return walks == 1 ? last.doneBytes() : doneBefore + last.movedBytes();
     }
+  }
+
+  /** What moved since the process started. Only grows. */
+  public static final class Counters {
+    /** Blocks that others took over from this node. */
+    public final LongAdder givenBlocks = new LongAdder();
+
+    public final LongAdder givenBytes = new LongAdder();
+
+    /** Offers of blocks that the other one had already. */
+    public final LongAdder hadBlocks = new LongAdder();
+
+    /** Offers that the other one had no room for. */
+    public final LongAdder refusedBlocks = new LongAdder();
+
+    /** Offers that came to nothing and are made again. */
+    public final LongAdder failedBlocks = new LongAdder();
+
+    /** Of blocks that this node took over from others. */
+    public final LongAdder takenBytes = new LongAdder();
   }
 }

@@ -36,7 +36,7 @@ final class HandoffWalk {
   private final Handoff handoff;
   private final RoaringBitmap held;
   private final Map<String, Batch> batches = new HashMap<>();
-  private final Semaphore turns = new Semaphore(OFFERS_AT_ONCE);
+  private final Semaphore permits = new Semaphore(OFFERS_AT_ONCE);
 
   /** Members that answered badly: not asked again in this walk. */
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -51,7 +51,6 @@ final class HandoffWalk {
   /** Of blocks that are left; guarded by itself. */
   private final RoaringBitmap leftSlots = new RoaringBitmap();
 
-  private volatile boolean hasMetUnknown;
   private volatile boolean isWhole;
   private volatile String trouble = "";
 
@@ -66,14 +65,14 @@ final class HandoffWalk {
   }
 
   /**
-   * @param held slots that this node is said to have blocks of and does not own
+   * @param held slots that this node may have blocks of and does not own
    */
   HandoffWalk(Handoff handoff, RoaringBitmap held) {
     this.handoff = handoff;
     this.held = held;
   }
 
-  /** Returns early when it is told to stop. */
+  /** Returns early when it is stopped. */
   void run(BlockWalk blocks, BooleanSupplier isStopped) throws InterruptedException {
     for (BlockWalk.KeptBlock block = blocks.next();
         block != null && !isStopped.getAsBoolean();
@@ -83,16 +82,16 @@ final class HandoffWalk {
     for (Batch batch : batches.values()) {
       send(batch);
     }
-    turns.acquire(OFFERS_AT_ONCE);
+    permits.acquire(OFFERS_AT_ONCE);
     isWhole = blocks.hasReadAll();
     if (!isWhole) {
       explain("a disk cannot be read");
     }
   }
 
-  /** Whether it has seen every block and knew whose each is: what it has not left is elsewhere. */
+  /** Whether the walk has seen every block. */
   boolean knowsAll() {
-    return isWhole && !hasMetUnknown;
+    return isWhole;
   }
 
   /** That others have now, had they it before or not. */
@@ -135,16 +134,13 @@ final class HandoffWalk {
   private void offer(BlockWalk.KeptBlock block) throws InterruptedException {
     ClusterView view = handoff.view();
     long hash = block.home().placementHash();
-    if (!block.home().isKnown()) {
-      unknown(block, view);
-      return;
-    }
+
     int slot = view.ring().slotOf(hash);
     long mount = block.home().mount();
     int replicas = handoff.replicasOf(mount);
-    List<String> keepers = Targets.keepers(view.ring(), slot, replicas);
-    boolean isKept = keepers.contains(view.selfId());
-    if ((isKept && replicas == 1) || !isDue(view, mount, slot, replicas)) {
+    List<String> owners = Targets.owners(view.ring(), slot, replicas);
+    boolean isKept = owners.contains(view.selfId());
+    if ((isKept && replicas == 1) || !isDue(view, slot, replicas)) {
       return;
     }
     List<Member> targets = Targets.of(view, hash, replicas);
@@ -153,9 +149,9 @@ final class HandoffWalk {
       boolean isPinned = block.isPinned() && !isKept && target.equals(targets.getFirst());
       offer(block, isPinned, target);
     }
-    int others = keepers.size() - (isKept ? 1 : 0);
+    int others = owners.size() - (isKept ? 1 : 0);
     if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
-      left(offered(block, false), true, "who shall have block " + block.key() + " is away");
+      left(offered(block, false), true, "an owner of block " + block.key() + " is away");
     }
   }
 
@@ -163,9 +159,9 @@ final class HandoffWalk {
    * What was handed over long ago is not offered again: only what others lack by the cluster state,
    * or may lack because the ring has changed; and everything of a member that leaves.
    */
-  private boolean isDue(ClusterView view, long mount, int slot, int replicas) {
+  private boolean isDue(ClusterView view, int slot, int replicas) {
     return held.contains(slot)
-        || handoff.hasNewKeeper(view.ring(), slot, replicas)
+        || handoff.hasNewOwner(view.ring(), slot, replicas)
         || Targets.isLeaving(view);
   }
 
@@ -184,16 +180,6 @@ final class HandoffWalk {
         block.key(), block.length(), block.home().placementHash(), block.home().mount(), isPinned);
   }
 
-  /** Nobody can say whose it is; of a member that owns nothing it is not its own. */
-  private void unknown(BlockWalk.KeptBlock block, ClusterView view) {
-    hasMetUnknown = true;
-    if (view.member(view.selfId()).map(self -> self.ringWeight() == 0).orElse(true)) {
-      leftBlocks.incrementAndGet();
-      leftBytes.addAndGet(block.length());
-      explain("blocks written by an earlier version do not say whose they are");
-    }
-  }
-
   private void add(OfferedBlock block, Member target) throws InterruptedException {
     Batch batch = batches.computeIfAbsent(target.id(), id -> new Batch(target));
     batch.blocks.add(block);
@@ -205,8 +191,8 @@ final class HandoffWalk {
   }
 
   private void send(Batch batch) throws InterruptedException {
-    turns.acquire();
-    handoff.pace(batch.bytes);
+    permits.acquire();
+    handoff.throttle(batch.bytes);
     Thread.ofVirtual()
         .name("handoff-to-" + batch.target.id())
         .start(
@@ -220,7 +206,7 @@ final class HandoffWalk {
                 batch.blocks.forEach(block -> left(block, true, String.valueOf(e)));
               } finally {
                 handoff.unmoved(batch.bytes - moved);
-                turns.release();
+                permits.release();
               }
             });
   }

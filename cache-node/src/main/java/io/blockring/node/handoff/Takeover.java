@@ -10,6 +10,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.handoff.Targets.Mounts;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockStore;
@@ -29,15 +30,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes blocks over that their previous owners offer: what this node shall have and lacks it reads
+ * Takes blocks over that their previous owners offer: what this node should have and lacks it reads
  * from the previous owner's block port, and keeps under the same key. Asks nobody else, so nothing
- * loops, and gives way to readers. Safe for many threads; calls block.
+ * loops, and has a lower priority than readers. Safe for many threads; calls block.
  */
 public final class Takeover {
   /** Of one offer. */
   static final int MOST_BLOCKS = 256;
 
-  /** Offers that are worked on at once; others wait for their turn. */
+  /** Offers that are worked on at once; others wait in order. */
   private static final int AT_ONCE = 8;
 
   /** Of an offer's time at most: who waits longer has none left to take anything. */
@@ -48,7 +49,7 @@ public final class Takeover {
   /** For one block: writes that a queue refuses are tried again. */
   private static final int MOST_WRITES = 3;
 
-  /** Reads a block from whoever holds it. */
+  /** Reads a block from its previous owner. */
   @FunctionalInterface
   public interface HeldReads {
     /** Reads all of a block, as {@link io.blockring.client.peer.PeerClient#readHeld}. */
@@ -62,11 +63,11 @@ public final class Takeover {
   private final Mounts mounts;
   private final HeldReads previousOwners;
   private final ByteBudget budget;
-  private final HandoffCounters counters;
+  private final Handoff.Counters counters;
   private final Duration patience;
-  private final Semaphore turns = new Semaphore(AT_ONCE, true);
+  private final Semaphore permits = new Semaphore(AT_ONCE, true);
 
-  /** On their way in: several members may offer one block, and its bytes shall come once. */
+  /** On their way in: several members may offer one block, and its bytes should come once. */
   private final Set<BlockKey> arriving = ConcurrentHashMap.newKeySet();
 
   /**
@@ -79,7 +80,7 @@ public final class Takeover {
       Supplier<List<Namespace.Mount>> mounts,
       HeldReads previousOwners,
       ByteBudget budget,
-      HandoffCounters counters,
+      Handoff.Counters counters,
       Duration patience) {
     this.view = view;
     this.store = store;
@@ -91,7 +92,7 @@ public final class Takeover {
   }
 
   /**
-   * Takes what of these this node shall have and lacks.
+   * Takes the blocks that this node owns and lacks.
    *
    * @throws IllegalArgumentException when there are too many, or nobody knows who offers them
    */
@@ -138,7 +139,7 @@ public final class Takeover {
 
     void take(List<OfferedBlock> blocks) throws InterruptedException {
       long wait = scope.remainingMillis() / WAITING_PART;
-      if (!turns.tryAcquire(wait, TimeUnit.MILLISECONDS)) {
+      if (!permits.tryAcquire(wait, TimeUnit.MILLISECONDS)) {
         reason = "%d other offers were worked on for %d ms".formatted(AT_ONCE, wait);
         return;
       }
@@ -150,7 +151,7 @@ public final class Takeover {
           outcomes.add(take(block));
         }
       } finally {
-        turns.release();
+        permits.release();
       }
     }
 

@@ -1,14 +1,18 @@
 package io.blockring.node.handoff;
 
+import io.blockring.client.Namespace;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Who shall have a block. The previous owner asks when it offers, the other one when it is offered.
+ * Who should have a block. The previous owner asks when it offers, the other one when it is
+ * offered.
  */
 final class Targets {
   private Targets() {}
@@ -19,25 +23,25 @@ final class Targets {
    */
   static boolean isOwn(ClusterView view, long placementHash, int replicas) {
     int slot = view.ring().slotOf(placementHash);
-    return keepers(view.ring(), slot, replicas).contains(view.selfId())
+    return owners(view.ring(), slot, replicas).contains(view.selfId())
         || asked(view, placementHash, replicas).anyMatch(Member::isSelf);
   }
 
   /**
    * To whom this node offers a block; none while nobody may be asked. What belongs to an away
-   * member waits for its return, unless this node is about to leave: then whoever stands in for
-   * that one takes it.
+   * member waits for its return, unless this node is about to leave: then the next candidate takes
+   * it.
    */
   static List<Member> of(ClusterView view, long placementHash, int replicas) {
-    List<String> keepers = keepers(view.ring(), view.ring().slotOf(placementHash), replicas);
+    List<String> owners = owners(view.ring(), view.ring().slotOf(placementHash), replicas);
     boolean isLeaving = isLeaving(view);
     return asked(view, placementHash, replicas)
-        .filter(member -> !member.isSelf() && (isLeaving || keepers.contains(member.id())))
+        .filter(member -> !member.isSelf() && (isLeaving || owners.contains(member.id())))
         .toList();
   }
 
   /** The ids of the members that keep a slot's blocks, be they away, the first owner first. */
-  static List<String> keepers(Ring ring, int slot, int replicas) {
+  static List<String> owners(Ring ring, int slot, int replicas) {
     return replicas == 1
         ? ring.ownerOf(slot).map(RingMember::id).stream().toList()
         : ring.owners(slot, replicas).stream().map(RingMember::id).toList();
@@ -52,5 +56,30 @@ final class Targets {
     return replicas == 1
         ? view.owner(placementHash).stream()
         : view.candidates(placementHash, replicas).stream().limit(replicas);
+  }
+
+  /** This node's mounts, as far as blocks on their way know them. */
+  record Mounts(Supplier<List<Namespace.Mount>> all) {
+
+    /** By the first 8 bytes of its id; null when this node has no such mount. */
+    Namespace.@Nullable Mount of(long firstBytes) {
+      for (Namespace.Mount mount : all.get()) {
+        if (mount.id().digest().high() == firstBytes) {
+          return mount;
+        }
+      }
+      return null;
+    }
+
+    /** How many members keep a block of it; 1 when this node has no such mount. */
+    int replicasOf(long firstBytes) {
+      Namespace.Mount mount = of(firstBytes);
+      return mount == null ? 1 : mount.replicas();
+    }
+
+    /** Whether several members keep the blocks of any. */
+    boolean haveReplicas() {
+      return all.get().stream().anyMatch(mount -> mount.replicas() > 1);
+    }
   }
 }

@@ -73,7 +73,6 @@ public final class Cluster implements AutoCloseable {
   /** By which the cluster state says what is held here; guarded by updateLock, as its file. */
   private Ring heldUnder;
 
-  private final RingFile ringFile;
   private final BooleanSupplier hasBlocks;
   private volatile ClusterView view;
   private volatile boolean isClosed;
@@ -145,8 +144,7 @@ public final class Cluster implements AutoCloseable {
     SortedMap<String, MemberRecord> living = records.living();
     this.held = new HeldRecords(clusterState, nodeId);
     this.rings = new RingHistory(nodeId, parameters, ringMembers(living), nanoTime.getAsLong());
-    this.ringFile = new RingFile(clusterState.beside(".ring"));
-    this.heldUnder = ringBefore(rings.ring());
+    this.heldUnder = held.ringBefore(rings.ring());
     this.view = snapshot(living, updatePresence(living, nanoTime.getAsLong()));
     this.thread = Thread.ofPlatform().name("cluster").daemon().unstarted(this::run);
   }
@@ -166,20 +164,6 @@ public final class Cluster implements AutoCloseable {
     thread.start();
   }
 
-  /**
-   * By which ring this node's blocks lie, also after a kill: otherwise blocks of slots that moved
-   * at that moment would be unknown to others.
-   */
-  private Ring ringBefore(Ring now) {
-    List<RingMember> members = ringFile.load();
-    if (members.isEmpty()) {
-      ringFile.save(now.members());
-    }
-    return members.isEmpty() || members.equals(now.members())
-        ? now
-        : Ring.of(now.parameters(), members);
-  }
-
   /** The part of {@link #start} that needs no threads. */
   void join(IntSupplier weight, String zone, MemberAddress address) {
     synchronized (updateLock) {
@@ -188,7 +172,7 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
-  /** What the threads would do by now: for whoever keeps the time himself. */
+  /** What the threads would do by now: for tests with a clock of their own. */
   void tick(boolean isExchanging) {
     update();
     if (isExchanging) {
@@ -287,7 +271,7 @@ public final class Cluster implements AutoCloseable {
   /**
    * Lets nobody read from a member, which keeps its slots and blocks, or lets them again.
    *
-   * @param because for whoever looks at it later; may be empty
+   * @param because the operator's reason; may be empty
    * @return false when there is no such member
    */
   public boolean setIsolated(String memberId, boolean isIsolated, String because) {
@@ -396,7 +380,7 @@ public final class Cluster implements AutoCloseable {
       }
       // When it is too early for the next ring, the next tick makes it.
       rings.follow(ringMembers(living), now);
-      sayWhatIsHeld();
+      publishHeldSlots();
       ClusterView next = snapshot(living, states);
       if (!next.saysTheSameAs(view)) {
         view = next;
@@ -405,7 +389,7 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  private void sayWhatIsHeld() {
+  private void publishHeldSlots() {
     Ring now = rings.ring();
     if (now == heldUnder) {
       return;
@@ -414,7 +398,7 @@ public final class Cluster implements AutoCloseable {
       held.ringChanged(heldUnder, now);
     }
     heldUnder = now;
-    ringFile.save(now.members());
+    held.saveRing(now.members());
   }
 
   private Map<String, Presence.State> updatePresence(
@@ -438,7 +422,7 @@ public final class Cluster implements AutoCloseable {
         !record.getNotAwaited());
   }
 
-  /** By the wall clock: an operator said until when. */
+  /** By the wall clock: an operator set the end. */
   private boolean isExcused(MemberRecord record) {
     return record.getMaintenanceUntilEpochMillis() > wallMillis.getAsLong();
   }

@@ -10,14 +10,14 @@ import java.util.function.Supplier;
 /**
  * The cluster as the read path asks for it.
  *
- * <p>While a member is away the next in line fills its blocks. So for a while after its start a
+ * <p>While a member is away the next candidate fills its blocks. So for a while after its start a
  * member takes the next two for previous owners: what was fetched in its absence need not be
- * fetched again. And who is asked in the place of an owner that is there takes the owner for one: a
+ * fetched again. A member that is asked in place of a living owner peeks at that owner too: a
  * reader may not reach it, or have found it slow, and it has the block all the same.
  */
 public final class ClusterRoutes implements Routes {
-  /** The next in line may have been away at the same time. */
-  private static final int STAND_INS = 2;
+  /** The next candidate may have been away at the same time. */
+  private static final int NEXT_CANDIDATES = 2;
 
   private final Supplier<ClusterView> view;
   private final long afterStartNanos;
@@ -26,7 +26,7 @@ public final class ClusterRoutes implements Routes {
 
   /**
    * @param view the present one
-   * @param afterStart how long whoever stood in for this member is asked
+   * @param afterStart how long the members that filled in this member's absence are peeked at
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public ClusterRoutes(Supplier<ClusterView> view, Duration afterStart, LongSupplier nanoTime) {
@@ -54,11 +54,11 @@ public final class ClusterRoutes implements Routes {
     List<Routes.Member> previousOwners = new ArrayList<>();
     view.get().previousOwners(placementHash).forEach(member -> previousOwners.add(member.route()));
     boolean wasAway = nanoTime.getAsLong() - startNanos < afterStartNanos;
-    List<Routes.Member> line = candidates(placementHash);
-    line.stream()
+    List<Routes.Member> candidates = candidates(placementHash);
+    candidates.stream()
         .filter(member -> !member.isSelf())
-        .limit(wasAway ? STAND_INS : 1)
-        .filter(member -> wasAway || member.equals(line.getFirst()))
+        .limit(wasAway ? NEXT_CANDIDATES : 1)
+        .filter(member -> wasAway || member.equals(candidates.getFirst()))
         .filter(member -> !previousOwners.contains(member))
         .forEach(previousOwners::add);
     return previousOwners;

@@ -107,15 +107,15 @@ public final class ClusterView {
     if (replicas == 1) {
       return candidates(placementHash);
     }
-    Set<Member> line = new LinkedHashSet<>();
-    for (RingMember keeper : ring.owners(ring.slotOf(placementHash), replicas)) {
-      Member member = members.get(keeper.id());
+    Set<Member> candidates = new LinkedHashSet<>();
+    for (RingMember owner : ring.owners(ring.slotOf(placementHash), replicas)) {
+      Member member = members.get(owner.id());
       if (member != null && member.isAsked()) {
-        line.add(member);
+        candidates.add(member);
       }
     }
-    line.addAll(candidates(placementHash));
-    return line.stream().limit(Routes.MOST_CANDIDATES).toList();
+    candidates.addAll(candidates(placementHash));
+    return candidates.stream().limit(Routes.MOST_CANDIDATES).toList();
   }
 
   /** Whether the slot's owner by the ring is another member, be it away. */
@@ -146,8 +146,8 @@ public final class ClusterView {
 
   /**
    * Whom to {@code peek} at before the bucket is asked: members that say that they hold blocks of
-   * the slot and do not own it, then those that owned it seconds ago and may not have said so yet.
-   * Alive, not this node.
+   * the slot and do not own it, then those that owned it seconds ago and may not have published
+   * that yet. Alive, not this node.
    */
   public List<Member> previousOwners(long placementHash) {
     Set<Member> previousOwners = new LinkedHashSet<>();

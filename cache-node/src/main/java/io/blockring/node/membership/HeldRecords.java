@@ -2,10 +2,17 @@ package io.blockring.node.membership;
 
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.node.config.DurableFile;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.RecordKey;
 import io.blockring.node.state.StateRecord;
 import io.blockring.ring.Ring;
+import io.blockring.ring.RingMember;
+import io.blockring.wire.v1.Member;
+import io.blockring.wire.v1.Topology;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -33,12 +40,20 @@ final class HeldRecords {
 
   private final ClusterState clusterState;
   private final String nodeId;
+
+  /**
+   * The members of the ring that this node's record refers to. Without this file, a node that is
+   * killed between hearing of new members and making their ring would forget what it owned.
+   */
+  private final Path ringFile;
+
   private List<StateRecord> records = List.of();
   private volatile SortedMap<String, RoaringBitmap> byMember = new TreeMap<>();
 
   HeldRecords(ClusterState clusterState, String nodeId) {
     this.clusterState = clusterState;
     this.nodeId = nodeId;
+    this.ringFile = clusterState.beside(".ring");
   }
 
   /** By member; members that hold none are left out. The same object while nothing changes. */
@@ -107,5 +122,48 @@ final class HeldRecords {
       }
     }
     return byMember;
+  }
+
+  /** None when there is no file, or it is damaged. */
+  private List<RingMember> loadRing() {
+    if (!Files.exists(ringFile)) {
+      return List.of();
+    }
+    try {
+      return Topology.parseFrom(Files.readAllBytes(ringFile)).getMembersList().stream()
+          .map(member -> new RingMember(member.getId(), member.getWeight(), member.getZone()))
+          .toList();
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn(
+          "{} cannot be used; what moved just before the start is not known here", ringFile, e);
+      return List.of();
+    }
+  }
+
+  void saveRing(List<RingMember> members) {
+    Topology.Builder ring = Topology.newBuilder();
+    for (RingMember member : members) {
+      ring.addMembers(
+          Member.newBuilder().setId(member.id()).setWeight(member.weight()).setZone(member.zone()));
+    }
+    try {
+      DurableFile.replace(ringFile, ring.build().toByteArray());
+    } catch (IOException e) {
+      LOG.warn("{} could not be written; it is again when the ring changes next", ringFile, e);
+    }
+  }
+
+  /**
+   * By which ring this node's blocks lie, also after a kill: otherwise blocks of slots that moved
+   * at that moment would be unknown to others.
+   */
+  Ring ringBefore(Ring now) {
+    List<RingMember> members = loadRing();
+    if (members.isEmpty()) {
+      saveRing(now.members());
+    }
+    return members.isEmpty() || members.equals(now.members())
+        ? now
+        : Ring.of(now.parameters(), members);
   }
 }

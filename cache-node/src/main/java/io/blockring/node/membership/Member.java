@@ -14,8 +14,7 @@ import java.util.Locale;
  * @param isIsolated nobody reads from it; it keeps its slots and blocks
  * @param isolatedBecause in an operator's words; may be empty
  * @param maintenanceUntilEpochMillis wall clock; expected to be away until then; 0: not
- * @param isHeld vanished unannounced, with so many others at once that nothing is done about it by
- *     itself
+ * @param isHeld vanished unannounced, together with many others, and is not removed automatically
  */
 public record Member(
     String id,

@@ -87,7 +87,8 @@ final class MemberRecords {
 
   /**
    * Whether nobody needs a record any more once all members have it: tombstones, and what members
-   * held that were removed. A member that an operator removed is told so when it is there again.
+   * held that were removed. A member that an operator removed must learn of its removal when it
+   * returns.
    */
   static boolean isDoneWith(StateRecord record, Set<String> members) {
     String kind = record.key().kind();

@@ -15,11 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * remembers; times are on {@link System#nanoTime}'s clock and given by the caller. One writer.
  *
  * <p>When more than a tenth of the weight vanishes within a minute, it is more likely that this
- * node or a switch is cut off than that so many died: those members are held, and stay so until
+ * node or a switch is cut off than that all of them died: those members are held, and stay so until
  * they are seen again or an operator gives them up.
  */
 final class Presence {
-  /** A member without a sign for this long is away. Below 6 s, so that a hang is seen in 6 s. */
+  /** A member that is not heard for this long is away. Below 6 s, so that a hang is seen in 6 s. */
   static final Duration SILENCE = Duration.ofMillis(5500);
 
   private static final long LOSS_WINDOW_NANOS = Duration.ofMinutes(1).toNanos();

@@ -22,7 +22,9 @@ final class RingHistory {
   private static final Logger LOG = LoggerFactory.getLogger(RingHistory.class);
   private static final int KEPT = 3;
 
-  /** By then members have said in the cluster state which slots they hold and no longer own. */
+  /**
+   * By then members have published in the cluster state which slots they hold and no longer own.
+   */
   private static final Duration KEPT_FOR = Duration.ofSeconds(10);
 
   private final String selfId;

@@ -2,7 +2,6 @@ package io.blockring.node.metrics;
 
 import io.blockring.node.control.ControlServer;
 import io.blockring.node.handoff.Handoff;
-import io.blockring.node.handoff.HandoffCounters;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
 import io.blockring.node.state.ClusterState;
@@ -56,7 +55,7 @@ public final class ClusterMeters {
 
   /** Shows blocks that move between members. */
   public static void bindHandoff(Metrics metrics, Handoff handoff) {
-    HandoffCounters counters = handoff.counters();
+    Handoff.Counters counters = handoff.counters();
     metrics.counter(NodeMeter.HANDOFF_GIVEN_BYTES, counters.givenBytes::sum);
     metrics.counter(NodeMeter.HANDOFF_TAKEN_BYTES, counters.takenBytes::sum);
     metrics.counter(NodeMeter.HANDOFF_OFFERS, counters.givenBlocks::sum, "given");

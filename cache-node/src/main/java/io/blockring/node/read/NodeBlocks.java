@@ -73,7 +73,7 @@ public final class NodeBlocks implements BlockService {
 
   @Override
   public TierName tierOfResident(BlockKey key) {
-    return fills.firstReads().tierOf(key);
+    return fills.tierOfResident(key);
   }
 
   @Override

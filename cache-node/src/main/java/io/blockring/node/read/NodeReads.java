@@ -37,7 +37,7 @@ public final class NodeReads implements BlockSource {
     this.mounts = mounts;
     this.store = store;
     this.tiers = tiers;
-    StoreSource ownDisks = new StoreSource(store, fills.firstReads()::tierOf);
+    StoreSource ownDisks = new StoreSource(store, fills::tierOfResident);
     this.path =
         List.of(
             new Tier("own SSD", ownDisks),

@@ -25,7 +25,7 @@ public final class ReadCounters {
   private volatile @Nullable Failure lastFailure;
 
   /**
-   * @param latency of each tier: is told how long a whole read took; must return at once
+   * @param latency of each tier: receives how long a whole read took; must return at once
    */
   public ReadCounters(Function<TierName, Consumer<Duration>> latency) {
     this.latencies = Arrays.stream(TierName.values()).map(latency).toList();

@@ -13,10 +13,11 @@ import io.blockring.client.read.TrafficClass;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -57,7 +58,7 @@ public final class ReplicaCopies implements AutoCloseable {
   private final Asking asking;
 
   /** By member: one that hangs holds up none but its own. */
-  private final Map<String, Line> lines = new ConcurrentHashMap<>();
+  private final Map<String, Executor> executors = new ConcurrentHashMap<>();
 
   private final LongAdder asked = new LongAdder();
   private final LongAdder dropped = new LongAdder();
@@ -71,16 +72,16 @@ public final class ReplicaCopies implements AutoCloseable {
 
   /** A block came in here. */
   public void filled(BlockRange block, TierName tier) {
-    List<Routes.Member> keepers = keepers(block);
-    if (keepers.size() < 2 || !keepers.getFirst().isSelf()) {
+    List<Routes.Member> owners = owners(block);
+    if (owners.size() < 2 || !owners.getFirst().isSelf()) {
       return;
     }
-    for (Routes.Member keeper : keepers.subList(1, keepers.size())) {
-      lines.computeIfAbsent(keeper.id(), Line::new).add(block);
+    for (Routes.Member owner : owners.subList(1, owners.size())) {
+      executors.computeIfAbsent(owner.id(), this::executorFor).execute(() -> ask(owner, block));
     }
   }
 
-  private List<Routes.Member> keepers(BlockRange block) {
+  private List<Routes.Member> owners(BlockRange block) {
     Namespace.Mount mount = mounts.of(block.version()).mount();
     return mount.replicas() == 1
         ? List.of()
@@ -99,64 +100,41 @@ public final class ReplicaCopies implements AutoCloseable {
     return dropped.sum();
   }
 
-  /** What one member is to copy. Its threads end when nothing is left. */
-  private final class Line {
-    private final String member;
-    private final BlockingQueue<BlockRange> waiting = new LinkedBlockingQueue<>(MOST_WAITING);
-    private final Semaphore turns = new Semaphore(AT_ONCE);
-
-    Line(String member) {
-      this.member = member;
-    }
-
-    void add(BlockRange block) {
-      if (!waiting.offer(block)) {
-        dropped.increment();
-      } else if (turns.tryAcquire()) {
-        Thread.ofVirtual().name("copy-" + member).start(this::work);
-      }
-    }
-
-    private void work() {
-      // One may have come between the last look and the release, and started no thread.
-      do {
-        try {
-          for (BlockRange next = waiting.poll(); next != null; next = waiting.poll()) {
-            copy(next);
-          }
-        } finally {
-          turns.release();
-        }
-      } while (!waiting.isEmpty() && turns.tryAcquire());
-    }
-
-    private void copy(BlockRange block) {
-      // While it waited the member may have gone away, or the ring may have changed.
-      Routes.Member keeper =
-          keepers(block).stream().filter(one -> one.id().equals(member)).findFirst().orElse(null);
-      if (keeper == null || isClosed) {
-        dropped.increment();
-      } else {
-        ask(keeper, block);
-      }
-    }
+  /** Its threads end when nothing is left to copy. */
+  private Executor executorFor(String member) {
+    ThreadPoolExecutor executor =
+        new ThreadPoolExecutor(
+            AT_ONCE,
+            AT_ONCE,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(MOST_WAITING),
+            Thread.ofVirtual().name("replicate-" + member).factory(),
+            (_, _) -> dropped.increment());
+    executor.allowCoreThreadTimeOut(true);
+    return executor;
   }
 
-  private void ask(Routes.Member keeper, BlockRange block) {
+  private void ask(Routes.Member owner, BlockRange block) {
+    // While the block waited, the member may have gone away or the ring may have changed.
+    if (isClosed || !owners(block).contains(owner)) {
+      dropped.increment();
+      return;
+    }
     ReadScope scope =
         new ReadScope(
             ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + PATIENCE.toNanos());
     asked.increment();
     try {
       asking.fill(
-          ControlAddress.of(keeper),
+          ControlAddress.of(owner),
           block.version(),
           List.of(block.blockIndex()),
           scope,
           this::ended);
     } catch (ControlException e) {
       dropped.increment();
-      LOG.debug("{} did not copy {}", keeper.id(), block, e);
+      LOG.debug("{} did not copy {}", owner.id(), block, e);
     }
   }
 

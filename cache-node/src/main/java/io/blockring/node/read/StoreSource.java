@@ -21,7 +21,7 @@ public final class StoreSource implements BlockSource {
   private static final Answer COMPLETE = new Answer.Complete();
 
   private final BlockStore store;
-  private final Function<BlockKey, TierName> tierToTell;
+  private final Function<BlockKey, TierName> reportedTier;
 
   /** For fills, which nobody counts as reads. */
   public StoreSource(BlockStore store) {
@@ -29,11 +29,11 @@ public final class StoreSource implements BlockSource {
   }
 
   /**
-   * @param tierToTell what the reader of a resident block is told, asked once for each read
+   * @param reportedTier the tier to report for a resident block, asked once for each read
    */
-  public StoreSource(BlockStore store, Function<BlockKey, TierName> tierToTell) {
+  public StoreSource(BlockStore store, Function<BlockKey, TierName> reportedTier) {
     this.store = store;
-    this.tierToTell = tierToTell;
+    this.reportedTier = reportedTier;
   }
 
   @Override
@@ -62,7 +62,7 @@ public final class StoreSource implements BlockSource {
       return new Answer.Failed(
           "resident with " + lease.length() + " bytes instead of " + range.blockLength());
     }
-    TierName tier = tierToTell.apply(range.key());
+    TierName tier = reportedTier.apply(range.key());
     int at = range.offset();
     int end = at + range.length();
     while (at < end) {

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * The small replicated set of cluster records as this node knows it, kept on its disk. Losing it
  * never yields wrong bytes: peers give it back. Safe for many threads; reads take no lock.
  *
- * <p>Writes hold one lock over merge and file, so that what peers are told has been written before.
+ * <p>Writes hold one lock over merge and file, so that a record is written before a peer receives
+ * it.
  */
 public final class ClusterState implements AutoCloseable {
   /** Records a cluster state may have; further ones are refused. */
@@ -45,7 +46,7 @@ public final class ClusterState implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterState.class);
 
-  /** So long what this process wrote may be unknown to a peer that was there all the time. */
+  /** How long a write of this process may be unknown to a peer that was there all the time. */
   private static final long NEWS_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final StateFile file;
@@ -210,7 +211,7 @@ public final class ClusterState implements AutoCloseable {
       }
       noteNews(key);
     }
-    tell(Set.of(key));
+    notifyListeners(Set.of(key));
     return true;
   }
 
@@ -231,8 +232,7 @@ public final class ClusterState implements AutoCloseable {
 
   /**
    * Lets go of records for good, tombstones above all. Only for a cluster state that all members
-   * have, word for word: who has it not, be it because he was away, takes this one for his own when
-   * he comes.
+   * have, word for word: a member that was away adopts this state when it returns.
    *
    * @param fingerprint of that cluster state; nothing happens when this one is another by now
    * @param isLetGo also of what nobody will ever write again
@@ -251,7 +251,7 @@ public final class ClusterState implements AutoCloseable {
       left.put(CLEARED, new StateRecord(CLEARED, version, author, false, ByteString.EMPTY));
       replace(left);
     }
-    tell(Set.of(CLEARED));
+    notifyListeners(Set.of(CLEARED));
     return before - left.size();
   }
 
@@ -266,7 +266,7 @@ public final class ClusterState implements AutoCloseable {
       changed = apply(others);
     }
     if (!changed.isEmpty()) {
-      tell(changed);
+      notifyListeners(changed);
     }
     return changed;
   }
@@ -296,7 +296,7 @@ public final class ClusterState implements AutoCloseable {
       changed.addAll(apply(others));
     }
     if (!changed.isEmpty()) {
-      tell(changed);
+      notifyListeners(changed);
     }
     return changed;
   }
@@ -373,7 +373,7 @@ public final class ClusterState implements AutoCloseable {
     }
   }
 
-  private void tell(Set<RecordKey> changed) {
+  private void notifyListeners(Set<RecordKey> changed) {
     listeners.forEach(listener -> listener.accept(changed));
   }
 

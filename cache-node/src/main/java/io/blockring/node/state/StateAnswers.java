@@ -33,7 +33,7 @@ final class StateAnswers {
     return message().setStateFingerprint(clusterState.fingerprint()).build();
   }
 
-  /** Gives a peer what it lacks and our digest, after it has told its own. */
+  /** Gives a peer what it lacks and our digest, after the peer has sent its digest. */
   StateExchange offer(StateExchange theirs) {
     return full(theirs).build();
   }

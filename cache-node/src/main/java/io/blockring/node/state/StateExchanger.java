@@ -93,7 +93,10 @@ public final class StateExchanger implements AutoCloseable {
     loop.start();
   }
 
-  /** Talks with every peer in turn, on the caller's thread: for whoever keeps the time himself. */
+  /**
+   * Talks with one peer after the other, on the caller's thread: for tests with a clock of their
+   * own.
+   */
   public void exchangeNow() {
     peers.get().forEach(this::talkOnce);
   }

@@ -49,7 +49,7 @@ final class StateFile {
               + " is kept as .damaged",
           path,
           e.getMessage());
-      setAside();
+      renameDamaged();
       return List.of();
     }
   }
@@ -94,10 +94,10 @@ final class StateFile {
     return (int) crc.getValue();
   }
 
-  private void setAside() {
+  private void renameDamaged() {
     try {
-      Path aside = path.resolveSibling(path.getFileName() + ".damaged");
-      Files.move(path, aside, StandardCopyOption.REPLACE_EXISTING);
+      Path damaged = path.resolveSibling(path.getFileName() + ".damaged");
+      Files.move(path, damaged, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
       LOG.warn("{} cannot be renamed: {}", path, e.toString());
     }

@@ -83,7 +83,7 @@ public record StateRecord(
         stamp.key(), stamp.version(), stamp.author(), wire.getTombstone(), wire.getBody());
   }
 
-  /** What a digest tells of a record. */
+  /** A record's entry in a digest. */
   record Stamp(RecordKey key, long version, String author) {
 
     RecordStamp toWire() {

@@ -1,7 +1,7 @@
 /**
  * The cluster state: the small replicated set of cluster records, its file, its exchange with
  * peers. Knows how records travel and merge, not what they mean: that is up to who owns a kind of
- * record. No gRPC in here: messages are carried by whoever implements {@link
+ * record. No gRPC in here: messages are carried by an implementation of {@link
  * io.blockring.node.state.StateExchanger.Courier}.
  */
 @NullMarked

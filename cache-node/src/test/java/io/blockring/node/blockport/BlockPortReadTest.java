@@ -86,7 +86,7 @@ class BlockPortReadTest {
           .isEqualTo(new Answer.Complete());
       collected.expect(range, range.length(), TierName.PEER);
     }
-    assertThat(fixture.port.counters().requests("resident", 206)).isEqualTo(400);
+    assertThat(fixture.blocks.leases).hasSize(400);
     assertThat(fixture.port.counters().connections.sum()).isEqualTo(1);
   }
 
@@ -237,11 +237,11 @@ class BlockPortReadTest {
     Collected collected = new Collected(1 << 20);
     CompletableFuture<Answer> answer = readLater(range, collected);
     // Twice longer than the silence that the reader bears: before the head, and between frames.
-    PortFixture.eventually("five 102s", () -> fixture.port.counters().signsOfLife.sum() >= 5);
+    PortFixture.eventually("five 102s", () -> fixture.port.counters().keepAlives.sum() >= 5);
     filling.advance(100_000);
     // A full frame at once, what is there of the next with the next sign.
     PortFixture.eventually("two frames", () -> client.counters().bytes.sum() == 100_000);
-    PortFixture.eventually("five empty frames", () -> client.counters().signsOfLife.sum() >= 10);
+    PortFixture.eventually("five empty frames", () -> client.counters().keepAlives.sum() >= 10);
     filling.complete();
     assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Complete());
     collected.expect(range, range.length(), TierName.ORIGIN);
@@ -412,7 +412,7 @@ class BlockPortReadTest {
     Collected collected = new Collected(1 << 20);
     CompletableFuture<Answer> answer = readLater(range, collected);
     assertThat(script.loadAsked.await(60, TimeUnit.SECONDS)).isTrue();
-    PortFixture.eventually("three signs", () -> client.counters().signsOfLife.sum() >= 3);
+    PortFixture.eventually("three signs", () -> client.counters().keepAlives.sum() >= 3);
     script.loading.complete(null);
     assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Complete());
     collected.expect(range, range.length(), TierName.PEER);

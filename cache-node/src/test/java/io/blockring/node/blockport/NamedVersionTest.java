@@ -6,6 +6,7 @@ import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
+import io.blockring.node.blockport.BlockRequest.RefusedException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -60,7 +60,7 @@ final class PortFixture implements AutoCloseable {
     return new BlockPortSettings(
         1,
         defaults.sendBufferBytes(),
-        defaults.turnBytes(),
+        defaults.chunkBytes(),
         connections,
         Duration.ofMillis(idleMillis),
         Duration.ofMillis(headMillis),

@@ -36,7 +36,7 @@ import io.blockring.node.fill.FakeStore;
 import io.blockring.node.fill.FillCounters;
 import io.blockring.node.fill.Fills;
 import io.blockring.node.fill.FixedTiers;
-import io.blockring.node.handoff.HandoffCounters;
+import io.blockring.node.handoff.Handoff;
 import io.blockring.node.handoff.Takeover;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.MemberAddress;
@@ -153,7 +153,7 @@ class ControlPortTest {
               throw new AssertionError("nobody offers blocks");
             },
             buffers,
-            new HandoffCounters(),
+            new Handoff.Counters(),
             DEADLINE);
     return new ControlServer(
         "127.0.0.1",

@@ -141,7 +141,7 @@ class TakeoverTest {
           return new Answer.Complete();
         },
         new ByteBudget(16L * HandoffNode.BLOCK_BYTES, HandoffNode.BLOCK_BYTES),
-        new HandoffCounters(),
+        new Handoff.Counters(),
         patience);
   }
 

@@ -54,7 +54,7 @@ class BlockTiersTest {
         new MountTable(
             List.of(MountTable.bind(mount(replicas), new FakeOrigin(), Resolver.IMMUTABLE)));
     mounts.bypass(bypassed);
-    return new BlockTiers(new FixedLine(order), peers, mounts, store);
+    return new BlockTiers(new FixedRoutes(order), peers, mounts, store);
   }
 
   private List<String> fillers(int replicas, Routes.Member... order) {

@@ -99,8 +99,8 @@ class ResolverTest {
       assertThat(System.nanoTime()).isLessThan(deadline);
       Thread.yield();
     }
-    assertThat(fills.firstReads().tierOf(version.block(0))).isEqualTo(TierName.ORIGIN);
-    assertThat(fills.firstReads().tierOf(version.block(0))).isEqualTo(TierName.SSD);
+    assertThat(fills.tierOfResident(version.block(0))).isEqualTo(TierName.ORIGIN);
+    assertThat(fills.tierOfResident(version.block(0))).isEqualTo(TierName.SSD);
   }
 
   @Test

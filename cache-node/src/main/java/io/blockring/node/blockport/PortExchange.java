@@ -6,6 +6,7 @@ import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Spread;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.TierName;
+import io.blockring.node.blockport.BlockRequest.RefusedException;
 import io.blockring.node.store.BlockLease;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
@@ -17,19 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One request being answered: finds out who has the bytes, keep-alives while they are not there,
- * and sees to it that the reply ends. On the connection's event loop only, but for {@link #onLoop}.
+ * One request being answered: finds the bytes, sends keep-alives until they are there, and makes
+ * sure that the reply ends. On the connection's event loop only, but for {@link #onLoop}.
  */
-final class Exchange {
-  private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
+final class PortExchange {
+  private static final Logger LOG = LoggerFactory.getLogger(PortExchange.class);
 
   private final Connection connection;
   private final PortContext port;
   private final BlockRequest request;
   private final long startedNanos = System.nanoTime();
   private @Nullable BlockRange range;
-  private @Nullable Reply reply;
-  private @Nullable Future<?> signs;
+  private @Nullable Body reply;
+  private @Nullable Future<?> keepAlives;
   private @Nullable Future<?> deadline;
   private boolean isHeadSent;
   private boolean isOver;
@@ -40,7 +41,7 @@ final class Exchange {
   private long lastTransferred;
   private ResidentReply.@Nullable BlockRegion regionUnderWay;
 
-  Exchange(Connection connection, PortContext port, BlockRequest request) {
+  PortExchange(Connection connection, PortContext port, BlockRequest request) {
     this.connection = connection;
     this.port = port;
     this.request = request;
@@ -69,7 +70,7 @@ final class Exchange {
 
   /** The reply in the making is not to be sent. */
   private void letGo() {
-    Reply given = reply;
+    Body given = reply;
     reply = null;
     if (given != null) {
       given.abandon();
@@ -96,13 +97,13 @@ final class Exchange {
     } else {
       ResidentReply resident =
           new ResidentReply(
-              this, port, request, resolved, lease, tierToTell(resolved), spreadAfter(resolved));
+              this, port, request, resolved, lease, reportedTier(resolved), spreadAfter(resolved));
       reply = resident;
       resident.start();
     }
   }
 
-  /** Of the mount; of no account where a block is asked for by its digest. */
+  /** The mount's block size. A request by digest needs none. */
   private int blockBytes() throws RefusedException {
     if (request.named().isHeld()) {
       return 0;
@@ -123,7 +124,7 @@ final class Exchange {
     return request.kind() != BlockWire.Kind.PEEK && !request.isHead();
   }
 
-  private TierName tierToTell(BlockRange resolved) {
+  private TierName reportedTier(BlockRange resolved) {
     return isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
   }
 
@@ -170,32 +171,32 @@ final class Exchange {
     deadline = connection.later(this::deadlinePassed, left);
     if (request.isVerified()) {
       long elapsed = System.nanoTime() - startedNanos;
-      long first = TimeUnit.MILLISECONDS.toNanos(BlockWire.FIRST_SIGN_MILLIS);
-      signs =
+      long first = TimeUnit.MILLISECONDS.toNanos(BlockWire.FIRST_KEEP_ALIVE_MILLIS);
+      keepAlives =
           connection
               .channel()
               .eventLoop()
               .scheduleWithFixedDelay(
-                  this::sign,
+                  this::keepAlive,
                   Math.max(0, first - elapsed),
-                  TimeUnit.MILLISECONDS.toNanos(BlockWire.NEXT_SIGN_MILLIS),
+                  TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS),
                   TimeUnit.NANOSECONDS);
     }
   }
 
-  private void sign() {
+  private void keepAlive() {
     if (isOver) {
       return;
     }
     if (isHeadSent) {
       if (reply != null) {
-        reply.sign();
+        reply.keepAlive();
       }
     } else if (connection.channel().isWritable()) {
       byte[] head = reply instanceof ResidentReply ? ReplyHeads.LOADING : ReplyHeads.PROCESSING;
       ByteBuf processing = connection.channel().alloc().directBuffer(head.length);
       connection.channel().writeAndFlush(processing.writeBytes(head));
-      port.counters().signsOfLife.increment();
+      port.counters().keepAlives.increment();
     }
   }
 
@@ -222,7 +223,7 @@ final class Exchange {
     if (isOver || isHeadSent) {
       return;
     }
-    headLeaves("none", trouble.refusal().status());
+    headLeaves();
     if (trouble.refusal() == Refusal.BUSY) {
       port.counters().shed.increment();
     }
@@ -251,15 +252,14 @@ final class Exchange {
   }
 
   /** Notes that the head leaves now; from now on there is no other status. */
-  void headLeaves(String form, int status) {
+  void headLeaves() {
     isHeadSent = true;
-    port.counters().answered(form, request.kind().label(), status);
   }
 
   /**
    * Writes to the connection.
    *
-   * @param end told true when the kernel has it all, false when the connection died
+   * @param end called with true when the kernel has it all, false when the connection died
    */
   void write(Object message, boolean isFlushed, Consumer<Boolean> end) {
     if (writesUnderWay++ == 0) {
@@ -289,7 +289,7 @@ final class Exchange {
     connection.channel().flush();
   }
 
-  /** Once per turn of the connection: a slow reader is not waited for without end. */
+  /** Called periodically: a slow reader is not waited for without end. */
   void tick(long now) {
     if (regionUnderWay != null && regionUnderWay.transferred() != lastTransferred) {
       lastTransferred = regionUnderWay.transferred();
@@ -346,8 +346,8 @@ final class Exchange {
   private void close() {
     isOver = true;
     port.counters().inFlight.decrement();
-    if (signs != null) {
-      signs.cancel(false);
+    if (keepAlives != null) {
+      keepAlives.cancel(false);
     }
     if (deadline != null) {
       deadline.cancel(false);
@@ -369,8 +369,8 @@ final class Exchange {
     return connection.channel().alloc().directBuffer(bytes);
   }
 
-  /** Runs this when the other connections of this loop have had their turn. */
-  void nextTurn(Runnable step) {
+  /** Runs this when the loop has served its other connections. */
+  void yieldThen(Runnable step) {
     connection.later(step, 0);
   }
 
@@ -386,5 +386,24 @@ final class Exchange {
     } else {
       onLoop(step);
     }
+  }
+
+  /** The bytes of one reply on their way out. On the connection's event loop only. */
+  interface Body {
+
+    /** The connection takes bytes again. */
+    default void writable() {}
+
+    /** Every 200 ms while the reader may be waiting: the time for a keep-alive. */
+    default void keepAlive() {}
+
+    /** The head has left, and the bytes behind it cannot all follow. */
+    void breakOff(Trouble trouble);
+
+    /**
+     * The connection is gone. What is held is let go of as soon as neither the kernel nor another
+     * thread is busy with it.
+     */
+    void abandon();
   }
 }
