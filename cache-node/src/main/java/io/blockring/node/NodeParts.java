@@ -64,7 +64,6 @@ import io.blockring.node.operate.StoreRoom;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.operate.Warmups;
-import io.blockring.node.operate.WarmupsApi;
 import io.blockring.node.read.BlockTiers;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.NodeBlocks;
@@ -484,7 +483,7 @@ final class NodeParts implements AutoCloseable {
             operating.declared.routes(),
             new BlocksApi(cluster, namespace, base.control, owners, listings).routes(),
             new ListingApi(listings, namespace).routes(),
-            new WarmupsApi(operating.warmups, namespace).routes())
+            operating.warmups.routes(namespace))
         .flatMap(List::stream)
         .toList();
   }

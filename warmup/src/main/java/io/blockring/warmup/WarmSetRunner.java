@@ -6,7 +6,7 @@ import static io.blockring.warmup.WarmSetRecords.isEnd;
 import io.blockring.warmup.WarmSetRecords.Entry;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import java.time.Duration;
@@ -60,7 +60,7 @@ public final class WarmSetRunner implements AutoCloseable {
   private final Executor threads;
   private final Consumer<Warmup> ended;
   private final Map<String, Running> running = new HashMap<>(); // Guarded by this, as all below.
-  private final Map<String, Pins> pins = new HashMap<>();
+  private final Map<String, PinnedVersions> pins = new HashMap<>();
 
   /** When to unpin sets again that are over, after a member or the bucket was away. */
   private final Map<String, Long> notBefore = new HashMap<>();
@@ -167,7 +167,7 @@ public final class WarmSetRunner implements AutoCloseable {
     if (WarmSets.isOver(record, now)) {
       return notBefore.getOrDefault(entry.id(), 0L) <= now;
     }
-    if (record.getWish() != Wish.RUN) {
+    if (record.getGoal() != Goal.RUN) {
       return false;
     }
     WarmSet set = record.getSet();
@@ -208,7 +208,7 @@ public final class WarmSetRunner implements AutoCloseable {
       if (isClosed || running.containsKey(entry.id()) || running.size() >= MOST_RUNNING) {
         return;
       }
-      Pins pinned = pins.computeIfAbsent(entry.id(), _ -> new Pins());
+      PinnedVersions pinned = pins.computeIfAbsent(entry.id(), _ -> new PinnedVersions());
       WarmSet set = entry.record().getSet();
       WarmupRun run = new WarmupRun(cluster, set, pinned, pinnedBeside(entry.id()), clock);
       one = new Running(entry, owners, run);
@@ -254,7 +254,7 @@ public final class WarmSetRunner implements AutoCloseable {
   }
 
   private boolean isCancelled(Entry entry) {
-    WarmSetRecord cancelled = entry.record().toBuilder().setWish(Wish.CANCEL).build();
+    WarmSetRecord cancelled = entry.record().toBuilder().setGoal(Goal.CANCEL).build();
     return records.all().stream()
         .anyMatch(one -> one.id().equals(entry.id()) && one.record().equals(cancelled));
   }

@@ -91,7 +91,7 @@ public final class WarmSets {
   /** Whether a set is to be forgotten: somebody removed it, or its time is over. */
   public static boolean isOver(WarmSetRecord record, long nowEpochMillis) {
     long ttlMillis = record.getSet().getTtlSeconds() * 1_000;
-    return record.getWish() == WarmSetRecord.Wish.REMOVE
+    return record.getGoal() == WarmSetRecord.Goal.REMOVE
         || (ttlMillis > 0 && nowEpochMillis - record.getAskedEpochMillis() >= ttlMillis);
   }
 
@@ -100,16 +100,46 @@ public final class WarmSets {
     return PRIORITIES.indexOf(set.getPriority());
   }
 
-  static PathFilter filter(WarmSet set) {
-    return new PathFilter(set.getIncludeList(), set.getExcludeList());
+  /**
+   * Takes the paths that an include pattern matches, if there is any, and no exclude pattern. A
+   * pattern without a slash is matched against the last part of a path, one with a slash against
+   * all of it: {@code *} is anything but a slash, {@code **} anything, {@code ?} one character that
+   * is no slash.
+   */
+  static Predicate<String> filter(WarmSet set) {
+    List<Pattern> include = set.getIncludeList().stream().map(WarmSets::pattern).toList();
+    List<Pattern> exclude = set.getExcludeList().stream().map(WarmSets::pattern).toList();
+    return path -> (include.isEmpty() || matchesAny(include, path)) && !matchesAny(exclude, path);
+  }
+
+  private static Pattern pattern(String text) {
+    StringBuilder regex = new StringBuilder(text.contains("/") ? "" : "(?:.*/)?");
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c == '*' && text.startsWith("**", i)) {
+        regex.append(".*");
+        i++;
+      } else if (c == '*') {
+        regex.append("[^/]*");
+      } else if (c == '?') {
+        regex.append("[^/]");
+      } else {
+        regex.append(Pattern.quote(String.valueOf(c)));
+      }
+    }
+    return Pattern.compile(regex.toString(), Pattern.DOTALL);
+  }
+
+  private static boolean matchesAny(List<Pattern> patterns, String path) {
+    return patterns.stream().anyMatch(pattern -> pattern.matcher(path).matches());
   }
 
   /** Which paths belong to a set. */
   static Predicate<String> taken(WarmSet set) {
-    PathFilter filter = filter(set);
+    Predicate<String> filter = filter(set);
     return path ->
         set.getPathsList().stream().anyMatch(root -> path.equals(root) || isBelow(path, root))
-            && filter.takes(path);
+            && filter.test(path);
   }
 
   /** The paths without those below others, so that each object counts once. */

@@ -2,10 +2,10 @@ package io.blockring.warmup;
 
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
-import io.blockring.client.cluster.FilledBlock;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
+import io.blockring.wire.v1.FillResult;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,7 @@ public interface WarmupCluster {
    * @return a result for each block that came to an end; the others count as failed
    * @throws ReadException when the member cannot be asked at all
    */
-  List<FilledBlock> fill(String member, Version version, List<Integer> blocks, ReadScope scope)
+  List<FillResult> fill(String member, Version version, List<Integer> blocks, ReadScope scope)
       throws ReadException;
 
   /** The blocks of a version that their present owners have now. Never fills. */
@@ -109,11 +109,12 @@ public interface WarmupCluster {
    * Has a member bring in objects whose only block it owns.
    *
    * @param listed see {@link #listed}
-   * @return one for each, in their order; null for one that must be opened to learn what it is
+   * @return one for each, in their order; without a version when the object must be opened to learn
+   *     what it is
    * @throws ReadException when the member cannot be asked at all
    */
-  default List<@Nullable ObjectFill> fillObjects(
-      String member, List<Version> listed, ReadScope scope) throws ReadException {
+  default List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
+      throws ReadException {
     throw new UnsupportedOperationException("nothing was listed");
   }
 
@@ -121,12 +122,4 @@ public interface WarmupCluster {
   default BitSet held(String member, List<Version> versions, ReadScope scope) throws ReadException {
     throw new UnsupportedOperationException("nothing was listed");
   }
-
-  /**
-   * How an object of one block ended.
-   *
-   * @param version that is current
-   * @param block its only one
-   */
-  record ObjectFill(Version version, FilledBlock block) {}
 }

@@ -1,11 +1,10 @@
 package io.blockring.warmup;
 
 import io.blockring.client.ReadException;
-import io.blockring.client.cluster.FilledBlock;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
-import io.blockring.warmup.Progress.Outcome;
-import io.blockring.warmup.WarmupCluster.ObjectFill;
+import io.blockring.warmup.WarmupCounts.Outcome;
+import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -65,10 +64,10 @@ final class WarmupPass {
   private final Kind kind;
   private final WarmupCluster cluster;
   private final WarmSet set;
-  private final PathFilter filter;
+  private final Predicate<String> filter;
   private final BoundedCalls calls;
-  private final Progress progress;
-  private final Pins pins;
+  private final WarmupCounts progress;
+  private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
 
   /** By path of the set. */
@@ -83,8 +82,8 @@ final class WarmupPass {
       WarmupCluster cluster,
       WarmSet set,
       BoundedCalls calls,
-      Progress progress,
-      Pins pins,
+      WarmupCounts progress,
+      PinnedVersions pins,
       Predicate<String> isPinnedBeside) {
     this.kind = kind;
     this.cluster = cluster;
@@ -163,7 +162,7 @@ final class WarmupPass {
     boolean isFound = false;
     List<Small> small = new ArrayList<>();
     for (ListPage.Entry entry : page) {
-      if (!filter.takes(entry.name())) {
+      if (!filter.test(entry.name())) {
         continue;
       }
       isFound = true;
@@ -241,13 +240,14 @@ final class WarmupPass {
   private record End(Outcome outcome, String reason) {
     private static final End RESIDENT = new End(Outcome.RESIDENT, "");
 
-    static End of(String owner, FilledBlock block) {
-      return switch (block.outcome()) {
+    static End of(String owner, FillResult block) {
+      return switch (block.getOutcome()) {
         case RESIDENT_BEFORE -> RESIDENT;
         case FETCHED -> new End(Outcome.FETCHED, "");
-        case CHANGED, FAILED -> new End(Outcome.FAILED, owner + ": " + block.reason());
+        case CHANGED, FAILED, UNRECOGNIZED ->
+            new End(Outcome.FAILED, owner + ": " + block.getReason());
         case NO_SPACE ->
-            new End(Outcome.NO_SPACE, owner + " has no space for it: " + block.reason());
+            new End(Outcome.NO_SPACE, owner + " has no space for it: " + block.getReason());
       };
     }
 
@@ -273,19 +273,19 @@ final class WarmupPass {
       return;
     }
     long bytes = versions.stream().mapToLong(Version::size).sum();
-    List<@Nullable ObjectFill> fills =
+    List<FillResult> fills =
         calls.fetch(
             owner, versions.size(), bytes, scope -> cluster.fillObjects(owner, versions, scope));
     for (int i = 0; i < objects.size(); i++) {
       Listed listed = objects.get(i).listed();
-      ObjectFill fill = fills.get(i);
-      if (fill == null) {
+      FillResult fill = fills.get(i);
+      if (!fill.hasVersion()) {
         // What it is now has to be asked for.
         attempt(List.of(listed), () -> object(listed));
       } else {
-        long size = fill.version().size();
+        long size = fill.getVersion().getSize();
         progress.found(0, size - listed.entry().size());
-        end(listed, size, entered(End.of(owner, fill.block()), size));
+        end(listed, size, entered(End.of(owner, fill), size));
       }
     }
   }
@@ -416,15 +416,15 @@ final class WarmupPass {
     End worst = End.RESIDENT;
     String silence = owner + " did not say how it ended";
     try {
-      List<FilledBlock> filled =
+      List<FillResult> filled =
           calls.fetch(
               owner,
               batch.items().size(),
               bytes(version, batch.items()),
               scope -> cluster.fill(owner, version, batch.items(), scope));
-      for (FilledBlock block : filled) {
-        if (unanswered.remove(block.block())) {
-          long length = version.blockLength(block.block());
+      for (FillResult block : filled) {
+        if (unanswered.remove(block.getBlock())) {
+          long length = version.blockLength(block.getBlock());
           End end = entered(End.of(owner, block), length);
           progress.add(end.outcome(), 0, length);
           worst = worst.orWorse(end);

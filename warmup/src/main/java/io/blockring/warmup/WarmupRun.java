@@ -1,6 +1,6 @@
 package io.blockring.warmup;
 
-import io.blockring.warmup.Progress.Outcome;
+import io.blockring.warmup.WarmupCounts.Outcome;
 import io.blockring.warmup.WarmupPass.Kind;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
@@ -26,11 +26,11 @@ final class WarmupRun {
 
   private final WarmupCluster cluster;
   private final WarmSet set;
-  private final Pins pins;
+  private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
   private final WarmupClock clock;
   private final BoundedCalls calls;
-  private final Progress progress = new Progress();
+  private final WarmupCounts progress = new WarmupCounts();
   private final long startedEpochMillis;
   private final long startNanos;
   private volatile State state = State.LISTING;
@@ -46,7 +46,7 @@ final class WarmupRun {
   WarmupRun(
       WarmupCluster cluster,
       WarmSet set,
-      Pins pins,
+      PinnedVersions pins,
       Predicate<String> isPinnedBeside,
       WarmupClock clock) {
     this.cluster = cluster.withReplicas(set.getReplicas());

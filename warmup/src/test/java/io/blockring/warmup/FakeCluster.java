@@ -4,14 +4,15 @@ import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledBlock.Outcome;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -37,7 +38,7 @@ class FakeCluster implements WarmupCluster {
     void onStat(String path) throws ReadException {}
 
     /** Null lets the block be filled. */
-    @Nullable FilledBlock onFill(String member, Version version, int block) throws ReadException {
+    @Nullable FillResult onFill(String member, Version version, int block) throws ReadException {
       return null;
     }
 
@@ -193,14 +194,14 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public List<FilledBlock> fill(
+  public List<FillResult> fill(
       String member, Version version, List<Integer> blocks, ReadScope scope) throws ReadException {
     long bytes = blocks.stream().mapToLong(version::blockLength).sum();
     enter(blocks.size(), bytes);
     try {
-      List<FilledBlock> results = new ArrayList<>();
+      List<FillResult> results = new ArrayList<>();
       for (int block : blocks) {
-        FilledBlock fault = faults.onFill(member, version, block);
+        FillResult fault = faults.onFill(member, version, block);
         results.add(fault == null ? fillOne(member, version, block) : fault);
       }
       return results;
@@ -217,17 +218,17 @@ class FakeCluster implements WarmupCluster {
     mostBytesInFlight = Math.max(mostBytesInFlight, bytesInFlight);
   }
 
-  private synchronized FilledBlock fillOne(String member, Version version, int block) {
+  private synchronized FillResult fillOne(String member, Version version, int block) {
     BitSet blocks = blocks(member, version);
     if (blocks.get(block)) {
-      return new FilledBlock(block, Outcome.RESIDENT_BEFORE, "");
+      return ControlWire.filled(block, Outcome.RESIDENT_BEFORE, "");
     }
     if (!Objects.equals(version, bucket.get(version.name().key()))) {
-      return new FilledBlock(block, Outcome.CHANGED, "the bucket has another version");
+      return ControlWire.filled(block, Outcome.CHANGED, "the bucket has another version");
     }
     blocks.set(block);
     fetched++;
-    return new FilledBlock(block, Outcome.FETCHED, "");
+    return ControlWire.filled(block, Outcome.FETCHED, "");
   }
 
   @Override
@@ -270,12 +271,12 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public List<@Nullable ObjectFill> fillObjects(
-      String member, List<Version> listed, ReadScope scope) throws ReadException {
+  public List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
+      throws ReadException {
     long bytes = listed.stream().mapToLong(Version::size).sum();
     enter(listed.size(), bytes);
     try {
-      List<@Nullable ObjectFill> fills = new ArrayList<>();
+      List<FillResult> fills = new ArrayList<>();
       for (Version version : listed) {
         fills.add(fillObject(member, version, scope));
       }
@@ -285,24 +286,28 @@ class FakeCluster implements WarmupCluster {
     }
   }
 
-  private @Nullable ObjectFill fillObject(String member, Version listed, ReadScope scope)
+  private FillResult fillObject(String member, Version listed, ReadScope scope)
       throws ReadException {
     synchronized (this) {
       if (blocks(member, listed).get(0)) {
-        return new ObjectFill(listed, new FilledBlock(0, Outcome.RESIDENT_BEFORE, ""));
+        return object(listed, ControlWire.filled(0, Outcome.RESIDENT_BEFORE, ""));
       }
     }
     Version current;
     try {
       current = stat(listed.name().key(), "", scope).version();
     } catch (ReadException e) {
-      return null;
+      return FillResult.getDefaultInstance();
     }
     if (current == null || current.blockCount() != 1) {
-      return null;
+      return FillResult.getDefaultInstance();
     }
-    FilledBlock fault = faults.onFill(member, current, 0);
-    return new ObjectFill(current, fault == null ? fillOne(member, current, 0) : fault);
+    FillResult fault = faults.onFill(member, current, 0);
+    return object(current, fault == null ? fillOne(member, current, 0) : fault);
+  }
+
+  private static FillResult object(Version version, FillResult block) {
+    return block.toBuilder().setVersion(ControlWire.wire(version)).build();
   }
 
   @Override

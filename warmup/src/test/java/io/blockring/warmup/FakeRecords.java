@@ -2,7 +2,7 @@ package io.blockring.warmup;
 
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.WarmSetState;
 import io.blockring.wire.v1.Warmup;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class FakeRecords {
 
   synchronized void remove(String name) {
     WarmSetRecords.Entry entry = Objects.requireNonNull(entries.get(name));
-    enter(name, entry.record().toBuilder().setWish(Wish.REMOVE).build(), entry.state());
+    enter(name, entry.record().toBuilder().setGoal(Goal.REMOVE).build(), entry.state());
   }
 
   synchronized void ownersAre(String text) {

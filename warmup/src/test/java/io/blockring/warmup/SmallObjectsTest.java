@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledBlock.Outcome;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.warmup.FakeCluster.Faults;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -51,7 +52,8 @@ class SmallObjectsTest {
 
   private Warmup run() {
     WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
-    return new WarmupRun(cluster, WarmSets.checked(set), new Pins(), path -> false, new FakeClock())
+    return new WarmupRun(
+            cluster, WarmSets.checked(set), new PinnedVersions(), path -> false, new FakeClock())
         .run();
   }
 
@@ -122,7 +124,12 @@ class SmallObjectsTest {
     WarmSet set = WarmSet.newBuilder().setName("dry").addPaths("/m").setDryRun(true).build();
 
     Warmup end =
-        new WarmupRun(versioned, WarmSets.checked(set), new Pins(), path -> false, new FakeClock())
+        new WarmupRun(
+                versioned,
+                WarmSets.checked(set),
+                new PinnedVersions(),
+                path -> false,
+                new FakeClock())
             .run();
 
     assertThat(end.getState()).isEqualTo(State.COMPLETE);
@@ -135,12 +142,12 @@ class SmallObjectsTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block)
+          @Nullable FillResult onFill(String member, Version version, int block)
               throws ReadException {
             if (silent.add(member)) {
               throw new ReadException(ReadException.Kind.UNAVAILABLE, "restarting");
             }
-            return version.size() == 10 ? new FilledBlock(0, Outcome.FAILED, "503") : null;
+            return version.size() == 10 ? ControlWire.filled(0, Outcome.FAILED, "503") : null;
           }
         };
 
@@ -160,8 +167,8 @@ class SmallObjectsTest {
     cluster.faults =
         new Faults() {
           @Override
-          FilledBlock onFill(String member, Version version, int block) {
-            return new FilledBlock(block, Outcome.NO_SPACE, "full");
+          FillResult onFill(String member, Version version, int block) {
+            return ControlWire.filled(block, Outcome.NO_SPACE, "full");
           }
         };
 

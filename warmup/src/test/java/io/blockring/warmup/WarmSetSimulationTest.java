@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
-import io.blockring.client.cluster.FilledBlock;
 import io.blockring.client.namespace.Version;
 import io.blockring.warmup.FakeCluster.Faults;
+import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetState;
 import io.blockring.wire.v1.Warmup.State;
@@ -60,7 +60,7 @@ class WarmSetSimulationTest {
     }
 
     @Override
-    @Nullable FilledBlock onFill(String member, Version version, int block) throws ReadException {
+    @Nullable FillResult onFill(String member, Version version, int block) throws ReadException {
       if (!isDeath()) {
         return null;
       }

@@ -61,7 +61,21 @@ class WarmSetsTest {
     "a.c, /m/abc, false",
   })
   void patterns_match_names_or_whole_paths(String pattern, String path, boolean isTaken) {
-    assertThat(new PathFilter(List.of(pattern), List.of()).takes(path)).isEqualTo(isTaken);
-    assertThat(new PathFilter(List.of(), List.of(pattern)).takes(path)).isNotEqualTo(isTaken);
+    assertThat(
+            WarmSets.filter(
+                    WarmSet.newBuilder()
+                        .addAllInclude(List.of(pattern))
+                        .addAllExclude(List.of())
+                        .build())
+                .test(path))
+        .isEqualTo(isTaken);
+    assertThat(
+            WarmSets.filter(
+                    WarmSet.newBuilder()
+                        .addAllInclude(List.of())
+                        .addAllExclude(List.of(pattern))
+                        .build())
+                .test(path))
+        .isNotEqualTo(isTaken);
   }
 }

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledBlock.Outcome;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Version;
 import io.blockring.warmup.FakeCluster.Faults;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -42,7 +43,8 @@ class WarmupRunTest {
   }
 
   private WarmupRun run(WarmSet.Builder set) {
-    return new WarmupRun(cluster, WarmSets.checked(set.build()), new Pins(), path -> false, clock);
+    return new WarmupRun(
+        cluster, WarmSets.checked(set.build()), new PinnedVersions(), path -> false, clock);
   }
 
   private Warmup warm(String... paths) {
@@ -62,8 +64,8 @@ class WarmupRunTest {
     return end.getFirstFailures(0).getReason();
   }
 
-  private static FilledBlock result(int block, Outcome outcome, String reason) {
-    return new FilledBlock(block, outcome, reason);
+  private static FillResult result(int block, Outcome outcome, String reason) {
+    return ControlWire.filled(block, outcome, reason);
   }
 
   @Test
@@ -135,7 +137,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             return block % 2 == 0 && failed.add(version.name() + "/" + block)
                 ? result(block, Outcome.FAILED, "the bucket did not answer")
                 : null;
@@ -156,7 +158,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             return block == 4 ? result(block, Outcome.FAILED, "503 SlowDown") : null;
           }
         };
@@ -176,7 +178,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block)
+          @Nullable FillResult onFill(String member, Version version, int block)
               throws ReadException {
             if (member.equals("node-1")) {
               throw new ReadException(Kind.UNAVAILABLE, "connection refused");
@@ -200,7 +202,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             if (block != 7) {
               return null;
             }
@@ -222,7 +224,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             if (calls.incrementAndGet() == 5) {
               cluster.put("/models/sd/a", 2L * BLOCK);
             }
@@ -251,7 +253,7 @@ class WarmupRunTest {
           }
 
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             fills.incrementAndGet();
             return null;
           }
@@ -448,7 +450,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             Thread.yield();
             return null;
           }
@@ -465,7 +467,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block)
+          @Nullable FillResult onFill(String member, Version version, int block)
               throws ReadException {
             filling.countDown();
             try {
@@ -515,7 +517,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          @Nullable FilledBlock onFill(String member, Version version, int block) {
+          @Nullable FillResult onFill(String member, Version version, int block) {
             clock.advanceMillis(100);
             if (block == 8) {
               seen.set(Objects.requireNonNull(running.get()).now());

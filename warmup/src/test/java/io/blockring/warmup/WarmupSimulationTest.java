@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledBlock.Outcome;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Version;
 import io.blockring.warmup.FakeCluster.Faults;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -108,17 +109,17 @@ class WarmupSimulationTest {
     }
 
     @Override
-    @Nullable FilledBlock onFill(String member, Version version, int block) throws ReadException {
+    @Nullable FillResult onFill(String member, Version version, int block) throws ReadException {
       int kind = draw(hasNoSpace ? 8 : 7);
       return switch (kind) {
         case 0, 1, 2, 3 -> {
           change(kind);
           yield null;
         }
-        case 4 -> new FilledBlock(block, Outcome.FAILED, "bucket");
+        case 4 -> ControlWire.filled(block, Outcome.FAILED, "bucket");
         case 5 -> throw new ReadException(Kind.UNAVAILABLE, "owner");
-        case 6 -> new FilledBlock(block + 1000, Outcome.FETCHED, "not what was asked");
-        case 7 -> new FilledBlock(block, Outcome.NO_SPACE, "full");
+        case 6 -> ControlWire.filled(block + 1000, Outcome.FETCHED, "not what was asked");
+        case 7 -> ControlWire.filled(block, Outcome.NO_SPACE, "full");
         default -> null;
       };
     }
@@ -142,7 +143,7 @@ class WarmupSimulationTest {
   }
 
   private static Warmup run(FakeCluster cluster) {
-    return new WarmupRun(cluster, TREE, new Pins(), path -> false, new FakeClock()).run();
+    return new WarmupRun(cluster, TREE, new PinnedVersions(), path -> false, new FakeClock()).run();
   }
 
   @Test

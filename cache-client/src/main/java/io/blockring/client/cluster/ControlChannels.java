@@ -93,7 +93,7 @@ final class ControlChannels implements AutoCloseable {
         // Never through a proxy: these are neighbours.
         .proxyDetector(target -> null)
         .executor(executor)
-        .maxInboundMessageSize(ControlChannelLimits.MAX_MESSAGE_BYTES)
+        .maxInboundMessageSize(ControlClient.MAX_MESSAGE_BYTES)
         // Finds a connection that a broken network left half open.
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(5, TimeUnit.SECONDS)

@@ -18,10 +18,14 @@ import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ForgetKnownRequest;
+import io.blockring.wire.v1.ForgetVersionsRequest;
+import io.blockring.wire.v1.IndexPartRequest;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
 import io.blockring.wire.v1.ListRequest;
+import io.blockring.wire.v1.ListingGrpc;
 import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OpenRequest;
 import io.blockring.wire.v1.ResidencyReply;
@@ -33,6 +37,9 @@ import io.blockring.wire.v1.VersionOffer;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractStub;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -48,6 +55,11 @@ import org.roaringbitmap.RoaringBitmap;
  * deadline; connections are opened as needed and shared. Safe for many threads.
  */
 public final class ControlClient implements AutoCloseable {
+  /** Both ends of the control port refuse larger messages. */
+  public static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  private static final int PART_BYTES = 1 << 20;
+
   /** A node signs every 200 ms, but its first call must not look like its death. */
   private static final Duration FIRST_SILENCE = Duration.ofSeconds(3);
 
@@ -192,7 +204,7 @@ public final class ControlClient implements AutoCloseable {
       Version version,
       List<Integer> blocks,
       ReadScope scope,
-      Consumer<FilledBlock> onBlock)
+      Consumer<FillResult> onBlock)
       throws ControlException {
     FillRequest request =
         FillRequest.newBuilder()
@@ -206,9 +218,7 @@ public final class ControlClient implements AutoCloseable {
         remaining(scope),
         stub -> {
           Iterator<FillResult> results = stub.fill(request);
-          while (results.hasNext()) {
-            onBlock.accept(ControlWire.filled(results.next()));
-          }
+          results.forEachRemaining(onBlock);
           return results;
         });
   }
@@ -219,17 +229,16 @@ public final class ControlClient implements AutoCloseable {
    * @param listed as a listing named them
    * @return one for each, in their order
    */
-  public List<FilledObject> fillObjects(ControlAddress node, List<Version> listed, ReadScope scope)
+  public List<FillResult> fillObjects(ControlAddress node, List<Version> listed, ReadScope scope)
       throws ControlException {
-    ObjectList request = ObjectWire.wire(listed, scope);
-    return ObjectWire.filled(
-        listed, callBlocks(node, remaining(scope), stub -> stub.fillObjects(request)));
+    ObjectList request = objectList(listed, scope);
+    return callBlocks(node, remaining(scope), stub -> stub.fillObjects(request)).getObjectsList();
   }
 
   /** The places in the list of those versions that the node holds, of one block each. */
   public RoaringBitmap heldObjects(ControlAddress node, List<Version> versions, ReadScope scope)
       throws ControlException {
-    ObjectList request = ObjectWire.wire(versions, scope);
+    ObjectList request = objectList(versions, scope);
     return ControlWire.blocks(
         callBlocks(node, remaining(scope), stub -> stub.getHeldObjects(request)).getIndexes());
   }
@@ -241,7 +250,7 @@ public final class ControlClient implements AutoCloseable {
    */
   public KeepBlocksReply purge(ControlAddress node, List<Version> versions, ReadScope scope)
       throws ControlException {
-    ObjectList request = ObjectWire.wire(versions, scope);
+    ObjectList request = objectList(versions, scope);
     return callBlocks(node, remaining(scope), stub -> stub.purgeVersions(request));
   }
 
@@ -261,7 +270,7 @@ public final class ControlClient implements AutoCloseable {
             .setPrefix(prefix)
             .setAgeMillis(age.toMillis())
             .build();
-    return ObjectWire.versions(call(node, remaining(scope), stub -> stub.forgetKnown(request)));
+    return ControlWire.versions(call(node, remaining(scope), stub -> stub.forgetKnown(request)));
   }
 
   /**
@@ -273,7 +282,8 @@ public final class ControlClient implements AutoCloseable {
   public BlockOfferReply offer(
       ControlAddress node, String fromMember, List<OfferedBlock> blocks, Duration deadline)
       throws ControlException {
-    BlockOffer offer = OfferWire.wire(fromMember, blocks);
+    BlockOffer offer =
+        BlockOffer.newBuilder().setFromMember(fromMember).addAllBlocks(blocks).build();
     BlockOfferReply answer = callBlocks(node, deadline, stub -> stub.offerBlocks(offer));
     if (answer.getOutcomesCount() != blocks.size()) {
       String what =
@@ -337,38 +347,69 @@ public final class ControlClient implements AutoCloseable {
     return callBlocks(node, deadline, stub -> stub.keepBlocks(request));
   }
 
-  @FunctionalInterface
-  private interface Call<T> {
-    T on(ControlGrpc.ControlBlockingStub stub);
+  /**
+   * Copies an index file of another member, a part at a time. The caller compares the checksum.
+   *
+   * @param partDeadline of each part
+   * @throws IOException also when the member does not have the file
+   */
+  public void copyIndex(
+      ControlAddress node, String sha256, OutputStream target, Duration partDeadline)
+      throws IOException {
+    long offset = 0;
+    ByteString part;
+    do {
+      IndexPartRequest request =
+          IndexPartRequest.newBuilder()
+              .setSha256(sha256)
+              .setOffset(offset)
+              .setLength(PART_BYTES)
+              .build();
+      part =
+          call(
+              node,
+              partDeadline,
+              ListingGrpc::newBlockingStub,
+              stub -> stub.getIndexPart(request).getContent());
+      part.writeTo(target);
+      offset += part.size();
+    } while (part.size() == PART_BYTES);
   }
 
-  private <T> T call(ControlAddress node, Duration deadline, Call<T> call) throws ControlException {
-    return callOn(
-        node,
-        deadline,
-        channel ->
-            call.on(
-                ControlGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)));
+  /** Lets a node ask the bucket for these keys again; its next open of each does. */
+  public void forgetVersions(
+      ControlAddress node, MountId mount, List<String> keys, Duration deadline)
+      throws ControlException {
+    ForgetVersionsRequest request =
+        ForgetVersionsRequest.newBuilder().setMountId(mount.toString()).addAllKeys(keys).build();
+    call(node, deadline, ListingGrpc::newBlockingStub, stub -> stub.forgetVersions(request));
+  }
+
+  private static ObjectList objectList(List<Version> versions, ReadScope scope) {
+    return ControlWire.wire(versions)
+        .setTrafficClass(scope.trafficClass().label())
+        .setTraceId(scope.traceId())
+        .build();
+  }
+
+  private <T> T call(
+      ControlAddress node, Duration deadline, Function<ControlGrpc.ControlBlockingStub, T> call)
+      throws ControlException {
+    return call(node, deadline, ControlGrpc::newBlockingStub, call);
   }
 
   private <T> T callBlocks(
       ControlAddress node, Duration deadline, Function<BlocksGrpc.BlocksBlockingStub, T> call)
       throws ControlException {
-    return callOn(
-        node,
-        deadline,
-        channel ->
-            call.apply(
-                BlocksGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)));
+    return call(node, deadline, BlocksGrpc::newBlockingStub, call);
   }
 
-  /** Calls another service of the same port; the call keeps the deadline itself. */
-  <T> T callOn(ControlAddress node, Duration deadline, Function<Channel, T> call)
+  private <S extends AbstractStub<S>, T> T call(
+      ControlAddress node, Duration deadline, Function<Channel, S> service, Function<S, T> call)
       throws ControlException {
     try {
-      return call.apply(channels.to(node));
+      S stub = service.apply(channels.to(node));
+      return call.apply(stub.withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS));
     } catch (StatusRuntimeException e) {
       throw new ControlException(
           kind(e),

@@ -2,6 +2,8 @@ package io.blockring.client.cluster;
 
 import com.google.protobuf.ByteString;
 import io.blockring.client.Namespace;
+import io.blockring.client.namespace.BlockKey;
+import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
@@ -12,6 +14,8 @@ import io.blockring.client.read.OriginException;
 import io.blockring.wire.v1.Entry;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ListReply;
+import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OriginTrouble;
 import java.io.IOException;
@@ -151,32 +155,36 @@ public final class ControlWire {
     return new ListPage(entries, reply.getNextStartAfter());
   }
 
-  public static FillResult wire(FilledBlock block) {
-    FillResult.Outcome outcome =
-        switch (block.outcome()) {
-          case RESIDENT_BEFORE -> FillResult.Outcome.RESIDENT_BEFORE;
-          case FETCHED -> FillResult.Outcome.FETCHED;
-          case CHANGED -> FillResult.Outcome.CHANGED;
-          case FAILED -> FillResult.Outcome.FAILED;
-          case NO_SPACE -> FillResult.Outcome.NO_SPACE;
-        };
-    return FillResult.newBuilder()
-        .setBlock(block.block())
-        .setOutcome(outcome)
-        .setReason(block.reason())
-        .build();
+  public static ObjectList.Builder wire(List<Version> versions) {
+    return ObjectList.newBuilder()
+        .addAllVersions(versions.stream().map(ControlWire::wire).toList());
   }
 
-  static FilledBlock filled(FillResult wire) {
-    FilledBlock.Outcome outcome =
-        switch (wire.getOutcome()) {
-          case RESIDENT_BEFORE -> FilledBlock.Outcome.RESIDENT_BEFORE;
-          case FETCHED -> FilledBlock.Outcome.FETCHED;
-          case CHANGED -> FilledBlock.Outcome.CHANGED;
-          case NO_SPACE -> FilledBlock.Outcome.NO_SPACE;
-          case FAILED, UNRECOGNIZED -> FilledBlock.Outcome.FAILED;
-        };
-    return new FilledBlock(wire.getBlock(), outcome, wire.getReason());
+  public static List<Version> versions(ObjectList list) {
+    return list.getVersionsList().stream().map(ControlWire::version).toList();
+  }
+
+  /** Begins the offer of a block. */
+  public static OfferedBlock.Builder offered(BlockKey key) {
+    return OfferedBlock.newBuilder()
+        .setVersionHigh(key.version().high())
+        .setVersionLow(key.version().low())
+        .setIndex(key.index());
+  }
+
+  public static BlockKey key(OfferedBlock block) {
+    return new BlockKey(
+        new Digest(block.getVersionHigh(), block.getVersionLow()), block.getIndex());
+  }
+
+  public static FillResult filled(int block, FillResult.Outcome outcome, String reason) {
+    return FillResult.newBuilder().setBlock(block).setOutcome(outcome).setReason(reason).build();
+  }
+
+  /** Whether the member has the block after the fill. */
+  public static boolean isResident(FillResult fill) {
+    return fill.getOutcome() == FillResult.Outcome.RESIDENT_BEFORE
+        || fill.getOutcome() == FillResult.Outcome.FETCHED;
   }
 
   /**

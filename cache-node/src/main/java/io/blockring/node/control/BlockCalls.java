@@ -2,10 +2,6 @@ package io.blockring.node.control;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledObject;
-import io.blockring.client.cluster.ObjectWire;
-import io.blockring.client.cluster.OfferWire;
 import io.blockring.client.memory.MemoryTier;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
@@ -25,6 +21,7 @@ import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
 import io.blockring.wire.v1.FilledObjects;
 import io.blockring.wire.v1.HeldObjects;
 import io.blockring.wire.v1.KeepBlocksReply;
@@ -51,6 +48,7 @@ import org.roaringbitmap.RoaringBitmap;
 public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   private static final int FILLS_AT_ONCE = 8;
   private static final long BUSY_PAUSE_MILLIS = 100;
+  private static final FillResult UNRESOLVED = failed(0, "");
 
   private final OwnResolver keys;
   private final BlockStore store;
@@ -89,7 +87,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   @Override
   public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
     ControlCalls.answer(
-        reply, () -> takeover.take(request.getFromMember(), OfferWire.blocks(request)));
+        reply, () -> takeover.take(request.getFromMember(), request.getBlocksList()));
   }
 
   @Override
@@ -117,7 +115,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     ControlCalls.answer(
         reply,
         () -> {
-          List<Version> versions = ObjectWire.versions(request);
+          List<Version> versions = ControlWire.versions(request);
           RoaringBitmap held = new RoaringBitmap();
           for (int i = 0; i < versions.size(); i++) {
             Version version = versions.get(i);
@@ -180,7 +178,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
         reply,
         () -> {
           KeepCounts sum = KeepCounts.NONE;
-          for (Version version : ObjectWire.versions(request)) {
+          for (Version version : ControlWire.versions(request)) {
             // First, so that no reader who comes meanwhile is sent for what is about to go.
             keys.resolver().forget(version.name());
             for (int block : residency(version)) {
@@ -205,7 +203,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
             .newThread(
                 () -> {
                   try {
-                    FillResult filled = ControlWire.wire(bringIn(version, block, scope));
+                    FillResult filled = bringIn(version, block, scope);
                     // The stream takes one call at a time.
                     synchronized (reply) {
                       reply.onNext(filled);
@@ -225,18 +223,14 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
 
   @Override
   public void fillObjects(ObjectList request, StreamObserver<FilledObjects> reply) {
-    ControlCalls.answer(
-        reply,
-        () ->
-            ObjectWire.wire(
-                fillObjects(
-                    ObjectWire.versions(request),
-                    ControlCalls.scope(request.getTraceId(), request.getTrafficClass(), 0))));
+    ControlCalls.answer(reply, () -> fillObjects(request));
   }
 
-  private List<FilledObject> fillObjects(List<Version> listed, ReadScope scope) {
-    FilledObject[] filled = new FilledObject[listed.size()];
-    Arrays.fill(filled, FilledObject.UNKNOWN);
+  private FilledObjects fillObjects(ObjectList request) {
+    List<Version> listed = ControlWire.versions(request);
+    ReadScope scope = ControlCalls.scope(request.getTraceId(), request.getTrafficClass(), 0);
+    FillResult[] filled = new FillResult[listed.size()];
+    Arrays.fill(filled, UNRESOLVED);
     try (ExecutorService threads = Executors.newThreadPerTaskExecutor(background)) {
       for (int i = 0; i < filled.length; i++) {
         int index = i;
@@ -251,12 +245,12 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
             });
       }
     }
-    return List.of(filled);
+    return FilledObjects.newBuilder().addAllObjects(List.of(filled)).build();
   }
 
-  private FilledObject object(Version listed, ReadScope scope) {
+  private FillResult object(Version listed, ReadScope scope) {
     if (listed.blockCount() == 1 && store.contains(listed.block(0))) {
-      return new FilledObject(listed, new FilledBlock(0, FilledBlock.Outcome.RESIDENT_BEFORE, ""));
+      return bringInObject(listed, scope);
     }
     try {
       // One request tells the version and brings the bytes.
@@ -268,20 +262,24 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
       if (current.identity() == null
           || current.size() == 0
           || current.size() > listed.blockBytes()) {
-        return FilledObject.UNKNOWN;
+        return UNRESOLVED;
       }
       Version version =
           new Version(listed.name(), current.identity(), current.size(), listed.blockBytes());
-      return new FilledObject(version, bringIn(version, 0, scope));
+      return bringInObject(version, scope);
     } catch (OriginException e) {
-      return FilledObject.UNKNOWN;
+      return UNRESOLVED;
     }
   }
 
-  private FilledBlock bringIn(Version version, int block, ReadScope scope) {
+  private FillResult bringInObject(Version version, ReadScope scope) {
+    return bringIn(version, 0, scope).toBuilder().setVersion(ControlWire.wire(version)).build();
+  }
+
+  private FillResult bringIn(Version version, int block, ReadScope scope) {
     if (store.contains(version.block(block))) {
       copies.keep(version.block(block));
-      return new FilledBlock(block, FilledBlock.Outcome.RESIDENT_BEFORE, "");
+      return ControlWire.filled(block, Outcome.RESIDENT_BEFORE, "");
     }
     try {
       while (true) {
@@ -307,15 +305,14 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     }
   }
 
-  private static FilledBlock filled(int block, FillEnd end) {
+  private static FillResult filled(int block, FillEnd end) {
     return switch (end.answer()) {
       case Answer.Complete _ ->
           end.isResident()
-              ? new FilledBlock(block, FilledBlock.Outcome.FETCHED, "")
-              : new FilledBlock(
-                  block, FilledBlock.Outcome.NO_SPACE, "fetched, but the store did not keep it");
-      case Answer.Changed changed ->
-          new FilledBlock(block, FilledBlock.Outcome.CHANGED, changed.reason());
+              ? ControlWire.filled(block, Outcome.FETCHED, "")
+              : ControlWire.filled(
+                  block, Outcome.NO_SPACE, "fetched, but the store did not keep it");
+      case Answer.Changed changed -> ControlWire.filled(block, Outcome.CHANGED, changed.reason());
       case Answer.Absent absent -> failed(block, absent.reason());
       case Answer.Failed failed -> failed(block, failed.reason());
       case Answer.Busy busy -> failed(block, busy.reason());
@@ -323,7 +320,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     };
   }
 
-  private static FilledBlock failed(int block, String reason) {
-    return new FilledBlock(block, FilledBlock.Outcome.FAILED, reason);
+  private static FillResult failed(int block, String reason) {
+    return ControlWire.filled(block, Outcome.FAILED, reason);
   }
 }

@@ -2,7 +2,6 @@ package io.blockring.node.control;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.cluster.ObjectWire;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ObjectMetadata;
@@ -221,13 +220,14 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
         () -> {
           Namespace.Mount mount = mount(request.getMountId()).mount();
           MountPath path = new MountPath(mount, request.getPrefix());
-          return ObjectWire.list(
-              keys.resolver()
-                  .forget(
-                      name -> name.mount().equals(mount.id()) && path.holds(name.key()),
-                      mount.blockBytes(),
-                      Duration.ofMillis(request.getAgeMillis()),
-                      KNOWN_IN_ANSWER));
+          return ControlWire.wire(
+                  keys.resolver()
+                      .forget(
+                          name -> name.mount().equals(mount.id()) && path.holds(name.key()),
+                          mount.blockBytes(),
+                          Duration.ofMillis(request.getAgeMillis()),
+                          KNOWN_IN_ANSWER))
+              .build();
         });
   }
 

@@ -1,12 +1,21 @@
 package io.blockring.node.control;
 
-import io.blockring.client.cluster.ControlChannelLimits;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.credentials.PeerToken;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.node.config.StartException;
+import io.grpc.Attributes;
 import io.grpc.BindableService;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.handler.ssl.ClientAuth;
@@ -18,8 +27,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /** Listens on the control port. Calls run on virtual threads, a bounded number at once. */
 public final class ControlServer implements AutoCloseable {
@@ -62,7 +73,7 @@ public final class ControlServer implements AutoCloseable {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .executor(executor)
-            .maxInboundMessageSize(ControlChannelLimits.MAX_MESSAGE_BYTES)
+            .maxInboundMessageSize(ControlClient.MAX_MESSAGE_BYTES)
             .maxInboundMetadataSize(MAX_HEADER_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
             // Clients ask every 10 s whether the connection still lives; gRPC's default forbids it.
@@ -141,5 +152,67 @@ public final class ControlServer implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     executor.shutdown();
+  }
+
+  /** Refuses calls without a good token before they take a place among those that run. */
+  private record TokenCheck(TokenGate gate) implements ServerInterceptor {
+    private static final Metadata.Key<String> KEY =
+        Metadata.Key.of(PeerToken.HEADER, Metadata.ASCII_STRING_MARSHALLER);
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      if (gate.admits(headers.get(KEY), () -> caller(call))) {
+        return next.startCall(call, headers);
+      }
+      call.close(
+          Status.UNAUTHENTICATED.withDescription("this port answers members of its cluster"),
+          new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+
+    private static String caller(ServerCall<?, ?> call) {
+      return "a call to the control port from "
+          + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    }
+  }
+
+  /**
+   * Bounds the connections that are open at once; one more is closed as soon as its handshake is
+   * over.
+   */
+  private static final class ConnectionLimit extends ServerTransportFilter {
+    private static final Attributes.Key<Boolean> IS_COUNTED =
+        Attributes.Key.create("io.blockring.node.control.isCounted");
+
+    private final int limit;
+    private final Semaphore free;
+
+    ConnectionLimit(int limit) {
+      this.limit = limit;
+      this.free = new Semaphore(limit);
+    }
+
+    int open() {
+      return limit - free.availablePermits();
+    }
+
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+      if (!free.tryAcquire()) {
+        // What is thrown here closes the connection.
+        throw Status.RESOURCE_EXHAUSTED
+            .withDescription(limit + " connections are open already")
+            .asRuntimeException();
+      }
+      return attributes.toBuilder().set(IS_COUNTED, true).build();
+    }
+
+    @Override
+    public void transportTerminated(@Nullable Attributes attributes) {
+      if (attributes != null && attributes.get(IS_COUNTED) != null) {
+        free.release();
+      }
+    }
   }
 }

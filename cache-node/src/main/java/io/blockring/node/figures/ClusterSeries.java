@@ -1,5 +1,6 @@
 package io.blockring.node.figures;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Figures;
 import java.time.Duration;
@@ -112,20 +113,11 @@ public final class ClusterSeries {
   /** As of the first one's moment. */
   private static FigureSample combined(
       FigureSample one, FigureSample other, LongBinaryOperator by) {
-    return FigureSample.newBuilder()
-        .setEpochMillis(one.getEpochMillis())
-        .setDeliveredBytes(by.applyAsLong(one.getDeliveredBytes(), other.getDeliveredBytes()))
-        .setMemoryBytes(by.applyAsLong(one.getMemoryBytes(), other.getMemoryBytes()))
-        .setSsdBytes(by.applyAsLong(one.getSsdBytes(), other.getSsdBytes()))
-        .setPeerBytes(by.applyAsLong(one.getPeerBytes(), other.getPeerBytes()))
-        .setOriginBytes(by.applyAsLong(one.getOriginBytes(), other.getOriginBytes()))
-        .setSourceRegionBytes(
-            by.applyAsLong(one.getSourceRegionBytes(), other.getSourceRegionBytes()))
-        .setOriginBytesForReaders(
-            by.applyAsLong(one.getOriginBytesForReaders(), other.getOriginBytesForReaders()))
-        .setStoreBlocks(by.applyAsLong(one.getStoreBlocks(), other.getStoreBlocks()))
-        .setStoreBytes(by.applyAsLong(one.getStoreBytes(), other.getStoreBytes()))
-        .setStoreBudgetBytes(by.applyAsLong(one.getStoreBudgetBytes(), other.getStoreBudgetBytes()))
-        .build();
+    FigureSample.Builder result = FigureSample.newBuilder();
+    for (FieldDescriptor field : FigureSample.getDescriptor().getFields()) {
+      result.setField(
+          field, by.applyAsLong((long) one.getField(field), (long) other.getField(field)));
+    }
+    return result.setEpochMillis(one.getEpochMillis()).build();
   }
 }

@@ -1,8 +1,9 @@
 package io.blockring.node.handoff;
 
+import static io.blockring.client.cluster.ControlWire.key;
+
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.OfferedBlock;
 import io.blockring.client.rate.TokenBucket;
 import io.blockring.node.handoff.Targets.Mounts;
 import io.blockring.node.membership.Cluster;
@@ -14,6 +15,7 @@ import io.blockring.ring.Ring;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.HandoffProgress.Phase;
+import io.blockring.wire.v1.OfferedBlock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -164,23 +166,23 @@ public final class Handoff implements AutoCloseable {
 
   /** What left the store meanwhile need not be given to anybody. */
   boolean isHere(OfferedBlock block) {
-    return store.contains(block.key());
+    return store.contains(key(block));
   }
 
   /** The block is where it belongs; one pin in the cluster is enough. */
   void given(OfferedBlock block, BlockOfferReply.Outcome outcome) {
     if (outcome == BlockOfferReply.Outcome.MOVED) {
       counters.givenBlocks.increment();
-      counters.givenBytes.add(block.length());
+      counters.givenBytes.add(block.getLength());
     } else {
       counters.hadBlocks.increment();
     }
-    Namespace.Mount mount = mounts.of(block.mount());
-    if (block.isPinned() && mount != null) {
-      store.keep(KeepAction.UNPIN, block.key(), mount.id());
+    Namespace.Mount mount = mounts.of(block.getMount());
+    if (block.getPinned() && mount != null) {
+      store.keep(KeepAction.UNPIN, key(block), mount.id());
     }
-    if (!Targets.isOwn(view(), block.placementHash(), replicasOf(block.mount()))) {
-      store.setSpare(block.key(), true);
+    if (!Targets.isOwn(view(), block.getPlacementHash(), replicasOf(block.getMount()))) {
+      store.setSpare(key(block), true);
     }
   }
 

@@ -1,12 +1,13 @@
 package io.blockring.node.handoff;
 
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.OfferedBlock;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockWalk;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.OfferedBlock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -176,14 +177,18 @@ final class HandoffWalk {
   }
 
   private static OfferedBlock offered(BlockWalk.KeptBlock block, boolean isPinned) {
-    return new OfferedBlock(
-        block.key(), block.length(), block.home().placementHash(), block.home().mount(), isPinned);
+    return ControlWire.offered(block.key())
+        .setLength(block.length())
+        .setPlacementHash(block.home().placementHash())
+        .setMount(block.home().mount())
+        .setPinned(isPinned)
+        .build();
   }
 
   private void add(OfferedBlock block, Member target) throws InterruptedException {
     Batch batch = batches.computeIfAbsent(target.id(), id -> new Batch(target));
     batch.blocks.add(block);
-    batch.bytes += block.length();
+    batch.bytes += block.getLength();
     if (batch.blocks.size() == BATCH_BLOCKS || batch.bytes >= BATCH_BYTES) {
       batches.remove(target.id());
       send(batch);
@@ -225,7 +230,7 @@ final class HandoffWalk {
     for (int i = 0; i < batch.blocks.size(); i++) {
       OfferedBlock block = batch.blocks.get(i);
       settle(block, answer.getOutcomesList().get(i), answer.getReason());
-      moved += answer.getOutcomesList().get(i) == Outcome.MOVED ? block.length() : 0;
+      moved += answer.getOutcomesList().get(i) == Outcome.MOVED ? block.getLength() : 0;
     }
     if (answer.getOutcomesList().stream().noneMatch(HandoffWalk::isThere)) {
       // It has no time, no buffers or another ring; at the next walk it may.
@@ -240,10 +245,10 @@ final class HandoffWalk {
 
   private void settle(OfferedBlock block, Outcome outcome, String reason) {
     if (isThere(outcome)) {
-      doneBytes.addAndGet(block.length());
+      doneBytes.addAndGet(block.getLength());
       if (outcome == Outcome.MOVED) {
         movedBlocks.incrementAndGet();
-        movedBytes.addAndGet(block.length());
+        movedBytes.addAndGet(block.getLength());
       }
       handoff.given(block, outcome);
     } else if (handoff.isHere(block)) {
@@ -253,7 +258,7 @@ final class HandoffWalk {
 
   private void left(OfferedBlock block, boolean isRetriable, String reason) {
     leftBlocks.incrementAndGet();
-    leftBytes.addAndGet(block.length());
+    leftBytes.addAndGet(block.getLength());
     if (isRetriable) {
       retriableBlocks.incrementAndGet();
       handoff.counters().failedBlocks.increment();
@@ -261,7 +266,7 @@ final class HandoffWalk {
       handoff.counters().refusedBlocks.increment();
     }
     synchronized (leftSlots) {
-      leftSlots.add(handoff.view().ring().slotOf(block.placementHash()));
+      leftSlots.add(handoff.view().ring().slotOf(block.getPlacementHash()));
     }
     explain(reason);
   }

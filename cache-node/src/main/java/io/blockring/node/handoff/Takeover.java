@@ -1,7 +1,8 @@
 package io.blockring.node.handoff;
 
+import static io.blockring.client.cluster.ControlWire.key;
+
 import io.blockring.client.Namespace;
-import io.blockring.client.cluster.OfferedBlock;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.MountId;
@@ -17,6 +18,7 @@ import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.OfferedBlock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -101,6 +103,12 @@ public final class Takeover {
       throw new IllegalArgumentException(
           blocks.size() + " blocks in one offer, at most " + MOST_BLOCKS);
     }
+    for (OfferedBlock block : blocks) {
+      if (block.getLength() <= 0 || block.getIndex() < 0) {
+        throw new IllegalArgumentException(
+            "block " + block.getIndex() + " with " + block.getLength() + " bytes");
+      }
+    }
     Routes.Member previousOwner =
         view.get()
             .member(fromMember)
@@ -156,42 +164,41 @@ public final class Takeover {
     }
 
     private Outcome take(OfferedBlock block) throws InterruptedException {
-      Namespace.Mount mount = mounts.of(block.mount());
+      Namespace.Mount mount = mounts.of(block.getMount());
       if (mount == null) {
-        return no(Outcome.REFUSED, "block " + block.key() + " is of a mount that is not here");
+        return no(Outcome.REFUSED, "block " + key(block) + " is of a mount that is not here");
       }
-      if (!Targets.isOwn(view.get(), block.placementHash(), mount.replicas())) {
+      if (!Targets.isOwn(view.get(), block.getPlacementHash(), mount.replicas())) {
         return no(
-            Outcome.NOT_MINE,
-            "block " + block.key() + ": by this node's ring it has another owner");
+            Outcome.NOT_MINE, "block " + key(block) + ": by this node's ring it has another owner");
       }
       Outcome outcome = bringIn(block, mount.id());
-      return HandoffWalk.isThere(outcome) && block.isPinned()
+      return HandoffWalk.isThere(outcome) && block.getPinned()
           ? pin(block, mount.id(), outcome)
           : outcome;
     }
 
     private Outcome bringIn(OfferedBlock block, MountId mount) throws InterruptedException {
-      while (!arriving.add(block.key())) {
+      while (!arriving.add(key(block))) {
         if (scope.isExpired()) {
-          return no(Outcome.FAILED, "block " + block.key() + " is on its way from another member");
+          return no(Outcome.FAILED, "block " + key(block) + " is on its way from another member");
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
       try {
-        if (store.contains(block.key())) {
+        if (store.contains(key(block))) {
           // Who offers it relies on this copy from now on.
-          store.setSpare(block.key(), false);
+          store.setSpare(key(block), false);
           return Outcome.HAD;
         }
         return move(block, mount);
       } finally {
-        arriving.remove(block.key());
+        arriving.remove(key(block));
       }
     }
 
     private Outcome pin(OfferedBlock block, MountId mount, Outcome outcome) {
-      var pinned = store.keep(KeepAction.PIN, block.key(), mount);
+      var pinned = store.keep(KeepAction.PIN, key(block), mount);
       return pinned.done() > 0 ? outcome : no(Outcome.REFUSED, pinned.reason());
     }
 
@@ -200,15 +207,15 @@ public final class Takeover {
         if (loan == null) {
           return no(Outcome.FAILED, "no buffer was free");
         }
-        if (block.length() > loan.buffer().capacity()) {
-          return no(Outcome.REFUSED, "block " + block.key() + " is larger than any here");
+        if (block.getLength() > loan.buffer().capacity()) {
+          return no(Outcome.REFUSED, "block " + key(block) + " is larger than any here");
         }
         BlockStore.Reservation room = reserve(block, mount);
         if (room == null) {
           return unstored(block);
         }
         try (room) {
-          Outcome read = read(block, loan.buffer().clear().limit(block.length()));
+          Outcome read = read(block, loan.buffer().clear().limit(block.getLength()));
           return read == Outcome.MOVED ? keep(block, mount, loan.buffer().flip(), room) : read;
         }
       }
@@ -219,23 +226,23 @@ public final class Takeover {
         throws InterruptedException {
       BlockStore.Reservation room = null;
       // They may fall behind between the look and the question, but hardly twice.
-      for (int tries = 0; tries < 2 && room == null && !store.contains(block.key()); tries++) {
+      for (int tries = 0; tries < 2 && room == null && !store.contains(key(block)); tries++) {
         while (store.isBehind() && !scope.isExpired()) {
           TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
-        room = store.reserve(block.key(), mount, block.placementHash(), block.length());
+        room = store.reserve(key(block), mount, block.getPlacementHash(), block.getLength());
       }
       return room;
     }
 
     /** What it means that the store took none: only a store that is full is not asked again. */
     private Outcome unstored(OfferedBlock block) {
-      if (store.contains(block.key())) {
+      if (store.contains(key(block))) {
         return Outcome.HAD;
       }
       return store.isBehind()
-          ? no(Outcome.FAILED, "block " + block.key() + ": the disks are behind with writing")
-          : no(Outcome.REFUSED, "block " + block.key() + ": the store takes none now");
+          ? no(Outcome.FAILED, "block " + key(block) + ": the disks are behind with writing")
+          : no(Outcome.REFUSED, "block " + key(block) + ": the store takes none now");
     }
 
     private Outcome read(OfferedBlock block, ByteBuffer buffer) {
@@ -243,7 +250,11 @@ public final class Takeover {
       try {
         answer =
             previousOwners.read(
-                previousOwner, block.key(), block.length(), new ByteSink.IntoBuffer(buffer), scope);
+                previousOwner,
+                key(block),
+                block.getLength(),
+                new ByteSink.IntoBuffer(buffer),
+                scope);
       } catch (IOException e) {
         throw new IllegalStateException("a buffer never refuses bytes", e);
       }
@@ -260,12 +271,12 @@ public final class Takeover {
         try (BlockStore.Reservation taken = room) {
           // Waited for without end, as fills do: the buffer is the store's until then.
           if (taken.commit(bytes.duplicate()).join()) {
-            counters.takenBytes.add(block.length());
+            counters.takenBytes.add(block.getLength());
             return Outcome.MOVED;
           }
         }
         if (tries == MOST_WRITES) {
-          return no(Outcome.REFUSED, "block " + block.key() + ": the store did not keep it");
+          return no(Outcome.REFUSED, "block " + key(block) + ": the store did not keep it");
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         room = reserve(block, mount);

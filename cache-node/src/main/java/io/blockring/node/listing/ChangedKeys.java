@@ -1,7 +1,6 @@
 package io.blockring.node.listing;
 
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.cluster.ListingClient;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.OriginLocation;
@@ -55,7 +54,7 @@ public final class ChangedKeys implements AutoCloseable {
   private final MountTable mounts;
   private final Function<String, @Nullable MountSettings> settingsOf;
   private final Cluster cluster;
-  private final ListingClient client;
+  private final ControlClient client;
   private final BiConsumer<MountId, List<String>> forget;
   private final Set<ObjectName> waiting = new LinkedHashSet<>(); // guarded by itself
 
@@ -78,7 +77,7 @@ public final class ChangedKeys implements AutoCloseable {
     this.mounts = mounts;
     this.settingsOf = settingsOf;
     this.cluster = cluster;
-    this.client = new ListingClient(control);
+    this.client = control;
     this.forget = forget;
     this.thread = Thread.ofPlatform().name("changed-keys").daemon().unstarted(this::run);
   }

@@ -2,7 +2,6 @@ package io.blockring.node.listing;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.cluster.ListingClient;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.OriginException;
@@ -67,7 +66,7 @@ public final class ListingIndexes implements AutoCloseable {
   private final ClusterState clusterState;
   private final MountTable mounts;
   private final Cluster cluster;
-  private final ListingClient client;
+  private final ControlClient client;
   private final Map<MountId, Open> open = new ConcurrentHashMap<>();
   // When events named a key of a mount last, by this node's clock. What came before the start is
   // forgotten: an index of that time may lack it.
@@ -100,7 +99,7 @@ public final class ListingIndexes implements AutoCloseable {
     this.clusterState = clusterState;
     this.mounts = mounts;
     this.cluster = cluster;
-    this.client = new ListingClient(control);
+    this.client = control;
   }
 
   /**

@@ -10,7 +10,7 @@ import io.blockring.warmup.WarmSetRecords.Entry;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.DeclaredObject.Difference;
 import io.blockring.wire.v1.WarmSet;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -52,7 +52,7 @@ public final class DeclaredWarmSets implements Declarable {
     for (Entry entry : clusterState.all()) {
       WarmSet set = entry.record().getSet();
       // One that was cancelled is not what anybody declared, and only declaring it again helps.
-      boolean isWanted = entry.record().getWish().compareTo(Wish.CANCEL) < 0;
+      boolean isWanted = entry.record().getGoal().compareTo(Goal.CANCEL) < 0;
       if (entry.id().equals(set.getName()) && isWanted) {
         all.put(set.getName(), settings(set));
       }
@@ -173,6 +173,6 @@ public final class DeclaredWarmSets implements Declarable {
 
   @Override
   public void remove(String name) {
-    clusterState.wish(name, Wish.REMOVE);
+    clusterState.setGoal(name, Goal.REMOVE);
   }
 }

@@ -6,8 +6,7 @@ import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledObject;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
@@ -18,7 +17,7 @@ import io.blockring.node.http.admin.MountPath;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
 import io.blockring.warmup.WarmupCluster;
-import io.blockring.warmup.WarmupCluster.ObjectFill;
+import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
 import java.time.Duration;
@@ -150,18 +149,18 @@ public final class OwnerCalls implements WarmupCluster {
   }
 
   @Override
-  public List<FilledBlock> fill(
+  public List<FillResult> fill(
       String member, Version version, List<Integer> blocks, ReadScope scope) throws ReadException {
     return withCopies(member, version, fillOne(member, version, blocks, scope), scope);
   }
 
   /** Has those next in line read from the owner what is there: the bucket sends each block once. */
-  private List<FilledBlock> withCopies(
-      String owner, Version version, List<FilledBlock> filled, ReadScope scope) {
+  private List<FillResult> withCopies(
+      String owner, Version version, List<FillResult> filled, ReadScope scope) {
     Map<String, List<Integer>> copies = new TreeMap<>();
-    for (FilledBlock one : filled) {
-      if (one.isThere()) {
-        addOthers(owner, version, one.block(), one.block(), copies);
+    for (FillResult one : filled) {
+      if (ControlWire.isResident(one)) {
+        addOthers(owner, version, one.getBlock(), one.getBlock(), copies);
       }
     }
     ReadScope copying = new ReadScope(scope.traceId(), TrafficClass.REPAIR, scope.deadlineNanos());
@@ -178,9 +177,9 @@ public final class OwnerCalls implements WarmupCluster {
     }
   }
 
-  private List<FilledBlock> fillOne(
+  private List<FillResult> fillOne(
       String member, Version version, List<Integer> blocks, ReadScope scope) throws ReadException {
-    List<FilledBlock> results = new ArrayList<>();
+    List<FillResult> results = new ArrayList<>();
     try {
       control.fill(address(member), version, blocks, scope, results::add);
     } catch (ControlException e) {
@@ -276,27 +275,18 @@ public final class OwnerCalls implements WarmupCluster {
   }
 
   @Override
-  public List<@Nullable ObjectFill> fillObjects(
-      String member, List<Version> listed, ReadScope scope) throws ReadException {
-    List<@Nullable ObjectFill> fills = new ArrayList<>();
-    for (FilledObject object : filledObjects(member, listed, scope)) {
-      Version version = object.version();
-      fills.add(
-          version == null
-              ? null
-              : new ObjectFill(
-                  version, withCopies(member, version, List.of(object.block()), scope).getFirst()));
+  public List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
+      throws ReadException {
+    List<FillResult> fills = new ArrayList<>();
+    for (FillResult object : ask(member, address -> control.fillObjects(address, listed, scope))) {
+      if (object.hasVersion()) {
+        Version version = ControlWire.version(object.getVersion());
+        fills.addAll(withCopies(member, version, List.of(object), scope));
+      } else {
+        fills.add(object);
+      }
     }
     return fills;
-  }
-
-  private List<FilledObject> filledObjects(String member, List<Version> listed, ReadScope scope)
-      throws ReadException {
-    try {
-      return control.fillObjects(address(member), listed, scope);
-    } catch (ControlException e) {
-      throw unavailable(member, e);
-    }
   }
 
   @Override

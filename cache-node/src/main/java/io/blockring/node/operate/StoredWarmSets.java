@@ -15,7 +15,7 @@ import io.blockring.warmup.WarmSetRecords;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.WarmSetState;
 import io.blockring.wire.v1.Warmup;
 import java.util.ArrayList;
@@ -180,19 +180,19 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   private static boolean isOver(Entry entry) {
     Warmup last = entry.last();
-    return entry.record().getWish() == Wish.CANCEL
+    return entry.record().getGoal() == Goal.CANCEL
         || (last != null && WarmSetRecords.isEnd(last.getState()));
   }
 
   /** Runs that began before do not count any more. */
   private static ClusterState.Content asked(WarmSetRecord.Builder record) {
     long now = Math.max(System.currentTimeMillis(), record.getAskedEpochMillis() + 1);
-    record.setAskedEpochMillis(now).setWish(Wish.RUN);
+    record.setAskedEpochMillis(now).setGoal(Goal.RUN);
     return new ClusterState.Content(false, record.build().toByteString());
   }
 
   /** Does with a set what somebody wishes: {@code RUN} begins another run. */
-  void wish(String id, Wish wish) {
+  void setGoal(String id, Goal goal) {
     clusterState.edit(
         new RecordKey(SET, id),
         before -> {
@@ -200,10 +200,10 @@ public final class StoredWarmSets implements WarmSetRecords {
           if (record.getSet().getPathsCount() == 0) {
             return null; // It was forgotten.
           }
-          return wish == Wish.RUN
+          return goal == Goal.RUN
               ? asked(record.toBuilder())
               : new ClusterState.Content(
-                  false, record.toBuilder().setWish(wish).build().toByteString());
+                  false, record.toBuilder().setGoal(goal).build().toByteString());
         });
   }
 }

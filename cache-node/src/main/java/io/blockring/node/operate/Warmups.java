@@ -1,8 +1,15 @@
 package io.blockring.node.operate;
 
+import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.http.admin.AdminLimits;
+import io.blockring.node.http.admin.Call;
+import io.blockring.node.http.admin.MountPath;
 import io.blockring.node.http.admin.OperationException;
+import io.blockring.node.http.admin.Reply;
+import io.blockring.node.http.admin.Route;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
 import io.blockring.warmup.WarmSetRecords;
@@ -13,7 +20,7 @@ import io.blockring.warmup.WarmupCluster;
 import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.WarmSet;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import io.blockring.wire.v1.WarmupAmount;
@@ -64,6 +71,43 @@ public final class Warmups implements AutoCloseable {
     runner.start(settling, threads);
   }
 
+  /** A warm set is sent and shown as the message that nodes keep of it. */
+  public List<Route> routes(Namespace namespace) {
+    return List.of(
+        Route.of("GET", "warmups", call -> Map.of("warmups", all())),
+        Route.of("POST", "warmups", call -> post(call, namespace)),
+        Route.of("GET", "warmups/{id}", call -> one(call.variable("id"))),
+        Route.of(
+            "GET", "warmups/{id}/history", call -> Map.of("runs", history(call.variable("id")))),
+        Route.of("POST", "warmups/{id}/pause", call -> setGoal(call.variable("id"), Goal.PAUSE)),
+        Route.of("POST", "warmups/{id}/resume", call -> setGoal(call.variable("id"), Goal.RUN)),
+        Route.of("POST", "warmups/{id}/cancel", call -> setGoal(call.variable("id"), Goal.CANCEL)),
+        Route.of("DELETE", "warmups/{id}", call -> setGoal(call.variable("id"), Goal.REMOVE)));
+  }
+
+  private Reply post(Call call, Namespace namespace) throws OperationException {
+    WarmSet.Builder sent = WarmSet.newBuilder();
+    call.read(sent);
+    for (String path : sent.getPathsList()) {
+      MountPath.of(namespace, call.asker(), "paths", path);
+    }
+    if (sent.getDryRun() || sent.getVerify()) {
+      // It looks once, and must not take the place of a set that is kept under this name.
+      sent.clearName().clearKeep().clearSchedule().clearTtlSeconds();
+    }
+    boolean isNamed = !sent.getName().isEmpty();
+    if (!isNamed) {
+      sent.setName("w-" + ReadScope.newTraceId());
+    }
+    WarmSet set;
+    try {
+      set = WarmSets.checked(sent.build());
+    } catch (IllegalArgumentException e) {
+      throw new OperationException(OperationException.Kind.INVALID, String.valueOf(e.getMessage()));
+    }
+    return new Reply.Json(201, put(set, isNamed), List.of());
+  }
+
   Warmup put(WarmSet set, boolean isNamed) throws OperationException {
     sets.put(set, isNamed);
     return one(set.getName());
@@ -75,6 +119,7 @@ public final class Warmups implements AutoCloseable {
     return known()
         .map(entry -> now(entry, running))
         .sorted(Comparator.comparingLong(Warmup::getStartedEpochMillis).reversed())
+        .limit(AdminLimits.MAX_WARMUPS_SHOWN)
         .toList();
   }
 
@@ -94,16 +139,16 @@ public final class Warmups implements AutoCloseable {
   }
 
   /** Does with a set what somebody wishes, and says how it is then. */
-  Warmup wish(String name, Wish wish) throws OperationException {
+  Warmup setGoal(String name, Goal goal) throws OperationException {
     Entry entry = find(name);
-    sets.wish(entry.id(), wish);
-    return wish == Wish.REMOVE ? now(entry, new HashMap<>()) : one(name);
+    sets.setGoal(entry.id(), goal);
+    return goal == Goal.REMOVE ? now(entry, new HashMap<>()) : one(name);
   }
 
   /** Kept and scheduled sets that lack something, as their last runs ended. */
   public List<Problem> problems() {
     return known()
-        .filter(entry -> entry.record().getWish() == Wish.RUN)
+        .filter(entry -> entry.record().getGoal() == Goal.RUN)
         .filter(entry -> WarmSets.isLasting(entry.record().getSet()))
         .flatMap(
             entry ->
@@ -128,7 +173,7 @@ public final class Warmups implements AutoCloseable {
   }
 
   private Stream<Entry> known() {
-    return sets.all().stream().filter(entry -> entry.record().getWish() != Wish.REMOVE);
+    return sets.all().stream().filter(entry -> entry.record().getGoal() != Goal.REMOVE);
   }
 
   private Entry find(String name) throws OperationException {
@@ -174,7 +219,7 @@ public final class Warmups implements AutoCloseable {
     if (WarmSetRecords.isEnd(last) && !isOutdated && !WarmSets.isLasting(entry.record().getSet())) {
       return last;
     }
-    return switch (entry.record().getWish()) {
+    return switch (entry.record().getGoal()) {
       case PAUSE -> State.PAUSED;
       case CANCEL, REMOVE -> State.CANCELLED;
       default -> isOutdated ? State.WAITING : last;

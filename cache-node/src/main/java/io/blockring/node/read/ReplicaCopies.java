@@ -3,13 +3,13 @@ package io.blockring.node.read;
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.FilledBlock;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public final class ReplicaCopies implements AutoCloseable {
         Version version,
         List<Integer> blocks,
         ReadScope scope,
-        Consumer<FilledBlock> onBlock)
+        Consumer<FillResult> onBlock)
         throws ControlException;
   }
 
@@ -138,8 +138,8 @@ public final class ReplicaCopies implements AutoCloseable {
     }
   }
 
-  private void ended(FilledBlock copy) {
-    switch (copy.outcome()) {
+  private void ended(FillResult copy) {
+    switch (copy.getOutcome()) {
       case RESIDENT_BEFORE, FETCHED -> {}
       case CHANGED, FAILED, NO_SPACE -> dropped.increment();
     }

@@ -10,9 +10,6 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledObject;
-import io.blockring.client.cluster.OfferedBlock;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
@@ -53,8 +50,10 @@ import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.FiguresRequest;
+import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
+import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Topology;
@@ -344,8 +343,20 @@ class ControlPortTest {
 
   @Test
   void offers_and_what_became_of_them_get_through() throws Exception {
-    OfferedBlock first = new OfferedBlock(version(9 << 20).block(1), 4 << 20, -5, -7, false);
-    OfferedBlock last = new OfferedBlock(version(5 << 20).block(0), 1, 5, 7, true);
+    OfferedBlock first =
+        ControlWire.offered(version(9 << 20).block(1))
+            .setLength(4 << 20)
+            .setPlacementHash(-5)
+            .setMount(-7)
+            .setPinned(false)
+            .build();
+    OfferedBlock last =
+        ControlWire.offered(version(5 << 20).block(0))
+            .setLength(1)
+            .setPlacementHash(5)
+            .setMount(7)
+            .setPinned(true)
+            .build();
     FakeMember member = new FakeMember();
     member.taking =
         (from, blocks) ->
@@ -471,13 +482,13 @@ class ControlPortTest {
     origin.put("k", "\"1\"", new byte[MOUNT.blockBytes() + 7]);
     Version version = origin.version(new ObjectName(MOUNT.id(), "k"), MOUNT.blockBytes());
 
-    List<FilledBlock> filled = Collections.synchronizedList(new ArrayList<>());
+    List<FillResult> filled = Collections.synchronizedList(new ArrayList<>());
     client.fill(address, version, List.of(0), scope, filled::add);
     client.fill(address, version, List.of(0), scope, filled::add);
     assertThat(filled)
         .containsExactly(
-            new FilledBlock(0, FilledBlock.Outcome.FETCHED, ""),
-            new FilledBlock(0, FilledBlock.Outcome.RESIDENT_BEFORE, ""));
+            ControlWire.filled(0, FillResult.Outcome.FETCHED, ""),
+            ControlWire.filled(0, FillResult.Outcome.RESIDENT_BEFORE, ""));
     assertThat(client.residency(address, version, DEADLINE).toArray()).containsExactly(0);
 
     RoaringBitmap both = RoaringBitmap.bitmapOf(0, 1);
@@ -506,12 +517,12 @@ class ControlPortTest {
     origin.put("b", "\"newer\"", new byte[9]);
     List<Version> listed = Stream.of("a", "b", "gone").map(ControlPortTest::listed).toList();
 
-    List<FilledObject> filled = client.fillObjects(address, listed, scope);
+    List<FillResult> filled = client.fillObjects(address, listed, scope);
 
     Version newer = origin.version(listed.get(1).name(), MOUNT.blockBytes());
-    assertThat(filled.get(1).version()).isEqualTo(newer);
-    assertThat(filled.get(2)).isEqualTo(FilledObject.UNKNOWN);
-    assertThat(filled.getFirst().version()).isEqualTo(listed.getFirst());
+    assertThat(ControlWire.version(filled.get(1).getVersion())).isEqualTo(newer);
+    assertThat(filled.get(2).hasVersion()).isFalse();
+    assertThat(ControlWire.version(filled.getFirst().getVersion())).isEqualTo(listed.getFirst());
     assertThat(client.heldObjects(address, listed, scope).toArray()).containsExactly(0);
   }
 

@@ -2,9 +2,6 @@ package io.blockring.node.control;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.cluster.ObjectWire;
-import io.blockring.client.cluster.OfferWire;
-import io.blockring.client.cluster.OfferedBlock;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
@@ -21,6 +18,7 @@ import io.blockring.wire.v1.HeldObjects;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
 import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.StateExchange;
@@ -121,7 +119,7 @@ public class FakeMember {
             reply,
             () ->
                 HeldObjects.newBuilder()
-                    .setIndexes(ControlWire.wire(held(ObjectWire.versions(request))))
+                    .setIndexes(ControlWire.wire(held(ControlWire.versions(request))))
                     .build());
       }
 
@@ -138,7 +136,7 @@ public class FakeMember {
       @Override
       public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
         ControlCalls.answer(
-            reply, () -> taking.apply(request.getFromMember(), OfferWire.blocks(request)));
+            reply, () -> taking.apply(request.getFromMember(), request.getBlocksList()));
       }
     };
   }

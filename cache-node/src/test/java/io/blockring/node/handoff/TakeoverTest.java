@@ -3,7 +3,7 @@ package io.blockring.node.handoff;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.OfferedBlock;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.Digest;
@@ -14,6 +14,7 @@ import io.blockring.node.membership.Eventually;
 import io.blockring.node.membership.Member;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.OfferedBlock;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,7 +72,7 @@ class TakeoverTest {
     store.isBehind = true;
     Future<BlockOfferReply> answer = offer(takeover, 1);
     gate.countDown();
-    assertThat(store.contains(block(1).key())).isFalse();
+    assertThat(store.contains(ControlWire.key(block(1)))).isFalse();
     store.isBehind = false;
     assertThat(answer.get().getOutcomesList()).containsExactly(Outcome.MOVED);
   }
@@ -123,8 +124,11 @@ class TakeoverTest {
 
   private static OfferedBlock block(int number) {
     long mount = HandoffNode.MOUNT.digest().high();
-    return new OfferedBlock(
-        new BlockKey(Digest.of("version", "k" + number), 0), LENGTH, number, mount, false);
+    return ControlWire.offered(new BlockKey(Digest.of("version", "k" + number), 0))
+        .setLength(LENGTH)
+        .setPlacementHash(number)
+        .setMount(mount)
+        .build();
   }
 
   /** Its previous owner has every block, and gives them after the gate. */

@@ -13,7 +13,7 @@ import io.blockring.node.state.ClusterState;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject.Kind;
 import io.blockring.wire.v1.DeclaredObject.State;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -72,12 +72,12 @@ class DeclaredWarmSetsTest {
   void one_that_was_cancelled_is_missing_and_comes_back_when_it_is_applied() throws Exception {
     Map<String, String> said = Map.of("paths", "/models");
     declared.put(Kind.WARM_SET, "sd", "platform", said, false);
-    warmSets.wish("sd", Wish.CANCEL);
+    warmSets.setGoal("sd", Goal.CANCEL);
     assertThat(declared.one(Kind.WARM_SET, "sd").getState()).isEqualTo(State.MISSING);
 
     assertThat(declared.put(Kind.WARM_SET, "sd", "platform", said, false).getChange())
         .isEqualTo(Change.CREATED);
-    assertThat(warmSets.all().getFirst().record().getWish()).isEqualTo(Wish.RUN);
+    assertThat(warmSets.all().getFirst().record().getGoal()).isEqualTo(Goal.RUN);
   }
 
   @Test

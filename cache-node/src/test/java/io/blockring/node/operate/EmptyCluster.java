@@ -1,11 +1,11 @@
 package io.blockring.node.operate;
 
 import io.blockring.client.OpenObject;
-import io.blockring.client.cluster.FilledBlock;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.warmup.WarmupCluster;
+import io.blockring.wire.v1.FillResult;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public List<FilledBlock> fill(
+  public List<FillResult> fill(
       String member, Version version, List<Integer> blocks, ReadScope scope) {
     throw new AssertionError("nothing was listed");
   }

@@ -3,8 +3,9 @@ package io.blockring.node.operate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.ReadException;
-import io.blockring.client.cluster.FilledBlock;
-import io.blockring.client.cluster.FilledBlock.Outcome;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -12,13 +13,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ReplicaFillsTest {
-  private static List<FilledBlock> all(Outcome outcome) {
-    return Stream.of(0, 1, 2).map(block -> new FilledBlock(block, outcome, "")).toList();
+  private static List<FillResult> all(Outcome outcome) {
+    return Stream.of(0, 1, 2).map(block -> ControlWire.filled(block, outcome, "")).toList();
   }
 
   @Test
   void a_block_has_ended_as_its_worst_copy() {
-    List<FilledBlock> results =
+    List<FillResult> results =
         ReplicaFills.fill(
             all(Outcome.FETCHED),
             Map.of("next-1", List.of(0, 1), "next-2", List.of(2)),
@@ -27,19 +28,19 @@ class ReplicaFillsTest {
                     .map(
                         block ->
                             block == 1
-                                ? new FilledBlock(block, Outcome.NO_SPACE, "full")
-                                : new FilledBlock(block, Outcome.FETCHED, ""))
+                                ? ControlWire.filled(block, Outcome.NO_SPACE, "full")
+                                : ControlWire.filled(block, Outcome.FETCHED, ""))
                     .toList());
     assertThat(sorted(results))
         .containsExactly(
-            new FilledBlock(0, Outcome.FETCHED, ""),
-            new FilledBlock(1, Outcome.NO_SPACE, "next-1: full"),
-            new FilledBlock(2, Outcome.FETCHED, ""));
+            ControlWire.filled(0, Outcome.FETCHED, ""),
+            ControlWire.filled(1, Outcome.NO_SPACE, "next-1: full"),
+            ControlWire.filled(2, Outcome.FETCHED, ""));
   }
 
   @Test
   void a_member_that_cannot_be_asked_fails_its_blocks_and_no_others() {
-    List<FilledBlock> results =
+    List<FillResult> results =
         ReplicaFills.fill(
             all(Outcome.RESIDENT_BEFORE),
             Map.of("next", List.of(2)),
@@ -47,11 +48,11 @@ class ReplicaFillsTest {
               throw new ReadException(ReadException.Kind.UNAVAILABLE, "next: no answer");
             });
     assertThat(sorted(results))
-        .extracting(FilledBlock::outcome)
+        .extracting(FillResult::getOutcome)
         .containsExactly(Outcome.RESIDENT_BEFORE, Outcome.RESIDENT_BEFORE, Outcome.FAILED);
   }
 
-  private static List<FilledBlock> sorted(List<FilledBlock> results) {
-    return results.stream().sorted(Comparator.comparingInt(FilledBlock::block)).toList();
+  private static List<FillResult> sorted(List<FillResult> results) {
+    return results.stream().sorted(Comparator.comparingInt(FillResult::getBlock)).toList();
   }
 }

@@ -16,7 +16,7 @@ import io.blockring.warmup.WarmSetRecords.Entry;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.WarmSet;
-import io.blockring.wire.v1.WarmSetRecord.Wish;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import io.blockring.wire.v1.WarmupFailure;
@@ -150,8 +150,8 @@ class WarmupsTest {
   @Test
   void a_set_is_paused_and_resumed() throws Exception {
     warmups.put(kept("sd"), true);
-    assertThat(warmups.wish("sd", Wish.PAUSE).getState()).isEqualTo(State.PAUSED);
-    assertThat(warmups.wish("sd", Wish.RUN).getState()).isEqualTo(State.WAITING);
+    assertThat(warmups.setGoal("sd", Goal.PAUSE).getState()).isEqualTo(State.PAUSED);
+    assertThat(warmups.setGoal("sd", Goal.RUN).getState()).isEqualTo(State.WAITING);
   }
 
   @Test
@@ -164,7 +164,7 @@ class WarmupsTest {
         .hasMessageContaining("20 warm-ups that a took are not over");
     int records = clusterState.size();
 
-    assertThat(warmups.wish("w-7", Wish.CANCEL).getState()).isEqualTo(State.CANCELLED);
+    assertThat(warmups.setGoal("w-7", Goal.CANCEL).getState()).isEqualTo(State.CANCELLED);
     warmups.put(once("w-20"), false);
 
     assertThat(clusterState.size()).isEqualTo(records);
@@ -174,7 +174,7 @@ class WarmupsTest {
   @Test
   void what_has_pins_is_known_until_somebody_removes_it() throws Exception {
     warmups.put(once("p").toBuilder().setPin(true).build(), false);
-    warmups.wish("p", Wish.CANCEL);
+    warmups.setGoal("p", Goal.CANCEL);
     for (int i = 0; i < 20; i++) {
       warmups.put(once("w-" + i), false);
     }
@@ -184,7 +184,7 @@ class WarmupsTest {
   @Test
   void a_dry_run_has_no_pins_and_so_its_record_is_used_again() throws Exception {
     warmups.put(once("dry").toBuilder().setPin(true).setDryRun(true).build(), false);
-    warmups.wish("dry", Wish.CANCEL);
+    warmups.setGoal("dry", Goal.CANCEL);
     for (int i = 0; i < 20; i++) {
       warmups.put(once("w-" + i), false);
     }
@@ -194,7 +194,7 @@ class WarmupsTest {
   @Test
   void one_that_is_removed_is_forgotten() throws Exception {
     warmups.put(once("sd"), true);
-    warmups.wish("sd", Wish.REMOVE);
+    warmups.setGoal("sd", Goal.REMOVE);
 
     assertThat(warmups.all()).isEmpty();
     warmups.start(Duration.ZERO, Thread.ofVirtual().factory());
@@ -216,7 +216,7 @@ class WarmupsTest {
     assertThat(problem.getCode()).isEqualTo("warm_set_does_not_fit");
     assertThat(problem.getMessage()).isEqualTo("/models/: short by 1.3 TiB");
 
-    warmups.wish("p", Wish.CANCEL);
+    warmups.setGoal("p", Goal.CANCEL);
     assertThat(warmups.problems()).isEmpty();
   }
 

@@ -3,7 +3,7 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.Namespace;
-import io.blockring.client.cluster.FilledBlock;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
@@ -14,6 +14,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.node.fill.FakeOrigin;
 import io.blockring.node.membership.Eventually;
 import io.blockring.node.resolve.Resolver;
+import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -87,7 +88,7 @@ class ReplicaCopiesTest {
           } else {
             copied.incrementAndGet();
           }
-          onBlock.accept(new FilledBlock(blocks.getFirst(), FilledBlock.Outcome.FETCHED, ""));
+          onBlock.accept(ControlWire.filled(blocks.getFirst(), FillResult.Outcome.FETCHED, ""));
         });
   }
 

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     })
 final class DrainCommand implements Callable<Integer> {
   private final Invocation invocation;
-  private final Progress progress;
+  private final ProgressLine progress;
 
   @Parameters(index = "0", paramLabel = "NODE", description = "Id, as in cachectl nodes.")
   private String node = "";
@@ -52,7 +52,7 @@ final class DrainCommand implements Callable<Integer> {
 
   DrainCommand(Invocation invocation) {
     this.invocation = invocation;
-    this.progress = new Progress(invocation);
+    this.progress = new ProgressLine(invocation);
     this.waiting = new Waiting(invocation);
   }
 

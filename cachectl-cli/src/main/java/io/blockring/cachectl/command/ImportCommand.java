@@ -64,7 +64,7 @@ final class ImportCommand implements Callable<Integer> {
       printTable(answer, List.of(answer));
       return 0;
     }
-    Progress progress = new Progress(invocation);
+    ProgressLine progress = new ProgressLine(invocation);
     String id = answer.text("id");
     while (answer.text("state").equals("listing")) {
       showProgress(progress, answer);
@@ -82,7 +82,7 @@ final class ImportCommand implements Callable<Integer> {
     return end.code();
   }
 
-  private static void showProgress(Progress progress, Json one) throws CommandFailure {
+  private static void showProgress(ProgressLine progress, Json one) throws CommandFailure {
     long listed = one.number("listed");
     double fraction = Math.min(1, (double) listed / Math.max(1, one.number("expected")));
     long perSecond = 1000 * listed / Math.max(1, one.number("elapsedMillis"));

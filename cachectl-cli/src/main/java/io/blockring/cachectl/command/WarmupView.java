@@ -12,11 +12,11 @@ import java.util.List;
 /** How warm-ups look. */
 final class WarmupView {
   private final Invocation invocation;
-  private final Progress progress;
+  private final ProgressLine progress;
 
   WarmupView(Invocation invocation) {
     this.invocation = invocation;
-    this.progress = new Progress(invocation);
+    this.progress = new ProgressLine(invocation);
   }
 
   static boolean isRunning(Json warmup) throws CommandFailure {

@@ -31,7 +31,6 @@ import io.blockring.node.operate.StatusApi;
 import io.blockring.node.operate.StoreRoom;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.Warmups;
-import io.blockring.node.operate.WarmupsApi;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.security.ApiKeys;
 import io.blockring.node.state.ClusterState;
@@ -126,7 +125,7 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new BlocksApi(cluster, namespace, control, owners, listings).routes(),
                 new ListingApi(listings, namespace).routes(),
-                new WarmupsApi(warmups, namespace).routes())
+                warmups.routes(namespace))
             .flatMap(List::stream)
             .toList();
   }

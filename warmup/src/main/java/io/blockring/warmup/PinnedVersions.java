@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * current any more. Known to the process that ran them, and of the first 10,000 objects. Safe for
  * many threads, for one run at a time.
  */
-final class Pins {
+final class PinnedVersions {
   private static final int MOST = 10_000;
 
   private final Map<Version, String> paths = new ConcurrentHashMap<>();

@@ -12,7 +12,7 @@ import java.util.Set;
  * What the passes of one run found: each pass over the listing counts everything anew. Safe for
  * many threads.
  */
-final class Progress {
+final class WarmupCounts {
   private static final int MOST_FAILURES = 10;
   private static final int REASON_CHARACTERS = 300;
 

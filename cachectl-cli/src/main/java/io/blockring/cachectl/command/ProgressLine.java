@@ -1,21 +1,25 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.admin.Json;
-import io.blockring.cachectl.screen.ProgressBar;
+import java.io.PrintStream;
 
 /**
  * How something that goes on looks: a redrawn bar on a terminal, else a line per tenth; as JSON one
  * document for each new state.
  */
-final class Progress {
+final class ProgressLine {
+  private static final int CELLS = 20;
+  private static final int MAX_COLUMNS = 79;
+
   private final Invocation invocation;
-  private final ProgressBar bar;
+  private final PrintStream terminal;
+  private int drawn;
   private String lastText = "";
   private String lastMilestone = "";
 
-  Progress(Invocation invocation) {
+  ProgressLine(Invocation invocation) {
     this.invocation = invocation;
-    this.bar = new ProgressBar(invocation.environment().err());
+    this.terminal = invocation.environment().err();
   }
 
   /**
@@ -34,15 +38,28 @@ final class Progress {
       invocation.out().println(answer.source());
       invocation.out().flush();
     } else if (invocation.environment().isTerminal()) {
-      bar.draw(fraction, line);
+      draw(fraction, line);
     } else if (!milestone.equals(lastMilestone)) {
-      invocation.environment().err().println(line);
+      terminal.println(line);
       lastMilestone = milestone;
     }
   }
 
-  /** Leaves an empty line, for the end. */
+  private void draw(double fraction, String text) {
+    int full = (int) (Math.clamp(fraction, 0, 1) * CELLS);
+    String line = "[" + "#".repeat(full) + ".".repeat(CELLS - full) + "] " + text;
+    String shown = line.length() <= MAX_COLUMNS ? line : line.substring(0, MAX_COLUMNS);
+    terminal.print("\r" + shown + " ".repeat(Math.max(0, drawn - shown.length())));
+    terminal.flush();
+    drawn = shown.length();
+  }
+
+  /** Leaves an empty line, for what comes next. */
   void clear() {
-    bar.clear();
+    if (drawn > 0) {
+      terminal.print("\r" + " ".repeat(drawn) + "\r");
+      terminal.flush();
+      drawn = 0;
+    }
   }
 }
