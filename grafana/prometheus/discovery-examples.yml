@@ -1,4 +1,4 @@
-# Three ways to tell Prometheus where the nodes are; take one of them into your own configuration under the job name
+# Two ways for Prometheus to find the nodes; take one of them into your own configuration under the job name
 # `blockring`. Whichever it is, every target must get the label `cluster`.
 global:
   scrape_interval: 15s

@@ -1,4 +1,4 @@
-# What a person would want to be told. Every alert has a chapter of its name in docs/operate/runbook.md;
+# What a person needs to know. Every alert has a chapter of its name in docs/operate/runbook.md;
 # alerts_test.yml beside this folder shows each of them fire and stay silent (promtool test rules).
 groups:
   - name: blockring-alerts
@@ -217,7 +217,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Node {{ $labels.instance }} refuses S3 requests'
-          description: 'Requests waited too long for their turn, or too many connections came.'
+          description: 'Requests waited too long in the queue, or too many connections came.'
           runbook_url: docs/operate/runbook.md#blockrings3refused
       - alert: BlockringPortsRefuse
         expr: >-
@@ -295,7 +295,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Mirror {{ $labels.mount }} is {{ $value | humanizeDuration }} behind its source region'
-          description: 'The own bucket has no copy yet of something that has been in the source region for more than an hour.'
+          description: 'A mount''s own bucket has no copy yet of something that has been in the source region for more than an hour.'
           runbook_url: docs/operate/runbook.md#blockringmirrorbehind
       - alert: BlockringMirrorBucketLeftAlone
         expr: >-

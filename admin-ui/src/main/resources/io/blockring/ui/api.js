@@ -112,7 +112,7 @@ export function listen(onEvent, onState) {
         onState('live', {});
         await sleep(EVERY);
       } catch (problem) {
-        const reason = problem instanceof ApiError ? problem.message : 'the node has said nothing for ' + SILENCE / 1000 + ' s';
+        const reason = problem instanceof ApiError ? problem.message : 'the node has sent nothing for ' + SILENCE / 1000 + ' s';
         const wait = pause * (0.8 + Math.random() * 0.4);
         onState('lost', { reason, retryAt: Date.now() + wait });
         await sleep(wait);

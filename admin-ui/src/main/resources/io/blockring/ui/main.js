@@ -34,7 +34,7 @@ async function readHistory() {
     keepPoints(history);
     draw();
   } catch {
-    // The stream's own state tells of a node that cannot be reached.
+    // The stream's own state shows a node that cannot be reached.
   }
 }
 
@@ -95,10 +95,10 @@ function onState(now, { reason, retryAt }) {
   element('banner').hidden = lineState !== 'lost';
   clearInterval(countdown);
   if (now === 'lost') {
-    const tell = () => text(element('banner-text'),
+    const show = () => text(element('banner-text'),
       'No figures from this node: ' + reason + '. Next try in ' + Math.max(0, Math.ceil((retryAt - Date.now()) / 1000)) + ' s.');
-    tell();
-    countdown = setInterval(tell, 1000);
+    show();
+    countdown = setInterval(show, 1000);
   } else if (lineState === 'lost') {
     text(element('banner-text'), 'Trying to reach the node …');
   }

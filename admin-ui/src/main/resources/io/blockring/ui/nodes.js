@@ -30,7 +30,7 @@ function changeWeight(node, all) {
     const part = isWhole && weight + others > 0 ? 100 * weight / (weight + others) : 0;
     text(preview, !isWhole ? 'A whole number from 0 to 1000000.'
       : weight === 0 ? node.id + ' will own nothing. It goes on serving what it holds; new bytes go to others.'
-        : node.id + ' will own about ' + share(part) + ' of the ring. Blocks that change their owner are read from their holders or fetched again.');
+        : node.id + ' will own about ' + share(part) + ' of the ring. Blocks that change their owner are read from their previous owners or fetched again.');
     body.closest('form')?.setAction(isWhole ? 'Set weight to ' + weight : 'Set weight');
   }
 

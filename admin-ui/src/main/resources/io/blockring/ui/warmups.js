@@ -52,7 +52,7 @@ export function card(first) {
         count(now.objects.total) + (now.objects.total === 1 ? ' object' : ' objects'),
         bytes(now.bytes.fetched) + ' fetched',
       ];
-      if (now.state === 'waiting') parts.push('waits for its turn');
+      if (now.state === 'waiting') parts.push('queued');
       else if (now.state === 'paused') parts.push('until somebody resumes it');
       else if (now.state === 'checking') parts.push('asking the owners whether they have it');
       else if (isRunning(now)) parts.push(rate(perSecond), perSecond ? duration(1000 * (total - resident) / perSecond) + ' left' : 'time left unknown');
@@ -72,7 +72,7 @@ export function card(first) {
 export function warmups() {
   const list = h('ul', { class: 'warmups' });
   const empty = h('div', { class: 'card empty-card' },
-    h('p', { text: 'No warm-up has run lately.' }),
+    h('p', { text: 'No warm-up has run recently.' }),
     h('p', {}, h('a', { href: '#/browse/', text: 'Browse' }), ' to a directory or a file and start one there.'));
   return {
     element: h('div', {}, h('div', { class: 'view-head' }, h('h1', { text: 'Warm-ups' })), empty, list),

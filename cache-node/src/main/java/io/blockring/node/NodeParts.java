@@ -517,7 +517,7 @@ final class NodeParts implements AutoCloseable {
             (member, blocks) ->
                 control.offer(
                     member.address().control(), cluster.view().selfId(), blocks, OFFER_DEADLINE),
-            versions::tell,
+            versions::send,
             Handoff.Limits.of(settings.handoff().rate().bytes()));
     ClusterMeters.bindHandoff(metrics, handoff);
     return handoff;

@@ -59,7 +59,7 @@ public record Environment(
   }
 
   /**
-   * Asks whoever is there.
+   * Asks the user.
    *
    * @return null when nobody is; what was typed up to the end of the line, without spaces around it
    */

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class WarmSetRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WarmSetRunner.class);
 
-  /** Sets that run here at once; others wait for their turn. */
+  /** Sets that run here at once; the others are queued. */
   private static final int MOST_RUNNING = 8;
 
   private static final Duration TICK = Duration.ofSeconds(1);
@@ -48,7 +48,7 @@ public final class WarmSetRunner implements AutoCloseable {
   /** After which a kept set that was not complete is tried again. */
   private static final Duration RETRY = Duration.ofMinutes(1);
 
-  private static final Comparator<Entry> TURN =
+  private static final Comparator<Entry> ORDER =
       Comparator.comparing((Entry entry) -> WarmSets.rank(entry.record().getSet()))
           .thenComparing(entry -> entry.record().getAskedEpochMillis());
 
@@ -140,7 +140,7 @@ public final class WarmSetRunner implements AutoCloseable {
     lookAround(all, now);
     all.stream()
         .filter(entry -> isDue(entry, now) && records.isMine(entry.id()))
-        .sorted(TURN)
+        .sorted(ORDER)
         .forEach(this::begin);
   }
 

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 public interface WarmupCluster {
 
   /**
-   * The same cluster, in which at least so many members keep each block: those next in line after
-   * its owner read it from there. Every method is then about all of them.
+   * The same cluster, in which at least this many members keep each block: the next candidates copy
+   * it from its owner. Every method is then about all of them.
    */
   default WarmupCluster withReplicas(int replicas) {
     return this;

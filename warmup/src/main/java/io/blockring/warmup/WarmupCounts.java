@@ -99,7 +99,7 @@ final class WarmupCounts {
     isPassOver = true;
   }
 
-  /** Something was listed, or turned out to be more or less than the listing said. */
+  /** Something was listed, or turned out to be more or less than listed. */
   synchronized void found(int moreObjects, long moreBytes) {
     objects.total += moreObjects;
     bytes.total += moreBytes;

@@ -194,7 +194,9 @@ final class WarmupPass {
   /** What one owner is asked for in one call. */
   private record Batch<T>(String owner, List<T> items) {}
 
-  /** Divides things among their owners, and takes the owners in turns, so that all of them work. */
+  /**
+   * Divides things among their owners, and alternates between the owners, so that all of them work.
+   */
   private static <T> List<Batch<T>> batches(
       Collection<T> things, Function<T, String> owner, int most) {
     Map<String, List<T>> byOwner = things.stream().collect(Collectors.groupingBy(owner));
@@ -313,7 +315,7 @@ final class WarmupPass {
       Version current = stat(small.listed());
       return current != null && current.identity().kind() != small.version().identity().kind();
     } catch (ReadException e) {
-      return false; // It was deleted, or the next one to ask is told why.
+      return false; // It was deleted, or the next pass reports why.
     }
   }
 

@@ -44,10 +44,10 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private volatile View view;
 
   /**
-   * Asks the seeds, in turn, until one answers.
+   * Asks the seeds in order until one answers.
    *
    * @param zone this process's; empty: every member is near
-   * @throws ControlException when none does; the message names each and what it said
+   * @throws ControlException when none does; the message names each seed and its error
    */
   public ClusterWatch(ControlClient control, List<ControlAddress> seeds, String zone)
       throws ControlException {
@@ -86,28 +86,28 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   public List<Member> candidates(long placementHash, int replicas) {
     View now = view;
     int slot = now.ring().slotOf(placementHash);
-    Line line = new Line(now);
+    Candidates order = new Candidates(now);
     if (replicas > 1) {
-      now.ring().owners(slot, replicas).forEach(line::add);
+      now.ring().owners(slot, replicas).forEach(order::add);
     }
     for (RingMember next : now.ring().failoverWalk(slot)) {
-      if (line.alive.size() >= MOST_CANDIDATES) {
+      if (order.alive.size() >= MOST_CANDIDATES) {
         break;
       }
-      line.add(next);
+      order.add(next);
     }
     // One that looks away to the node we asked may still be reached by us: better late than not at
     // all.
-    line.alive.addAll(line.away);
-    return line.alive.stream().limit(MOST_CANDIDATES).toList();
+    order.alive.addAll(order.away);
+    return order.alive.stream().limit(MOST_CANDIDATES).toList();
   }
 
-  private final class Line {
+  private final class Candidates {
     private final View now;
     private final Set<Member> alive = new LinkedHashSet<>();
     private final Set<Member> away = new LinkedHashSet<>();
 
-    Line(View now) {
+    Candidates(View now) {
       this.now = now;
     }
 
@@ -188,8 +188,8 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /**
-   * A first call also makes the connection, and on a busy host that alone may take the deadline:
-   * whoever does not refuse is asked once more, over the connection that is there by then.
+   * A first call also makes the connection, and on a busy host that alone may take the deadline: a
+   * node that does not refuse is asked once more, over the connection that is there by then.
    */
   private Topology firstAnswer(List<ControlAddress> nodes) throws ControlException {
     long begun = System.nanoTime();
@@ -219,8 +219,8 @@ public final class ClusterWatch implements Routes, AutoCloseable {
         ControlException.Kind.UNAVAILABLE,
         "none of "
             + nodes
-            + " told the topology"
-            + (last == null ? "" : "; the last said: " + last.getMessage()),
+            + " sent the topology"
+            + (last == null ? "" : "; the last error: " + last.getMessage()),
         last == null ? new IllegalArgumentException("no address given") : last);
   }
 

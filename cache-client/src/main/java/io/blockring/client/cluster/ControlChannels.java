@@ -29,7 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One connection to each control port in use; the one unused for longest gives way. */
+/** One connection to each control port in use; the one unused for longest is closed. */
 final class ControlChannels implements AutoCloseable {
   private static final int MAX_CHANNELS = 4096;
 

@@ -60,7 +60,7 @@ public final class ControlClient implements AutoCloseable {
 
   private static final int PART_BYTES = 1 << 20;
 
-  /** A node signs every 200 ms, but its first call must not look like its death. */
+  /** A node sends a keep-alive every 200 ms, but a first call also has to connect. */
   private static final Duration FIRST_SILENCE = Duration.ofSeconds(3);
 
   private static final Duration SILENCE = Duration.ofMillis(1_500);
@@ -116,7 +116,7 @@ public final class ControlClient implements AutoCloseable {
    * Asks which version of a key is current; to be sent to the key's resolver.
    *
    * @param isFresh whether the bucket is asked whatever the freshness says
-   * @throws OriginException what the bucket said to the resolver, NOT_FOUND included
+   * @throws OriginException the bucket's answer to the resolver, NOT_FOUND included
    */
   public ObjectMetadata open(
       ControlAddress node,
@@ -157,7 +157,7 @@ public final class ControlClient implements AutoCloseable {
   /**
    * One page of a mount's names, see {@link io.blockring.client.origin.Origin#list}.
    *
-   * @throws OriginException what the bucket said to the node
+   * @throws OriginException the bucket's answer to the node
    */
   public ListPage list(
       ControlAddress node,
@@ -274,7 +274,7 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
-   * Offers blocks to the member that shall have them; for nodes.
+   * Offers blocks to the member that should have them; for nodes.
    *
    * @param fromMember who holds them
    * @return as many outcomes as blocks
@@ -296,7 +296,7 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
-   * Tells whoever resolves keys now which versions they had; for nodes.
+   * Sends the known versions of keys to their new resolver; for nodes.
    *
    * @param versions as nodes keep them over restarts
    */

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open, told from a silent node: as long as keep-alives come the bucket may take its time; when
- * none comes the node is given up, long before the reader's own deadline.
+ * One open that notices a silent node: as long as keep-alives come the bucket may take its time;
+ * when none comes the node is given up, long before the reader's own deadline.
  */
 final class PatientOpen implements ClientResponseObserver<OpenRequest, OpenReply> {
   private record Event(@Nullable OpenReply reply, @Nullable Throwable failure) {}
@@ -85,21 +85,21 @@ final class PatientOpen implements ClientResponseObserver<OpenRequest, OpenReply
 
   @Override
   public void onNext(OpenReply reply) {
-    tell(new Event(reply, null));
+    enqueue(new Event(reply, null));
   }
 
   @Override
   public void onError(Throwable failure) {
-    tell(new Event(null, failure));
+    enqueue(new Event(null, failure));
   }
 
   @Override
   public void onCompleted() {
-    tell(new Event(null, Status.INTERNAL.withDescription("no answer came").asException()));
+    enqueue(new Event(null, Status.INTERNAL.withDescription("no answer came").asException()));
   }
 
   /** A full queue means that nobody waits any more. */
-  private void tell(Event event) {
+  private void enqueue(Event event) {
     if (!events.offer(event)) {
       hangUp();
     }

@@ -253,7 +253,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
       return bringInObject(listed, scope);
     }
     try {
-      // One request tells the version and brings the bytes.
+      // One request returns the version and the bytes.
       ObjectMetadata current = keys.resolve(listed.name(), Namespace.Intent.READ, false, scope);
       if (!current.etag().equals(listed.identity().value())) {
         // What was known here is older than the listing.

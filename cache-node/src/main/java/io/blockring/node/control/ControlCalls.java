@@ -50,12 +50,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Who is in the cluster, and which versions are current: what clients, members and this node itself
- * ask. Asks no other node. An {@link IllegalArgumentException} tells the caller that its request is
+ * ask. Asks no other node. An {@link IllegalArgumentException} means that the caller's request is
  * wrong; its message is sent.
  */
 public final class ControlCalls extends ControlGrpc.ControlImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(ControlCalls.class);
-  private static final int SIGN_MILLIS = 200;
+  private static final int KEEP_ALIVE_MILLIS = 200;
   private static final int MAX_KEYS = 10_000;
   private static final int MAX_KEY_BYTES = 4096;
   private static final int KNOWN_IN_ANSWER = 1_000;
@@ -141,15 +141,15 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
   public void open(OpenRequest request, StreamObserver<OpenReply> reply) {
     FutureTask<OpenReply> answer = new FutureTask<>(() -> open(request));
     Thread.ofVirtual().name("open-" + request.getTraceId()).start(answer);
-    answer(reply, () -> awaitSigning(answer, reply));
+    answer(reply, () -> awaitWithKeepAlives(answer, reply));
   }
 
   /** Waits for the answer and says meanwhile that this node is well. */
-  private static OpenReply awaitSigning(
+  private static OpenReply awaitWithKeepAlives(
       FutureTask<OpenReply> answer, StreamObserver<OpenReply> reply) {
     while (true) {
       try {
-        return answer.get(SIGN_MILLIS, TimeUnit.MILLISECONDS);
+        return answer.get(KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         reply.onNext(OpenReply.newBuilder().setWorking(Working.getDefaultInstance()).build());
       } catch (InterruptedException e) {

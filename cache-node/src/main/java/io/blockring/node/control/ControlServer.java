@@ -41,7 +41,7 @@ public final class ControlServer implements AutoCloseable {
    * What callers may take.
    *
    * @param connections open at once; further ones are closed
-   * @param calls running at once in all; further ones are told to come back later
+   * @param calls running at once in all; further ones are refused as busy
    * @param handshake how long a connection may take to say what it is
    */
   public record Limits(int connections, int calls, Duration handshake) {

@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks every node for its figures. A node that does not answer is named, and never waited for
- * longer than {@link #PATIENCE}. Whoever asks while others ask gets the same answers. Safe for many
- * threads.
+ * longer than {@link #PATIENCE}. Concurrent callers share the answers. Safe for many threads.
  */
 public final class Gatherer {
   /** For all answers together. */
@@ -47,7 +46,7 @@ public final class Gatherer {
   public record Node(String id, String absence, ControlAddress address) {}
 
   /**
-   * What the nodes said.
+   * The nodes' answers.
    *
    * @param epochMillis wall clock, to which ages in the answers refer
    * @param byNode of those that answered, by id
@@ -106,7 +105,7 @@ public final class Gatherer {
   public Gathered gather(Duration window) throws InterruptedException {
     long epochMillis = System.currentTimeMillis();
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    Semaphore turns = new Semaphore(AT_ONCE);
+    Semaphore permits = new Semaphore(AT_ONCE);
     List<Future<Answer>> asked = new ArrayList<>();
     Map<String, Figures> byNode = new TreeMap<>();
     List<Unanswered> unanswered = new ArrayList<>();
@@ -114,7 +113,7 @@ public final class Gatherer {
         FiguresRequest.newBuilder().setWindowMillis((int) window.toMillis()).build();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Node node : nodes.get()) {
-        asked.add(threads.submit(() -> answer(node, request, deadlineNanos, turns)));
+        asked.add(threads.submit(() -> answer(node, request, deadlineNanos, permits)));
       }
       for (Future<Answer> future : asked) {
         Answer answer = of(future);
@@ -129,12 +128,12 @@ public final class Gatherer {
     return new Gathered(epochMillis, byNode, unanswered);
   }
 
-  private Answer answer(Node node, FiguresRequest request, long deadlineNanos, Semaphore turns)
+  private Answer answer(Node node, FiguresRequest request, long deadlineNanos, Semaphore permits)
       throws InterruptedException {
     if (!node.absence().isEmpty()) {
       return new Answer(node.id(), null, node.absence());
     }
-    if (!turns.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+    if (!permits.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
       return new Answer(
           node.id(), null, "not asked: others took all " + PATIENCE.toMillis() + " ms");
     }
@@ -144,7 +143,7 @@ public final class Gatherer {
     } catch (ControlException e) {
       return new Answer(node.id(), null, String.valueOf(e.getMessage()));
     } finally {
-      turns.release();
+      permits.release();
     }
   }
 

@@ -58,7 +58,7 @@ public enum NodeMeter {
   FILL_DETOURS(
       Type.COUNTER,
       "blockring_fill_detours",
-      "Blocks brought from the bucket past who may have had them: disk (the own SSD has it, and did"
+      "Blocks brought from the bucket although the cache may have had them: disk (this node's SSD has it, and did"
           + " not answer in time) or owner (another member is first in its line).",
       "past"),
   FILL_UNSTORED(
@@ -109,12 +109,7 @@ public enum NodeMeter {
       "source"),
   ORIGIN_IN_FLIGHT(
       Type.GAUGE, "blockring_origin_in_flight", "Requests running now.", "mount", "source"),
-  ORIGIN_WAITING(
-      Type.GAUGE,
-      "blockring_origin_waiting",
-      "Callers waiting for their turn now.",
-      "mount",
-      "source"),
+  ORIGIN_WAITING(Type.GAUGE, "blockring_origin_waiting", "Callers queued now.", "mount", "source"),
   ORIGIN_BUDGET_SPENT(
       Type.GAUGE,
       "blockring_origin_budget_spent_bytes",
@@ -140,7 +135,7 @@ public enum NodeMeter {
   MIRROR_LAG_OBJECTS(
       Type.GAUGE,
       "blockring_mirror_lag_objects",
-      "Objects of the source region without a current copy in the own bucket, as last compared."
+      "Objects of the source region without a current copy in the mount's own bucket, as last compared."
           + " Every node shows the same: take the maximum.",
       "mount"),
   MIRROR_LAG_BYTES(Type.GAUGE, "blockring_mirror_lag_bytes", "Bytes of those objects.", "mount"),
@@ -149,7 +144,7 @@ public enum NodeMeter {
   MIRROR_COPIED_OBJECTS(
       Type.COUNTER,
       "blockring_mirror_copied_objects",
-      "Objects that this node copied into the own bucket.",
+      "Objects that this node copied into the mount's own bucket.",
       "mount"),
   MIRROR_COPIED_BYTES(
       Type.COUNTER, "blockring_mirror_copied_bytes", "Bytes that it stored there.", "mount"),
@@ -229,7 +224,7 @@ public enum NodeMeter {
   DISK_SHED(
       Type.COUNTER,
       "blockring_disk_shed",
-      "Reads and writes not done: their queue was full, or their turn came when nobody waited any"
+      "Reads and writes not done: their queue was full, or they left the queue when nobody waited any"
           + " more.",
       "disk"),
 
@@ -251,7 +246,7 @@ public enum NodeMeter {
   DECLARED_DRIFT(
       Type.GAUGE,
       "blockring_declared_drift",
-      "Declared mounts that are not as their owner's document said last: changed or removed by"
+      "Declared mounts that are not as their owner's document declared last: changed or removed by"
           + " hand."),
   RING_EPOCH(
       Type.GAUGE, "blockring_ring_epoch", "Rings this process has used; nodes count differently."),
@@ -350,7 +345,7 @@ public enum NodeMeter {
       "status"),
   S3_CONNECTIONS(Type.GAUGE, "blockring_s3_connections", "Connections open on the S3 endpoint."),
   S3_IN_FLIGHT(Type.GAUGE, "blockring_s3_in_flight", "Requests being answered there."),
-  S3_QUEUED(Type.GAUGE, "blockring_s3_queued", "Requests there that wait for their turn."),
+  S3_QUEUED(Type.GAUGE, "blockring_s3_queued", "Requests there that are queued."),
   S3_SHED(
       Type.COUNTER,
       "blockring_s3_shed",
@@ -365,13 +360,13 @@ public enum NodeMeter {
       "reason"),
 
   ADMIN_IN_FLIGHT(
-      Type.GAUGE, "blockring_admin_in_flight", "Requests under way on the admin port.", "lane"),
-  ADMIN_LIMIT(Type.GAUGE, "blockring_admin_limit", "Requests that may be under way there.", "lane"),
+      Type.GAUGE, "blockring_admin_in_flight", "Requests under way on the admin port.", "kind"),
+  ADMIN_LIMIT(Type.GAUGE, "blockring_admin_limit", "Requests that may be under way there.", "kind"),
   ADMIN_SHED(
       Type.COUNTER,
       "blockring_admin_shed",
       "Requests refused there because too many were under way.",
-      "lane"),
+      "kind"),
 
   WARMUPS_RUNNING(Type.GAUGE, "blockring_warmups_running", "Warm sets that run here."),
   WARMUPS(
@@ -402,11 +397,11 @@ public enum NodeMeter {
   CHANGED_KEYS_WAITING(
       Type.GAUGE,
       "blockring_changed_keys_waiting",
-      "Keys that events named to this node and that members were not told of yet."),
+      "Keys that events named to this node and that were not sent to the members yet."),
   CHANGED_KEYS(
       Type.COUNTER,
       "blockring_changed_keys",
-      "Keys that events named to this node and that members were told of."),
+      "Keys that events named to this node and that were sent to the members."),
 
   HEAP_USED_BYTES(Type.GAUGE, "jvm_heap_used_bytes", "Java heap in use."),
   HEAP_MAX_BYTES(Type.GAUGE, "jvm_heap_max_bytes", "Largest Java heap allowed."),
@@ -436,7 +431,7 @@ public enum NodeMeter {
   HANDOFF_LEFT_BYTES(
       Type.GAUGE,
       "blockring_handoff_left_bytes",
-      "Bytes that others shall have and that could not be given to them when they were offered"
+      "Bytes that others should have and that could not be given to them when they were offered"
           + " last."),
   UPTIME_SECONDS(Type.GAUGE, "process_uptime_seconds", "Since the process started."),
   OPEN_FILES(Type.GAUGE, "process_open_files", "File descriptors in use."),

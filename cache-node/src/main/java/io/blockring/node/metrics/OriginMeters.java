@@ -8,7 +8,7 @@ import io.blockring.node.operate.Mirrors;
 import io.blockring.wire.v1.MirrorStatus;
 import java.util.function.ToLongFunction;
 
-/** What a mount's buckets were asked and what they said. */
+/** What a mount's buckets were asked, and their answers. */
 public final class OriginMeters {
   private OriginMeters() {}
 

@@ -23,7 +23,7 @@ public final class MountsApi {
   private final Function<String, @Nullable MountSettings> settingsOf;
 
   /**
-   * @param settingsOf what a mount that is open here was told
+   * @param settingsOf the settings of a mount that is open here
    */
   public MountsApi(
       Cluster cluster, MountTable mounts, Function<String, @Nullable MountSettings> settingsOf) {

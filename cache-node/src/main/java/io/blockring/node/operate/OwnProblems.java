@@ -101,7 +101,7 @@ public final class OwnProblems {
               disk.freeBytes()
                   + " bytes are free, and "
                   + disk.freeFloorBytes()
-                  + " shall be (freeSpaceFloor): blocks are given up until they are"));
+                  + " should be (freeSpaceFloor): blocks are given up until they are"));
     }
   }
 }

@@ -44,7 +44,7 @@ public final class OwnerCalls implements WarmupCluster {
   private final StoreRoom room;
   private final ChecksumComparison comparison;
 
-  /** That there shall be of each block, at least; its mount may want more. */
+  /** The least number of copies of each block; its mount may want more. */
   private final int replicas;
 
   public OwnerCalls(
@@ -125,18 +125,18 @@ public final class OwnerCalls implements WarmupCluster {
   }
 
   /**
-   * Who shall have a block: its owner, and those next in line when there shall be replicas, for
-   * this call or by the mount.
+   * The members that should have a block: its owner, and the next candidates when the warm-up or
+   * the mount wants replicas.
    */
   List<String> owners(Version version, int block) {
     int own = replicasOfMount(version);
     int length = Math.max(replicas, own);
     long hash = version.placement().hash(block);
-    Stream<Member> line =
+    Stream<Member> members =
         length == 1
             ? cluster.view().owner(hash).stream()
             : cluster.view().candidates(hash, own).stream().limit(length);
-    List<String> ids = line.map(Member::id).toList();
+    List<String> ids = members.map(Member::id).toList();
     return ids.isEmpty() ? List.of(NOBODY) : ids;
   }
 
@@ -154,7 +154,7 @@ public final class OwnerCalls implements WarmupCluster {
     return withCopies(member, version, fillOne(member, version, blocks, scope), scope);
   }
 
-  /** Has those next in line read from the owner what is there: the bucket sends each block once. */
+  /** The other owners copy from the first one: the bucket sends each block once. */
   private List<FillResult> withCopies(
       String owner, Version version, List<FillResult> filled, ReadScope scope) {
     Map<String, List<Integer>> copies = new TreeMap<>();
@@ -167,7 +167,7 @@ public final class OwnerCalls implements WarmupCluster {
     return ReplicaFills.fill(filled, copies, (id, its) -> fillOne(id, version, its, copying));
   }
 
-  /** Notes something with all who shall have a block beside its owner. */
+  /** Adds a number to the list of each owner of a block but the first. */
   private void addOthers(
       String owner, Version version, int block, int noted, Map<String, List<Integer>> byMember) {
     for (String id : owners(version, block)) {
@@ -270,7 +270,7 @@ public final class OwnerCalls implements WarmupCluster {
           entry.size(),
           path.mount().blockBytes());
     } catch (ReadException e) {
-      return null; // The mount went meanwhile: whoever opens the object is told so.
+      return null; // The mount went meanwhile: opening the object reports that.
     }
   }
 
@@ -312,7 +312,7 @@ public final class OwnerCalls implements WarmupCluster {
     for (int index : ask(member, address -> control.heldObjects(address, versions, scope))) {
       held.set(index);
     }
-    held.clear(versions.size(), Math.max(versions.size(), held.length())); // Whatever it said.
+    held.clear(versions.size(), Math.max(versions.size(), held.length())); // It may send more.
     return held;
   }
 

@@ -181,7 +181,7 @@ public final class RingApi {
         return weight;
       }
     } catch (NumberFormatException e) {
-      // Said below, like a number that is out of range.
+      // Reported below, like a number that is out of range.
     }
     throw bad(parameter, item, form + "a whole number from 0 to " + AdminLimits.MAX_WEIGHT);
   }

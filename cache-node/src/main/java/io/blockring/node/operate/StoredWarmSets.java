@@ -114,7 +114,7 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   @Override
   public void report(Entry entry, String owners, Warmup run) {
-    Warmup told = run.toBuilder().clearSet().setNode(cluster.view().selfId()).build();
+    Warmup report = run.toBuilder().clearSet().setNode(cluster.view().selfId()).build();
     long asked = entry.record().getAskedEpochMillis();
     clusterState.edit(
         new RecordKey(STATE, entry.id()),
@@ -124,10 +124,13 @@ public final class StoredWarmSets implements WarmSetRecords {
             return null;
           }
           WarmSetState.Builder state =
-              WarmSetState.newBuilder().setAskedEpochMillis(asked).setOwners(owners).addRuns(told);
+              WarmSetState.newBuilder()
+                  .setAskedEpochMillis(asked)
+                  .setOwners(owners)
+                  .addRuns(report);
           state(before).getRunsList().stream()
-              // What a run says now stands for what it said when it began.
-              .filter(one -> one.getStartedEpochMillis() != told.getStartedEpochMillis())
+              // A run's new report replaces its earlier one.
+              .filter(one -> one.getStartedEpochMillis() != report.getStartedEpochMillis())
               .limit(MOST_RUNS - 1)
               .forEach(one -> state.addRuns(one.toBuilder().clearFirstFailures()));
           return new ClusterState.Content(false, state.build().toByteString());
@@ -191,7 +194,7 @@ public final class StoredWarmSets implements WarmSetRecords {
     return new ClusterState.Content(false, record.build().toByteString());
   }
 
-  /** Does with a set what somebody wishes: {@code RUN} begins another run. */
+  /** Changes a set's goal: {@code RUN} begins another run. */
   void setGoal(String id, Goal goal) {
     clusterState.edit(
         new RecordKey(SET, id),

@@ -18,10 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the members that resolve keys now which versions this node knew, because it owned their
- * slots or stood in while they were away, and hears it from others: one that knows nothing asks the
- * bucket for a key's first block, which somebody may have already. What cannot be told costs that
- * request.
+ * Sends the versions that this node knows to the members that resolve their keys now, and takes
+ * such versions from other members. A resolver without a version asks the bucket for the key's
+ * first block, which a member may have already. A failed handover costs only that request.
  */
 public final class VersionHandover {
   private static final Logger LOG = LoggerFactory.getLogger(VersionHandover.class);
@@ -64,7 +63,7 @@ public final class VersionHandover {
   }
 
   /**
-   * Tells members that come back what was resolved in their place. To be called with every view, in
+   * Sends members that come back what was resolved in their place. To be called with every view, in
    * order; does not block.
    */
   public void follow(ClusterView now) {
@@ -73,18 +72,18 @@ public final class VersionHandover {
     if (!before.containsAll(asked)) {
       Thread.ofVirtual()
           .name("versions-to-returned")
-          .start(() -> tell(now, member -> !before.contains(member.id())));
+          .start(() -> send(now, member -> !before.contains(member.id())));
     }
   }
 
-  /** Blocks until all have been told, or not. */
-  public void tell(ClusterView now) {
-    tell(now, member -> true);
+  /** Blocks until every member has its versions, or was given up. */
+  public void send(ClusterView now) {
+    send(now, member -> true);
   }
 
-  private void tell(ClusterView now, Predicate<Member> isMeant) {
+  private void send(ClusterView now, Predicate<Member> isMeant) {
     try {
-      resolver.<Member>known(name -> other(now, name, isMeant)).forEach(this::tell);
+      resolver.<Member>known(name -> other(now, name, isMeant)).forEach(this::send);
     } catch (IOException e) {
       throw new IllegalStateException("memory takes every byte", e);
     }
@@ -97,13 +96,13 @@ public final class VersionHandover {
         .orElse(null);
   }
 
-  private void tell(Member member, List<byte[]> pieces) {
+  private void send(Member member, List<byte[]> pieces) {
     try {
       for (byte[] piece : pieces) {
         long patienceEnds = System.nanoTime() + PATIENCE.toNanos();
         while (!isTaken(member.id(), piece)) {
           if (System.nanoTime() - patienceEnds > 0) {
-            LOG.info("{} could not be told of the keys it resolves now", member.id());
+            LOG.info("{} did not take the versions of the keys it resolves now", member.id());
             return;
           }
           Thread.sleep(RETRY);

@@ -138,7 +138,7 @@ public final class Warmups implements AutoCloseable {
     return Stream.concat(Stream.of(now), before).toList();
   }
 
-  /** Does with a set what somebody wishes, and says how it is then. */
+  /** Changes a set's goal and returns its state. */
   Warmup setGoal(String name, Goal goal) throws OperationException {
     Entry entry = find(name);
     sets.setGoal(entry.id(), goal);
@@ -203,7 +203,7 @@ public final class Warmups implements AutoCloseable {
               .build();
     } else if (!WarmSetRecords.isEnd(last.getState())) {
       long started = last.getStartedEpochMillis();
-      // A run that nobody tells of has lost its runner, and waits for the next.
+      // A run that no member reports has lost its runner, and waits for the next.
       last =
           running.computeIfAbsent(last.getNode(), this::running).stream()
               .filter(run -> run.getSet().equals(set) && run.getStartedEpochMillis() == started)

@@ -334,7 +334,7 @@ class HandoffTest {
       var taking = Objects.requireNonNull(node.service.taking);
       node.service.taking =
           (from, blocks) -> {
-            blocks.forEach(block -> offered.add(block.placementHash()));
+            blocks.forEach(block -> offered.add(block.getPlacementHash()));
             return taking.apply(from, blocks);
           };
     }

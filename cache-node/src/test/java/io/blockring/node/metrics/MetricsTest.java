@@ -206,11 +206,11 @@ class MetricsTest {
   }
 
   @Test
-  void shows_each_lane_of_the_admin_port() {
+  void shows_each_kind_of_the_admin_port() {
     EdgeMeters.bindAdmin(metrics, MetricsTest::adminRequests);
-    assertThat(value("blockring_admin_in_flight{lane=\"admin-probes\"}")).isEqualTo(2);
-    assertThat(value("blockring_admin_limit{lane=\"admin-probes\"}")).isEqualTo(8);
-    assertThat(value("blockring_admin_shed_total{lane=\"admin-probes\"}")).isEqualTo(3);
+    assertThat(value("blockring_admin_in_flight{kind=\"admin-probes\"}")).isEqualTo(2);
+    assertThat(value("blockring_admin_limit{kind=\"admin-probes\"}")).isEqualTo(8);
+    assertThat(value("blockring_admin_shed_total{kind=\"admin-probes\"}")).isEqualTo(3);
   }
 
   @Test

@@ -66,7 +66,7 @@ class OwnProblemsTest {
                 assertThat(problem.getMessage())
                     .contains(
                         store.statistics().disks().getFirst().freeBytes() + " bytes are free",
-                        floor + " shall be");
+                        floor + " should be");
               });
     }
   }

@@ -38,7 +38,7 @@ public final class Json {
         return new Json(readObject(parser).fields, text);
       }
     } catch (IOException e) {
-      // Said below with the beginning of what came.
+      // Reported below with the beginning of what came.
     }
     String shown = text.length() <= 80 ? text : text.substring(0, 80) + "…";
     throw new CommandFailure(
@@ -78,7 +78,7 @@ public final class Json {
   /**
    * Writes an object.
    *
-   * @param namesAndValues in turn; values are texts, whole numbers, booleans, lists or maps of
+   * @param namesAndValues alternating; values are texts, whole numbers, booleans, lists or maps of
    *     these
    */
   public static String object(Object... namesAndValues) {

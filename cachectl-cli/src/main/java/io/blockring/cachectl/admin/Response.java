@@ -59,7 +59,7 @@ public final class Response implements AutoCloseable {
   /**
    * Sends the request and reads the head of the answer.
    *
-   * @param timeout the longest silence; also what the node is told
+   * @param timeout the longest silence; also sent to the node
    */
   static Response of(Socket socket, Address address, Login login, Request request, Duration timeout)
       throws IOException {
@@ -96,7 +96,7 @@ public final class Response implements AutoCloseable {
       throw new NotHttpException(
           statusLine.startsWith("\u0015\u0003")
               ? "speaks TLS: write https:// in its address"
-              : "does not speak HTTP/1.1: it said '" + statusLine + "'");
+              : "does not speak HTTP/1.1: it sent '" + statusLine + "'");
     }
     Map<String, String> headers = new HashMap<>();
     for (String line = readLine(in, budget); !line.isEmpty(); line = readLine(in, budget)) {

@@ -57,7 +57,7 @@ final class ContextCommand {
   @Command(
       description = {
         "Makes or replaces a context.",
-        "Its addresses are tried in turn; the first context that is made becomes the current one."
+        "Its addresses are tried in order; the first context that is made becomes the current one."
             + " Keeps the names of --token-file and --ca-file."
       },
       footer = {

@@ -86,7 +86,7 @@ final class DuCommand implements Callable<Integer> {
           from.asked(Request.get("usage").with("path", directory).with("depth", "" + depth));
       Json part =
           client.ask(startAfter.isEmpty() ? request : request.with("start-after", startAfter));
-      from.tellAge(invocation, part);
+      from.printAge(invocation, part);
       all = all.plus(new Sum(part.number("objects"), part.number("sizeBytes")));
       for (Json below : part.objects("directories")) {
         Sum more = new Sum(below.number("objects"), below.number("sizeBytes"));

@@ -16,10 +16,7 @@ final class Entries {
 
   @Mixin private NamesFrom from = new NamesFrom();
 
-  @Option(
-      names = "--limit",
-      paramLabel = "N",
-      description = "Stop after so many entries. Default: all.")
+  @Option(names = "--limit", paramLabel = "N", description = "Stop after N entries. Default: all.")
   private long limit = Long.MAX_VALUE;
 
   /** Asks for a page. */
@@ -45,7 +42,7 @@ final class Entries {
       Request request = page.of(from, Long.toString(Math.min(PAGE, limit - shown)));
       Json answer =
           client.ask(startAfter.isEmpty() ? request : request.with("start-after", startAfter));
-      from.tellAge(invocation, answer);
+      from.printAge(invocation, answer);
       for (Json entry : answer.objects("entries")) {
         print(invocation, entry);
         shown++;

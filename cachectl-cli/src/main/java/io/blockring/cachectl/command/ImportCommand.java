@@ -45,7 +45,7 @@ final class ImportCommand implements Callable<Integer> {
 
   @Option(
       names = "--no-wait",
-      description = "Do not follow the import: cachectl import show tells how far it is.")
+      description = "Do not follow the import: cachectl import show says how far it is.")
   private boolean isLeft;
 
   ImportCommand(Invocation invocation) {

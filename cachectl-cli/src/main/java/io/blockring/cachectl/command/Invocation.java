@@ -40,7 +40,7 @@ public final class Invocation {
       hideParamSyntax = true,
       split = ",",
       scope = ScopeType.INHERIT,
-      description = "Admin address of a node; several with commas, tried in turn.")
+      description = "Admin address of a node; several with commas, tried in order.")
   private List<String> addresses = List.of();
 
   @Option(
@@ -61,7 +61,7 @@ public final class Invocation {
       names = "--ca-file",
       paramLabel = "FILE",
       scope = ScopeType.INHERIT,
-      description = "PEM of who signs the nodes' certificates. Otherwise: CACHECTL_CA_FILE.")
+      description = "PEM of the nodes' certificate authority. Otherwise: CACHECTL_CA_FILE.")
   private String caFile = "";
 
   @Option(
@@ -197,7 +197,7 @@ public final class Invocation {
     return Login.ofFiles(files.tokenFile(), ca.isEmpty() ? files.caFile() : ca);
   }
 
-  /** The files that were named here, for a context that shall keep them. */
+  /** The files that were named here, for a context that should keep them. */
   public ContextFile.LoginFiles files() {
     return new ContextFile.LoginFiles(tokenFile, caFile);
   }

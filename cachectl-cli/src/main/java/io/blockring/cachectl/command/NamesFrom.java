@@ -24,17 +24,17 @@ final class NamesFrom {
               + " Default: index.")
   private Place place = Place.index;
 
-  private boolean isTold;
+  private boolean isPrinted;
 
   Request asked(Request request) {
     return request.with("from", place.name());
   }
 
   /** Says once how old an answer is, beside the output. */
-  void tellAge(Invocation invocation, Json answer) throws CommandFailure {
+  void printAge(Invocation invocation, Json answer) throws CommandFailure {
     Long asOf = answer.numberOrNull("asOfEpochMillis");
-    if (asOf != null && asOf > 0 && !isTold) {
-      isTold = true;
+    if (asOf != null && asOf > 0 && !isPrinted) {
+      isPrinted = true;
       invocation
           .environment()
           .err()

@@ -22,7 +22,8 @@ final class Waiting {
 
   @Option(
       names = "--wait",
-      description = "Show progress until the end, or until --timeout is over; then it ends with 3.")
+      description =
+          "Show progress until the end, or until --timeout is over; then exit with status 3.")
   private boolean isWanted;
 
   Waiting(Invocation invocation) {

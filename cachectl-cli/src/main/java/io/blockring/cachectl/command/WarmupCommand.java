@@ -222,7 +222,7 @@ final class WarmupCommand implements Callable<Integer> {
   }
 
   @Command(
-      description = "Lists the cluster's warm-ups, running, kept and ended lately, newest first.",
+      description = "Lists the cluster's warm-ups, running, kept and ended recently, newest first.",
       footer = "  cachectl warmup list")
   void list() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("warmups"));

@@ -33,7 +33,7 @@ public final class ContextFile {
    * Where secrets and certificates lie; empty for none.
    *
    * @param tokenFile holds the token of a key
-   * @param caFile PEM of who signs the nodes' certificates
+   * @param caFile PEM of the nodes' certificate authority
    */
   public record LoginFiles(String tokenFile, String caFile) {}
 

@@ -1,4 +1,4 @@
-/** Files that declare what a cluster shall have: reading, writing, and asking a node for it. */
+/** Files that declare what a cluster should have: reading, writing, and asking a node for it. */
 @NullMarked
 package io.blockring.cachectl.declare;
 
