@@ -164,7 +164,7 @@ class OriginBudgetTest {
       warming.add(take(budget, 1, TrafficClass.WARM_UP));
     }
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.MIRROR))
-        .hasMessageContaining("6 requests that are no reads run");
+        .hasMessageContaining("6 background requests run");
     for (int i = 0; i < 8; i++) {
       take(budget, 1, TrafficClass.READ);
     }
