@@ -19,7 +19,7 @@ tests:
       - series: 'blockring_members{cluster="c",instance="n2",state="alive"}'
         values: '2x200'
       - series: 'blockring_members_held{cluster="c",instance="n1"}'
-        values: '0x200'
+        values: '0x100 1x100'
       - series: 'process_uptime_seconds{cluster="c",instance="n1",job="blockring"}'
         values: '0+60x50 0+60x150'
       - series: 'blockring_delivered_bytes_total{cluster="c",instance="n1"}'

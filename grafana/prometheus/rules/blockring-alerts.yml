@@ -35,7 +35,7 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringmembergone
       - alert: BlockringMembersHeld
         expr: >-
-          max by (cluster) (blockring_members_held) > 0
+          max by (cluster) (blockring_members_held) > 1
         labels:
           severity: critical
         annotations:
@@ -197,7 +197,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Node {{ $labels.instance }} gave peers up for silence'
+          summary: 'A peer of {{ $labels.instance }} does not answer: cachectl status names it'
           description: 'Peers accept requests and then show no keep-alive.'
           runbook_url: docs/operate/runbook.md#blockringpeersilences
       - alert: BlockringPeerChecksums

@@ -51,7 +51,9 @@ function problemRow(problem) {
       badge.dataset.tone = now.severity === 'readers_affected' ? 'bad' : 'warn';
       text(badge, now.severity === 'readers_affected' ? 'readers affected' : words(now.severity));
       text(what, now.subject + ' ');
-      text(message, now.message);
+      const others = now.nodes.filter(node => node !== now.subject);
+      const seenBy = others.length === 1 ? others[0] : others.length + ' nodes';
+      text(message, now.message + (others.length ? '; seen by ' + seenBy : ''));
       badge.title = now.code;
     },
   };
@@ -100,7 +102,7 @@ export function overview() {
     label: 'Bytes to readers per second by the tier they came from', series: TIERS, isStacked: true, isBytes: true, format: rate,
   });
   const problems = h('ul', { class: 'problems' });
-  const noProblems = h('p', { class: 'empty', text: 'Nothing is wrong.' });
+  const noProblems = h('p', { class: 'empty', hidden: true, text: 'Nothing is wrong.' });
   const fills = h('ul', { class: 'fills' });
   const partial = h('span', { class: 'partial', role: 'status' });
 

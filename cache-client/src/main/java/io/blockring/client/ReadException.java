@@ -1,5 +1,6 @@
 package io.blockring.client;
 
+import io.blockring.client.read.ReadScope;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -46,5 +47,13 @@ public final class ReadException extends Exception {
   /** Zero when nobody said. */
   public Duration retryAfter() {
     return retryAfter;
+  }
+
+  /**
+   * Whether the read only outlived its deadline while bytes came, as with a slow reader. The caller
+   * goes on with a new scope, and nothing has failed.
+   */
+  public boolean isResumable(ReadScope scope, long deliveredBytes) {
+    return kind() == Kind.UNAVAILABLE && scope.isExpired() && deliveredBytes > 0;
   }
 }

@@ -393,6 +393,7 @@ final class NodeParts implements AutoCloseable {
             mounted.budgets::spent,
             filling.peers.health(),
             live::problems);
+    cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
     LongSupplier pinned = () -> base.store.statistics().pinnedBytes();
     Gatherer gatherer = Gatherer.of(cluster, base.control);
     OwnerCalls owners =

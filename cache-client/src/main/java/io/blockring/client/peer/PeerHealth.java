@@ -22,8 +22,9 @@ public final class PeerHealth {
    *
    * @param because for people: what it did, with values and limits
    * @param sinceNanos how long ago the trouble began
+   * @param lastFaultNanos how long ago the peer was last seen to fail
    */
-  public record LeftAlone(PeerAddress peer, String because, long sinceNanos) {}
+  public record LeftAlone(PeerAddress peer, String because, long sinceNanos, long lastFaultNanos) {}
 
   /**
    * @param pausedUntilNanos without meaning while the failures are below the limit
@@ -38,10 +39,11 @@ public final class PeerHealth {
       boolean isSlow,
       int quickTries,
       String because,
-      long sinceNanos) {
-
+      long sinceNanos,
+      long lastFaultNanos) {
     Trouble tried(long untilNanos) {
-      return new Trouble(failures, untilNanos, true, isSlow, quickTries, because, sinceNanos);
+      return new Trouble(
+          failures, untilNanos, true, isSlow, quickTries, because, sinceNanos, lastFaultNanos);
     }
   }
 
@@ -146,7 +148,9 @@ public final class PeerHealth {
         (peer, trouble) -> {
           if (trouble.failures >= failuresBeforePause
               && now - trouble.pausedUntilNanos < UNASKED_NANOS) {
-            all.add(new LeftAlone(peer, trouble.because, now - trouble.sinceNanos));
+            all.add(
+                new LeftAlone(
+                    peer, trouble.because, now - trouble.sinceNanos, now - trouble.lastFaultNanos));
           }
         });
     return all;
@@ -193,7 +197,8 @@ public final class PeerHealth {
             true,
             trouble.quickTries + 1,
             trouble.because,
-            trouble.sinceNanos);
+            trouble.sinceNanos,
+            trouble.lastFaultNanos);
     if (better.quickTries == QUICK_TRIES) {
       troubled.remove(peer, trouble);
     } else {
@@ -260,7 +265,7 @@ public final class PeerHealth {
           long least = atLeast == 0 ? 0 : PAUSE_AFTER_SILENCE_NANOS;
           long pause = Math.max(least, pauseNanos(failures));
           long since = before == null ? now : before.sinceNanos;
-          return new Trouble(failures, now + pause, false, isSlow, 0, what, since);
+          return new Trouble(failures, now + pause, false, isSlow, 0, what, since, now);
         });
   }
 

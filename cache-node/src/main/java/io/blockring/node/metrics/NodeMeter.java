@@ -259,7 +259,7 @@ public enum NodeMeter {
       Type.GAUGE,
       "blockring_members_held",
       "Members that vanished with more than a tenth of the weight within a minute: nothing is done"
-          + " about them by itself. Not 0: a person must look."),
+          + " about them by itself. Above 1: a person must look."),
   WEIGHT(Type.GAUGE, "blockring_weight", "This node's own weight."),
 
   PEER_REQUESTS(

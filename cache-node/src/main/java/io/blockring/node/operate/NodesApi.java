@@ -1,7 +1,5 @@
 package io.blockring.node.operate;
 
-import io.blockring.client.peer.PeerAddress;
-import io.blockring.client.peer.PeerClient;
 import io.blockring.node.figures.ClusterSeries;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.http.admin.AdminLimits;
@@ -25,8 +23,6 @@ import java.util.Set;
 
 /** The members of the cluster, and what operators change about them. */
 public final class NodesApi {
-  /** A node's problem with a peer: its subject is the node, a blank, the peer's block address. */
-  static final String ASKED_LAST = "peer_asked_last";
 
   private final Cluster cluster;
   private final Gatherer gatherer;
@@ -212,17 +208,17 @@ public final class NodesApi {
     return node.build();
   }
 
-  /** What members say why they ask all others before this one. */
+  /** Why members ask all others before this one. */
   private static String askedLast(Member member, Gatherer.Gathered gathered) {
-    PeerAddress block = PeerClient.addressOf(member.route());
+
     List<String> reasons = new ArrayList<>();
     gathered
         .byNode()
         .forEach(
             (node, figures) ->
                 figures.getProblemsList().stream()
-                    .filter(problem -> problem.getCode().equals(ASKED_LAST))
-                    .filter(problem -> problem.getSubject().equals(node + " " + block))
+                    .filter(problem -> problem.getCode().equals(StatusApi.NODE_SLOW))
+                    .filter(problem -> problem.getSubject().equals(member.id()))
                     .forEach(problem -> reasons.add(node + ": " + problem.getMessage())));
     return reasons.size() < 2
         ? String.join("", reasons)

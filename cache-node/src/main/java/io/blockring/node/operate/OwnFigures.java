@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** What this node tells members of itself: itself too. */
+/** The figures of this node, for the member that shows the cluster. */
 public final class OwnFigures {
   private final SampleHistory history;
   private final OwnProblems problems;
@@ -50,7 +50,7 @@ public final class OwnFigures {
   public Figures figures(Duration window) {
     return Figures.newBuilder()
         .addAllSamples(history.last(window))
-        .addAllProblems(problems.now())
+        .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())
         .setHandoff(handoff.get())
         .setStorePinnedBytes(pinnedBytes.getAsLong())

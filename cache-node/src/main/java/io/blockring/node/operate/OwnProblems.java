@@ -1,18 +1,34 @@
 package io.blockring.node.operate;
 
+import io.blockring.client.peer.PeerAddress;
+import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerHealth;
+import io.blockring.node.membership.Member;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.StoreStatistics;
 import io.blockring.wire.v1.Problem;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 
 /** What is not as it should be with this node, and which only it can see: its reads, its disks. */
 public final class OwnProblems {
-  /** A read that failed longer ago than this is history. */
-  private static final long RECENT_NANOS = 60_000_000_000L;
+  /** A fault that is older than this is over. */
+  private static final long RECENT_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** A peer that dies is known to be away after this time, and that is the better message. */
+  private static final long DETECTION_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** Faults within this time may be one fault, seen by several requests. */
+  private static final long SAME_FAULT_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** A member that may be asked, and since when without a break. */
+  private record LivePeer(String id, long sinceNanos) {}
 
   private final String nodeId;
   private final BlockStore store;
@@ -20,10 +36,11 @@ public final class OwnProblems {
   private final Supplier<List<String>> spentBudgets;
   private final PeerHealth peers;
   private final Supplier<List<Problem>> others;
+  private volatile Map<PeerAddress, LivePeer> livePeers = Map.of();
 
   /**
    * @param spentBudgets one line for each mount whose bytes of the day this node has spent
-   * @param peers whose slow members are told
+   * @param peers knows the members that this node avoids
    * @param others what further parts of this node have to say
    */
   public OwnProblems(
@@ -41,67 +58,78 @@ public final class OwnProblems {
     this.spentBudgets = spentBudgets;
   }
 
-  List<Problem> now() {
+  /** To be called with the members of every view, in order. */
+  public void follow(List<Member> members, long nowNanos) {
+    Map<PeerAddress, LivePeer> live = new HashMap<>();
+    for (Member member : members) {
+      if (member.isAsked()) {
+        PeerAddress address = PeerClient.addressOf(member.route());
+        LivePeer before = livePeers.get(address);
+        live.put(address, new LivePeer(member.id(), before == null ? nowNanos : before.sinceNanos));
+      }
+    }
+    livePeers = live;
+  }
+
+  List<Problem> at(long nowNanos) {
     List<Problem> problems = new ArrayList<>();
     ReadCounters.Failure last = reads.lastFailure();
-    if (last != null && System.nanoTime() - last.atNanos() < RECENT_NANOS) {
+    if (last != null && nowNanos - last.atNanos() < RECENT_NANOS) {
       problems.add(
           StatusApi.problem(
               Problem.Health.READERS_AFFECTED,
               "reads_failing",
               nodeId,
-              "a read failed in the last minute: " + last.message()));
+              "a read failed " + seconds(nowNanos - last.atNanos()) + " s ago: " + last.message()));
     }
-    for (String told : spentBudgets.get()) {
+    for (String message : spentBudgets.get()) {
       problems.add(
-          StatusApi.problem(Problem.Health.READERS_AFFECTED, "budget_spent", nodeId, told));
+          StatusApi.problem(Problem.Health.READERS_AFFECTED, "budget_spent", nodeId, message));
     }
     store.statistics().disks().forEach(disk -> look(disk, problems));
-    for (PeerHealth.LeftAlone left : peers.leftAlone()) {
-      problems.add(
-          StatusApi.degraded(
-              NodesApi.ASKED_LAST,
-              nodeId + " " + left.peer(),
-              left.because() + "; for " + left.sinceNanos() / 1_000_000_000 + " s"));
-    }
+    peers.leftAlone().forEach(peer -> look(peer, nowNanos, problems));
     problems.addAll(others.get());
     return problems;
   }
 
-  private void look(StoreStatistics.Disk disk, List<Problem> problems) {
-    String subject = nodeId + " " + disk.path();
-    switch (disk.state()) {
-      case HEALTHY -> lookAtSpace(disk, subject, problems);
-      case READ_ONLY ->
-          problems.add(
-              StatusApi.degraded(
-                  "disk_read_only", subject, "it takes no new blocks: " + disk.trouble()));
-      case SUSPECT ->
-          problems.add(
-              StatusApi.degraded(
-                  "disk_suspect",
-                  subject,
-                  "its blocks are misses while it is tried again: " + disk.trouble()));
-      case DOWN ->
-          problems.add(
-              StatusApi.degraded(
-                  "disk_down",
-                  subject,
-                  "its blocks are misses until it is back: " + disk.trouble()));
+  /** Names a peer that is alive and goes on failing. Its faults before its return do not count. */
+  private void look(PeerHealth.LeftAlone avoided, long nowNanos, List<Problem> problems) {
+    LivePeer peer = livePeers.get(avoided.peer());
+    if (peer == null || avoided.lastFaultNanos() >= RECENT_NANOS) {
+      return;
+    }
+    long nanos = Math.min(avoided.sinceNanos(), nowNanos - peer.sinceNanos);
+    if (nanos >= DETECTION_NANOS && nanos - avoided.lastFaultNanos() >= SAME_FAULT_NANOS) {
+      problems.add(
+          StatusApi.degraded(
+              StatusApi.NODE_SLOW,
+              peer.id,
+              avoided.because() + "; asked last for " + seconds(nanos) + " s"));
     }
   }
 
-  private static void lookAtSpace(
-      StoreStatistics.Disk disk, String subject, List<Problem> problems) {
-    if (disk.isLow()) {
-      problems.add(
-          StatusApi.degraded(
-              "disk_low",
-              subject,
-              disk.freeBytes()
-                  + " bytes are free, and "
-                  + disk.freeFloorBytes()
-                  + " should be (freeSpaceFloor): blocks are given up until they are"));
+  private void look(StoreStatistics.Disk disk, List<Problem> problems) {
+    BiConsumer<String, String> add =
+        (code, what) ->
+            problems.add(StatusApi.degraded(code, nodeId, "disk " + disk.path() + " " + what));
+    switch (disk.state()) {
+      case HEALTHY -> {
+        if (disk.isLow()) {
+          add.accept(
+              "disk_full",
+              "is full: its file system has %s free, and freeSpaceFloor is %s"
+                  .formatted(
+                      Forecast.words(disk.freeBytes()), Forecast.words(disk.freeFloorBytes())));
+        }
+      }
+      case READ_ONLY -> add.accept("disk_read_only", "takes no new blocks: " + disk.trouble());
+      case SUSPECT ->
+          add.accept("disk_suspect", "is not read while it is tested: " + disk.trouble());
+      case DOWN -> add.accept("disk_down", "is not read until it is back: " + disk.trouble());
     }
+  }
+
+  private static long seconds(long nanos) {
+    return Duration.ofNanos(nanos).toSeconds();
   }
 }

@@ -13,16 +13,21 @@ import io.blockring.node.membership.Member;
 import io.blockring.node.security.ApiKey;
 import io.blockring.wire.v1.ClusterStatus;
 import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.History;
 import io.blockring.wire.v1.Problem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** How the cluster is, as this node sees it: the figures, and what is not as it should be. */
 public final class StatusApi {
+  static final String NODE_SLOW = "node_slow";
+
   private final String clusterName;
   private final Cluster cluster;
   private final Gatherer gatherer;
@@ -103,8 +108,7 @@ public final class StatusApi {
   }
 
   private List<Problem> problems(ClusterView view, Gatherer.Gathered gathered) {
-    List<Problem> problems = new ArrayList<>();
-    gathered.byNode().values().forEach(figures -> problems.addAll(figures.getProblemsList()));
+    List<Problem> problems = merged(gathered.byNode());
     if (view.ring().isEmpty()) {
       problems.add(
           problem(
@@ -136,12 +140,76 @@ public final class StatusApi {
                             + seconds(until - System.currentTimeMillis())
                             + " more")));
     more.forEach(others -> problems.addAll(others.get()));
-    return problems;
+    return causes(problems);
+  }
+
+  /** One problem for each code and subject, in the words of the first node that reports it. */
+  static List<Problem> merged(Map<String, Figures> byNode) {
+    Map<List<String>, Problem> merged = new LinkedHashMap<>();
+    byNode.forEach(
+        (node, figures) -> {
+          for (Problem one : figures.getProblemsList()) {
+            merged.merge(
+                List.of(one.getCode(), one.getSubject()),
+                one.toBuilder().addNodes(node).build(),
+                StatusApi::merged);
+          }
+        });
+    return new ArrayList<>(merged.values());
+  }
+
+  private static Problem merged(Problem first, Problem next) {
+    Problem.Builder both =
+        first.toBuilder()
+            .setSeverityValue(Math.max(first.getSeverityValue(), next.getSeverityValue()));
+    if (first.getNodesList().contains(next.getNodes(0))) { // Two disks of one node, for example.
+      return both.setMessage(first.getMessage() + "; " + next.getMessage()).build();
+    }
+    return both.addNodes(next.getNodes(0)).build();
+  }
+
+  /** Leaves out what follows from another problem. A cause is as severe as its worst effect. */
+  static List<Problem> causes(List<Problem> all) {
+    List<Problem> causes = new ArrayList<>();
+    for (Problem one : all) {
+      if (all.stream().noneMatch(other -> explains(other, one))) {
+        int severity =
+            all.stream()
+                .filter(other -> explains(one, other))
+                .mapToInt(Problem::getSeverityValue)
+                .reduce(one.getSeverityValue(), Math::max);
+        causes.add(one.toBuilder().setSeverityValue(severity).build());
+      }
+    }
+    return causes;
+  }
+
+  private static boolean explains(Problem cause, Problem effect) {
+    String code = cause.getCode();
+    boolean isOfBucket = code.startsWith("bucket_") || code.equals("budget_spent");
+    boolean isOfNode = code.startsWith("disk_") || code.startsWith("node_");
+    return switch (effect.getCode()) {
+      case "reads_failing" -> isOfBucket && cause.getNodesList().contains(effect.getSubject());
+      case "warm_set_incomplete" -> isOfBucket || isOfNode;
+      case "warm_set_does_not_fit" -> isOfNode;
+      case NODE_SLOW ->
+          code.equals(NODE_SLOW)
+              ? isOutvoted(effect, cause)
+              : isOfNode && cause.getSubject().equals(effect.getSubject());
+      default -> false;
+    };
+  }
+
+  /** A node with a bad link finds its peers slow, but more of them find that node slow. */
+  private static boolean isOutvoted(Problem complaint, Problem other) {
+    return other.getNodesCount() > 1
+        && complaint.getNodesList().equals(List.of(other.getSubject()));
   }
 
   private void addHeldRepair(ClusterView view, List<Problem> problems) {
     List<String> held = view.members().stream().filter(Member::isHeld).map(Member::id).toList();
-    if (!held.isEmpty()) {
+    if (held.size() > 1) { // A single node has a line of its own.
+
       problems.add(
           degraded(
               "repair_held",
@@ -166,7 +234,10 @@ public final class StatusApi {
               degraded(
                   "node_gone",
                   member.id(),
-                  unseen + (member.isHeld() ? "" : "; its slots get other owners")));
+                  unseen
+                      + (member.isHeld()
+                          ? "; it keeps its slots until cachectl repair --start"
+                          : "; its slots get other owners")));
     }
   }
 

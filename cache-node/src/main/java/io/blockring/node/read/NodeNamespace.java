@@ -92,7 +92,7 @@ public final class NodeNamespace implements Namespace {
       }
       return open;
     } catch (ReadException e) {
-      failed(e);
+      counters.onFailure(e, scope, 0);
       throw e;
     }
   }
@@ -116,7 +116,7 @@ public final class NodeNamespace implements Namespace {
       counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
       return tier;
     } catch (ReadException e) {
-      failed(e);
+      counters.onFailure(e, scope, counted.delivered());
       if (e.kind() == ReadException.Kind.CHANGED) {
         learnNewVersion(object, scope);
       }
@@ -135,13 +135,6 @@ public final class NodeNamespace implements Namespace {
           bound(mount), prefix, delimiter, startAfter, maxKeys, scope.deadlineNanos());
     } catch (OriginException e) {
       throw Opens.refusal(mount, prefix, e);
-    }
-  }
-
-  /** Not counted when it ended because its reader went away. */
-  private void failed(ReadException e) {
-    if (!Thread.currentThread().isInterrupted()) {
-      counters.onFailure(e);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.blockring.node.read;
 
 import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierCounts;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -43,7 +44,15 @@ public final class ReadCounters {
     bytes.add(tier, trafficClass, count);
   }
 
-  void onFailure(ReadException e) {
+  /**
+   * Counts an error that reaches a reader. Errors of warm-ups and of readers that have left do not.
+   */
+  public void onFailure(ReadException e, ReadScope scope, long deliveredBytes) {
+    if (scope.trafficClass() != TrafficClass.READ
+        || Thread.currentThread().isInterrupted()
+        || e.isResumable(scope, deliveredBytes)) {
+      return;
+    }
     failures[e.kind().ordinal()].increment();
     if (e.kind() != ReadException.Kind.NOT_FOUND && e.kind() != ReadException.Kind.CHANGED) {
       lastFailure = new Failure(String.valueOf(e.getMessage()), System.nanoTime());

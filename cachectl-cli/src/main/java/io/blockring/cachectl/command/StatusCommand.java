@@ -78,12 +78,21 @@ final class StatusCommand implements Callable<Integer> {
     table.printRows(out);
     for (Json problem : status.objects("problems")) {
       out.printf(
-          "%s: %s: %s (%s)%n",
+          "%s: %s: %s%s (%s)%n",
           words(problem.text("severity")),
           problem.text("subject"),
           problem.text("message"),
+          seenBy(problem),
           problem.text("code"));
     }
+  }
+
+  private static String seenBy(Json problem) throws CommandFailure {
+    List<String> nodes = problem.texts("nodes");
+    if (nodes.isEmpty() || nodes.equals(List.of(problem.text("subject")))) {
+      return "";
+    }
+    return "; seen by " + (nodes.size() == 1 ? nodes.getFirst() : nodes.size() + " nodes");
   }
 
   private static String words(String code) {

@@ -36,6 +36,7 @@ final class ObjectStream implements ByteSink {
 
   private final AdminExchange exchange;
   private final Call call;
+  private long committed;
   private TierName deepest = TierName.MEMORY;
   // A fresh array for every chunk: the socket may still read the last one.
   private ByteBuffer chunk = ByteBuffer.allocate(0);
@@ -79,11 +80,23 @@ final class ObjectStream implements ByteSink {
     ByteRange.Part part = bytes.part();
     long start = part == null ? 0 : part.offset();
     long end = part == null ? object.size() : start + part.length();
-    for (long offset = start; offset < end; offset += WINDOW_BYTES) {
+    while (start + committed < end) {
+      long before = committed;
+      long offset = start + before;
       long deadlineNanos = System.nanoTime() + AdminLimits.MAX_STALL.toNanos();
       ReadScope scope = new ReadScope(call.traceId(), TrafficClass.READ, deadlineNanos);
       long length = Math.min(WINDOW_BYTES, end - offset);
-      bytes.namespace().read(object, offset, length, this, scope);
+      try {
+        bytes.namespace().read(object, offset, length, this, scope);
+        if (committed != before + length) {
+          throw new IllegalStateException(
+              "a read of " + length + " bytes ended well after " + (committed - before));
+        }
+      } catch (ReadException e) {
+        if (!e.isResumable(scope, committed - before)) {
+          throw e;
+        }
+      }
     }
   }
 
@@ -101,6 +114,7 @@ final class ObjectStream implements ByteSink {
   @Override
   public void commit(int bytes, TierName tier) {
     chunk.position(chunk.position() + bytes);
+    committed += bytes;
     deepest = deepest.deeper(tier);
   }
 

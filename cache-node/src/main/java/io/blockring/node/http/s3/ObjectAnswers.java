@@ -121,11 +121,7 @@ final class ObjectAnswers {
               "a read of " + wanted + " bytes ended well after " + (reply.committed() - before));
         }
       } catch (ReadException e) {
-        // A long read over a slow tier or to a slow reader outlives any deadline: it may go on as
-        // long as bytes come.
-        boolean isSlowOnly =
-            e.kind() == Kind.UNAVAILABLE && scope.isExpired() && reply.committed() > before;
-        if (!isSlowOnly) {
+        if (!e.isResumable(scope, reply.committed() - before)) {
           throw e;
         }
       }
