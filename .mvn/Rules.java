@@ -59,7 +59,7 @@ final class Rules {
                   "io.blockring.client.cluster",
                   "io.blockring.node.control",
                   // It makes an array of the services there.
-                  "io.blockring.node.NodePorts"),
+                  "io.blockring.node.Listeners"),
           "io.vertx", List.of("io.blockring.node.http"),
           "io.netty",
               List.of(
@@ -185,7 +185,7 @@ final class Rules {
     }
   }
 
-  /** {@code limits.cpu} sizes every pool of a node: see {@code node.config.Pool}. */
+  /** {@code limits.cpu} sizes every pool of a node: see {@code node.config.LimitSettings.Pool}. */
   private void checkPools(String name, ClassModel model) {
     boolean isOfNode = Set.of("node", "client", "warmup", "mirror").contains(moduleOf(name));
     if (!isOfNode || name.equals("io.blockring.node.config.LimitSettings")) {

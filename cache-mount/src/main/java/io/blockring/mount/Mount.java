@@ -91,16 +91,16 @@ public final class Mount implements Runnable {
     System.err.println(PREFIX + failure.getMessage());
     System.err.println(
         "See " + failure.getCommandLine().getCommandSpec().qualifiedName() + " --help");
-    return ExitStatus.USAGE.code();
+    return MountFailure.USAGE;
   }
 
   private static int fail(Exception failure) {
     if (failure instanceof MountFailure expected) {
       System.err.println(PREFIX + expected.getMessage());
-      return expected.status().code();
+      return expected.status();
     }
     System.err.println(PREFIX + "a fault of the mount itself; please report it:");
     failure.printStackTrace();
-    return ExitStatus.INTERNAL.code();
+    return MountFailure.INTERNAL;
   }
 }

@@ -6,18 +6,19 @@ import io.blockring.client.object.CacheClient;
 import io.blockring.client.object.CacheClientSettings;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
-import io.blockring.mount.serve.ServeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -58,6 +59,7 @@ final class MountCommand implements Callable<Integer> {
   @Mixin private final MountOptions options = new MountOptions();
 
   private final String[] arguments;
+  private final AtomicBoolean isUnmounted = new AtomicBoolean();
 
   MountCommand(String[] arguments) {
     this.arguments = arguments;
@@ -70,13 +72,13 @@ final class MountCommand implements Callable<Integer> {
     if (options.isForeground || options.isInBackground) {
       serve(target);
     } else {
-      // What is wrong with the directory is said before a process is started for it.
+      // Check the directory before a process is started for it.
       if (target.clear()) {
         System.out.println("a dead mount at " + target + " was taken away");
       }
-      new Background(arguments, target, options.log).start();
+      new Daemon(arguments, target, options.log).start();
     }
-    return ExitStatus.OK.code();
+    return 0;
   }
 
   private void serve(Target target) throws MountFailure, InterruptedException {
@@ -87,10 +89,10 @@ final class MountCommand implements Callable<Integer> {
       checkThatItIsThere(cluster);
       FileSystem files = new FileSystem(cluster, settings());
       KernelSession session = mount(target, files);
-      Unmounting unmounting = Unmounting.onSignal(target, session);
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(target, session), "unmount"));
       say("mounted " + options.source().substring("blockring:".length()) + " at " + target);
       session.awaitEnd();
-      unmounting.isDone();
+      isUnmounted.set(true);
       log.info("unmounted {}", target);
     }
   }
@@ -112,7 +114,7 @@ final class MountCommand implements Callable<Integer> {
         return CacheClient.connect(settings);
       } catch (IOException e) {
         if (attempt == ATTEMPTS) {
-          throw new MountFailure(ExitStatus.UNAVAILABLE, "no node answers: " + e.getMessage(), e);
+          throw new MountFailure(MountFailure.UNAVAILABLE, "no node answers: " + e.getMessage(), e);
         }
       }
     }
@@ -125,7 +127,7 @@ final class MountCommand implements Callable<Integer> {
     Namespace.Mount mount = cluster.mount(options.mount());
     if (mount == null) {
       throw new MountFailure(
-          ExitStatus.NOT_FOUND,
+          MountFailure.NOT_FOUND,
           "no mount is called '"
               + options.mount()
               + "'; there are "
@@ -135,11 +137,11 @@ final class MountCommand implements Callable<Integer> {
       if (!options.prefix().isEmpty()
           && cluster.list(mount, options.prefix(), "", "", 1, scope()).entries().isEmpty()) {
         throw new MountFailure(
-            ExitStatus.NOT_FOUND,
+            MountFailure.NOT_FOUND,
             "/" + options.mount() + "/" + options.prefix() + ": no such directory");
       }
     } catch (ReadException e) {
-      throw new MountFailure(ExitStatus.UNAVAILABLE, String.valueOf(e.getMessage()), e);
+      throw new MountFailure(MountFailure.UNAVAILABLE, String.valueOf(e.getMessage()), e);
     }
   }
 
@@ -149,25 +151,25 @@ final class MountCommand implements Callable<Integer> {
 
   private KernelSession mount(Target target, FileSystem files)
       throws MountFailure, InterruptedException {
-    List<FuseDevice> lines = new ArrayList<>();
+    List<FuseDevice> channels = new ArrayList<>();
     try {
       FuseDevice first = FuseDevice.open();
-      lines.add(first);
+      channels.add(first);
       first.mount(options.source(), target.toString(), owner("uid"), owner("gid"));
       first.handshake(LARGEST_READ, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS);
       for (int i = 1; i < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors()); i++) {
-        lines.add(first.another());
+        channels.add(first.another());
       }
     } catch (IOException e) {
-      lines.forEach(FuseDevice::close);
+      channels.forEach(FuseDevice::close);
       throw e instanceof SystemCallException refused
           ? Target.refused(refused)
-          : new MountFailure(ExitStatus.NO_FUSE, String.valueOf(e.getMessage()), e);
+          : new MountFailure(MountFailure.NO_FUSE, String.valueOf(e.getMessage()), e);
     }
-    KernelSession session = KernelSession.start(files, lines);
+    KernelSession session = KernelSession.start(files, channels);
     if (target.probe() != MountPoint.State.ALIVE) {
       target.detach();
-      throw new MountFailure(ExitStatus.INTERNAL, target + " does not answer after mounting");
+      throw new MountFailure(MountFailure.INTERNAL, target + " does not answer after mounting");
     }
     try {
       target.point().setReadAhead((int) options.kernelReadAhead.bytes());
@@ -177,8 +179,8 @@ final class MountCommand implements Callable<Integer> {
     return session;
   }
 
-  private ServeSettings settings() throws MountFailure {
-    return new ServeSettings(
+  private FileSystem.Options settings() throws MountFailure {
+    return new FileSystem.Options(
         options.mount(),
         options.prefix(),
         options.timeout,
@@ -193,16 +195,51 @@ final class MountCommand implements Callable<Integer> {
     try {
       return (Integer) Files.getAttribute(Path.of("/proc/self"), "unix:" + kind);
     } catch (IOException e) {
-      throw new MountFailure(ExitStatus.INTERNAL, "/proc/self: " + e.getMessage(), e);
+      throw new MountFailure(MountFailure.INTERNAL, "/proc/self: " + e.getMessage(), e);
     }
   }
 
   private void say(String line) {
     log.info("{}, pid {}", line, ProcessHandle.current().pid());
     if (options.isInBackground) {
-      System.out.println(Background.READY);
-      // Whoever waited for this line leaves, and nobody reads the pipe any more.
+      System.out.println(Daemon.READY);
+      // The parent process exits after this line, and nobody reads the pipe any more.
       System.out.close();
+    }
+  }
+
+  /** Runs on SIGTERM and Ctrl-C, so that the directory is free before the process exits. */
+  private void unmount(Target target, KernelSession session) {
+    if (!isUnmounted.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      free(target, session);
+      Runtime.getRuntime().halt(0);
+    } catch (SystemCallException e) {
+      log.error("{} stays mounted and dead", target, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static void free(Target target, KernelSession session)
+      throws SystemCallException, InterruptedException {
+    try {
+      target.point().unmount();
+      session.awaitEnd();
+      log.info("unmounted {}", target);
+    } catch (SystemCallException e) {
+      switch (e.errno()) {
+        case Errno.EBUSY -> {
+          log.warn(
+              "{} is busy: detached; files that are open there get errors from now on", target);
+          target.point().detach();
+        }
+        // Not mounted: somebody was faster.
+        case Errno.EINVAL, Errno.ENOENT -> {}
+        default -> throw e;
+      }
     }
   }
 }

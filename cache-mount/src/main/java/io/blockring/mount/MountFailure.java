@@ -1,22 +1,33 @@
 package io.blockring.mount;
 
-/** An end with one clear line. */
+/** Ends a command with one line and an exit status. The statuses are those of all of cachectl. */
 final class MountFailure extends Exception {
+  static final int USAGE = 64;
+  static final int CONFLICT = 65;
+  static final int NOT_FOUND = 66;
+  static final int UNAVAILABLE = 69;
+  static final int INTERNAL = 70;
+
+  /** This machine does not permit FUSE: {@code EX_OSFILE}. */
+  static final int NO_FUSE = 72;
+
+  static final int CONFIG = 78;
+
   private static final long serialVersionUID = 1L;
 
-  private final ExitStatus status;
+  private final int status;
 
-  MountFailure(ExitStatus status, String message) {
+  MountFailure(int status, String message) {
     super(message);
     this.status = status;
   }
 
-  MountFailure(ExitStatus status, String message, Throwable cause) {
+  MountFailure(int status, String message, Throwable cause) {
     super(message, cause);
     this.status = status;
   }
 
-  ExitStatus status() {
+  int status() {
     return status;
   }
 }

@@ -166,7 +166,7 @@ final class MountOptions {
         addresses.add(address(one.strip()));
       } catch (IllegalArgumentException e) {
         throw new MountFailure(
-            ExitStatus.USAGE, "the address of a node is HOST or HOST:PORT, not '" + one + "'", e);
+            MountFailure.USAGE, "the address of a node is HOST or HOST:PORT, not '" + one + "'", e);
       }
     }
     return addresses;
@@ -183,7 +183,7 @@ final class MountOptions {
           ? PeerCredentials.ofCertificate(mtlsCertificate, mtlsKey, mtlsCa)
           : PeerCredentials.none();
     } catch (IOException e) {
-      throw new MountFailure(ExitStatus.CONFIG, option + ": " + e.getMessage(), e);
+      throw new MountFailure(MountFailure.CONFIG, option + ": " + e.getMessage(), e);
     }
   }
 
@@ -221,6 +221,6 @@ final class MountOptions {
   }
 
   private static MountFailure wrong(String message) {
-    return new MountFailure(ExitStatus.USAGE, message);
+    return new MountFailure(MountFailure.USAGE, message);
   }
 }

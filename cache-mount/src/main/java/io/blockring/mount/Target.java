@@ -2,7 +2,6 @@ package io.blockring.mount;
 
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
-import io.blockring.mount.kernel.MountTable;
 import io.blockring.mount.kernel.SystemCallException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,13 +23,13 @@ final class Target {
     Path above = absolute.getParent();
     Path name = absolute.getFileName();
     if (above == null || name == null) {
-      throw new MountFailure(ExitStatus.USAGE, "nothing can be mounted on " + absolute);
+      throw new MountFailure(MountFailure.USAGE, "nothing can be mounted on " + absolute);
     }
     try {
       Path real = above.toRealPath().resolve(name.toString());
       return new Target(Files.isSymbolicLink(real) ? real.toRealPath() : real);
     } catch (IOException e) {
-      throw new MountFailure(ExitStatus.NOT_FOUND, absolute + ": no such directory", e);
+      throw new MountFailure(MountFailure.NOT_FOUND, absolute + ": no such directory", e);
     }
   }
 
@@ -42,7 +41,7 @@ final class Target {
     try {
       return point.probe();
     } catch (IOException e) {
-      throw new MountFailure(ExitStatus.INTERNAL, "the table of mounts: " + e.getMessage(), e);
+      throw new MountFailure(MountFailure.INTERNAL, "the table of mounts: " + e.getMessage(), e);
     }
   }
 
@@ -62,25 +61,17 @@ final class Target {
     switch (state) {
       case ALIVE ->
           throw new MountFailure(
-              ExitStatus.CONFLICT,
-              source()
-                  + " is mounted at "
-                  + path
-                  + " already; cachectl umount "
-                  + path
-                  + " ends it");
+              MountFailure.CONFLICT,
+              "%s is mounted at %s already; cachectl umount %s ends it"
+                  .formatted(source(), path, path));
       case SILENT ->
           throw new MountFailure(
-              ExitStatus.CONFLICT,
-              source()
-                  + " is mounted at "
-                  + path
-                  + " and does not answer; cachectl umount --lazy "
-                  + path
-                  + " takes it away");
+              MountFailure.CONFLICT,
+              "%s is mounted at %s and does not answer; cachectl umount --lazy %s takes it away"
+                  .formatted(source(), path, path));
       case FREE, STALE -> {
         if (!Files.isDirectory(path)) {
-          throw new MountFailure(ExitStatus.NOT_FOUND, path + ": no such directory");
+          throw new MountFailure(MountFailure.NOT_FOUND, path + ": no such directory");
         }
       }
     }
@@ -103,18 +94,18 @@ final class Target {
         };
     return isForbidden
         ? new MountFailure(
-            ExitStatus.NO_FUSE,
+            MountFailure.NO_FUSE,
             "FUSE is not permitted here: "
                 + e.getMessage()
                 + "; it takes /dev/fuse and root (CAP_SYS_ADMIN)",
             e)
-        : new MountFailure(ExitStatus.INTERNAL, String.valueOf(e.getMessage()), e);
+        : new MountFailure(MountFailure.INTERNAL, String.valueOf(e.getMessage()), e);
   }
 
   /** What is mounted there, for messages. */
   String source() {
     try {
-      MountTable.Mounted mounted = MountTable.at(path);
+      MountPoint.Mounted mounted = point.mounted();
       return mounted == null ? "nothing" : mounted.source();
     } catch (IOException e) {
       return "something";

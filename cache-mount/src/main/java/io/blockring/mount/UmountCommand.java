@@ -34,7 +34,7 @@ final class UmountCommand implements Callable<Integer> {
     switch (state) {
       case FREE ->
           throw new MountFailure(
-              ExitStatus.NOT_FOUND, "nothing of Blockring is mounted at " + target);
+              MountFailure.NOT_FOUND, "nothing of Blockring is mounted at " + target);
       case STALE -> target.detach();
       case ALIVE, SILENT -> {
         if (isLazy) {
@@ -49,7 +49,7 @@ final class UmountCommand implements Callable<Integer> {
             + " is no longer mounted at "
             + target
             + (state == MountPoint.State.STALE ? " (its process had died)" : ""));
-    return ExitStatus.OK.code();
+    return 0;
   }
 
   private static void unmount(Target target) throws MountFailure {
@@ -58,7 +58,7 @@ final class UmountCommand implements Callable<Integer> {
     } catch (SystemCallException e) {
       throw e.errno() == Errno.EBUSY
           ? new MountFailure(
-              ExitStatus.CONFLICT,
+              MountFailure.CONFLICT,
               target
                   + " is in use (fuser -vm "
                   + target

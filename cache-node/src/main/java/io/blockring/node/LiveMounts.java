@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 final class LiveMounts implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LiveMounts.class);
 
-  /** What could not be opened is tried again so often. */
+  /** The interval between attempts to open a mount. */
   private static final Duration EVERY = Duration.ofSeconds(5);
 
   private static final Duration LONGEST_READ = Duration.ofHours(1);
@@ -100,11 +100,7 @@ final class LiveMounts implements AutoCloseable {
     this.mirroring = mirroring;
   }
 
-  MountTable table() {
-    return table;
-  }
-
-  /** What a mount that is open here was told; null for others. */
+  /** The settings of a mount that is open here; null for others. */
   @Nullable MountSettings settingsOf(String mount) {
     MountBindings.Open open = live.get(mount);
     return open == null ? settings.mounts().get(mount) : open.settings();

@@ -218,7 +218,7 @@ final class MountBindings implements AutoCloseable {
   }
 
   /**
-   * Opens the own bucket of a mirror once more, for the replicator: uploads take their time.
+   * Opens the mirror's bucket of a mirror once more, for the replicator: uploads take their time.
    *
    * @return null when nothing is to be copied there; belongs to the caller
    */
@@ -248,15 +248,15 @@ final class MountBindings implements AutoCloseable {
 
   /** How this node signs requests to a place. */
   private CredentialSettings credentials(MountOrigin place) {
-    CredentialSettings said = place.credentials();
-    if (said.entry().isEmpty()) {
-      return said;
+    CredentialSettings given = place.credentials();
+    if (given.entry().isEmpty()) {
+      return given;
     }
-    CredentialSettings entry = settings.credentials().get(said.entry());
+    CredentialSettings entry = settings.credentials().get(given.entry());
     if (entry == null) {
       throw new IllegalArgumentException(
           "credentials.entry '%s' is not in section credentials of this node's settings, which has %s"
-              .formatted(said.entry(), new TreeSet<>(settings.credentials().keySet())));
+              .formatted(given.entry(), new TreeSet<>(settings.credentials().keySet())));
     }
     return entry;
   }

@@ -1,8 +1,8 @@
 package io.blockring.node;
 
 import io.blockring.node.config.LimitSettings;
+import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.config.Pool;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.StartException;
@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cache node as a process. Ends with 0 after SIGTERM, with 78 when the settings are wrong and
- * with 69 when something the node needs is not to be had; both say what to change on standard
- * error.
+ * The cache node as a process. Exits with status 0 after SIGTERM, with 78 when the settings are
+ * wrong and with 69 when something the node needs is not to be had; both say what to change on
+ * standard error.
  */
 public final class Node {
   private static final int STOPPED = 0;
@@ -95,7 +95,7 @@ public final class Node {
 
   /**
    * The JVM ends when its hooks do, so the hook waits for the parts to be closed. Left to itself it
-   * would then end with 143, as if the signal had broken something off.
+   * would then exit with status 143, as if the signal had broken something off.
    */
   private static void stopAndWait(CountDownLatch stop, CountDownLatch stopped) {
     stop.countDown();

@@ -12,9 +12,9 @@ import io.blockring.client.object.ObjectReads;
 import io.blockring.client.object.Opens;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.config.Pool;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.StateDirectory;
 import io.blockring.node.control.BlockCalls;
@@ -439,7 +439,7 @@ final class NodeParts implements AutoCloseable {
       throws StartException {
     NodeSecurity security = base.security;
     Cluster cluster = base.cluster;
-    NodePorts ports = new NodePorts(settings, metrics, closeables);
+    Listeners ports = new Listeners(settings, metrics, closeables);
     int controlPort =
         ports.startControl(
             security.admission(),
@@ -548,7 +548,7 @@ final class NodeParts implements AutoCloseable {
   private void warnOfOpenDoors() {
     if (!settings.ports().isLoopback() && settings.security().insecure()) {
       log.warn(
-          "--insecure: whoever reaches {} may do what the ports can do without credentials",
+          "--insecure: anyone who reaches {} may do what the ports can do without credentials",
           settings.ports().host());
     }
   }

@@ -2,9 +2,9 @@ package io.blockring.node;
 
 import io.blockring.client.namespace.MountId;
 import io.blockring.node.config.Amount;
+import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.config.Pool;
 import io.blockring.node.config.StartException;
 import io.blockring.node.store.MountKeeping;
 import io.blockring.node.store.SsdBlockStore;

@@ -67,8 +67,8 @@ class LiveMountsTest {
                 new LiveMounts.Mirroring(mirrors, UNUSED, metrics));
         AutoCloseable following = live.follow()) {
       assertThat(following).isNotNull();
-      assertThat(live.table().byName("fine")).isNotNull();
-      assertThat(live.table().byName("broken")).isNull();
+      assertThat(bindings.table().byName("fine")).isNotNull();
+      assertThat(bindings.table().byName("broken")).isNull();
       assertThat(live.problems())
           .singleElement()
           .satisfies(problem -> assertThat(problem.getMessage()).contains("a fault of ours"));

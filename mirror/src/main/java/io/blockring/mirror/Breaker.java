@@ -30,8 +30,8 @@ public final class Breaker {
   }
 
   /**
-   * Whether the caller may ask the bucket now. While it is open that makes the caller the probe:
-   * who does not tell how it went makes the next one wait for another pause.
+   * Whether the caller may ask the bucket now. While it is open that makes the caller the probe: if
+   * the caller reports no outcome, the next probe waits for another pause.
    */
   public synchronized boolean mayAsk() {
     if (!isOpen) {
@@ -46,7 +46,7 @@ public final class Breaker {
     return true;
   }
 
-  /** The bucket answered, whatever it said. */
+  /** The bucket answered, even if with a refusal. */
   public synchronized void succeeded() {
     isOpen = false;
     isProbing = false;

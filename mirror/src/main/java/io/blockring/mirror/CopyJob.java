@@ -38,7 +38,7 @@ final class CopyJob {
   private ByteBuffer part = ByteBuffer.allocate(0);
 
   /**
-   * @param onBytes told how many bytes were stored, as they are
+   * @param onBytes receives the size of each stored part
    */
   CopyJob(
       SourceReads source,
@@ -54,7 +54,7 @@ final class CopyJob {
   }
 
   /**
-   * Copies the current version of a key, unless the own bucket has it.
+   * Copies the current version of a key, unless the mirror's bucket has it.
    *
    * @return bytes stored; 0 when there was nothing to do
    */
@@ -62,7 +62,8 @@ final class CopyJob {
     OpenObject object = source.open(key, scope());
     Version version = object.version();
     if (version == null) {
-      throw new IOException(key + ": the source gives no strong identity, so no copy can be told");
+      throw new IOException(
+          key + ": the source gives no strong identity, so no copy can be recognised");
     }
     ObjectMetadata wanted =
         new ObjectMetadata(
@@ -82,7 +83,7 @@ final class CopyJob {
     }
     ObjectMetadata stored = own.head(key, deadline());
     if (stored == null || !version.identity().equals(stored.identity())) {
-      throw new IOException(key + ": the own bucket does not show the copy it has just taken");
+      throw new IOException(key + ": the mirror's bucket does not show the copy it has just taken");
     }
     return version.size();
   }
@@ -127,7 +128,7 @@ final class CopyJob {
   /** Of an object that was overwritten meanwhile the source vouches for another MD5: no proof. */
   private void requireMd5(String key, ObjectMetadata wanted, MessageDigest md5)
       throws OriginException, IOException {
-    String vouched = source.md5(key, deadline());
+    String vouched = source.origin().md5(key, deadline());
     String found = HexFormat.of().formatHex(md5.digest());
     boolean isOfThis = !vouched.isEmpty() && wanted.etag().contains(vouched);
     if (isOfThis && !vouched.equals(found)) {

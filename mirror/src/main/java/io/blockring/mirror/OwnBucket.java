@@ -27,18 +27,20 @@ import org.jspecify.annotations.Nullable;
  * version, or does not say in time, the source region is asked for, from the first missing byte.
  */
 public final class OwnBucket implements BlockSource {
-  /** So long a missing copy is not asked for again, unless the replicator says that it copied. */
+  /**
+   * For this time a missing copy is not asked for again, unless the replicator says that it copied.
+   */
   static final Duration MISSING_FOR = Duration.ofSeconds(10);
 
   private static final int MOST_MISSING = 10_000;
 
-  /** So many refusals in a row are of the bucket, not of one object. */
+  /** After this number of refusals in a row, the bucket is at fault and not one object. */
   private static final int REFUSALS = 3;
 
   private final Copies copies;
   private final Breaker breaker;
   private final Duration patience;
-  private final Semaphore turns;
+  private final Semaphore permits;
   private final Cache<Version, Boolean> missing;
   private final AtomicInteger refusals = new AtomicInteger();
 
@@ -53,7 +55,7 @@ public final class OwnBucket implements BlockSource {
     this.copies = copies;
     this.breaker = breaker;
     this.patience = patience;
-    this.turns = new Semaphore(most);
+    this.permits = new Semaphore(most);
     this.missing =
         Caffeine.newBuilder()
             .maximumSize(MOST_MISSING)
@@ -82,18 +84,18 @@ public final class OwnBucket implements BlockSource {
       return leftAlone();
     }
     try {
-      if (!turns.tryAcquire(scope.remainingMillis(), TimeUnit.MILLISECONDS)) {
-        return new Answer.Failed("no turn before the deadline");
+      if (!permits.tryAcquire(scope.remainingMillis(), TimeUnit.MILLISECONDS)) {
+        return new Answer.Failed("no free connection before the deadline");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new Answer.Failed("interrupted while waiting for a turn");
+      return new Answer.Failed("interrupted while waiting for a connection");
     }
     try {
       // Asked again: a bucket that hangs costs the readers before this one their wait, not this.
       return isProbe || breaker.mayAsk() ? ask(range, sink, scope) : leftAlone();
     } finally {
-      turns.release();
+      permits.release();
     }
   }
 
@@ -171,6 +173,33 @@ public final class OwnBucket implements BlockSource {
           String.valueOf(e.getMessage()),
           isRefusal ? refusals.incrementAndGet() >= REFUSALS : blame.isBuckets(e));
       return null;
+    }
+  }
+
+  /**
+   * Whose a question's failure is: the bucket's, or of a caller who left or had no time. Only the
+   * bucket's may open a breaker, as an open one changes what everybody is answered.
+   *
+   * @param patienceEndNanos from when on silence is the bucket's fault
+   * @param deadlineNanos when the caller gives up
+   */
+  record Blame(long patienceEndNanos, long deadlineNanos) {
+
+    /** For a question that is asked now. */
+    static Blame from(Duration patience, long deadlineNanos) {
+      return new Blame(System.nanoTime() + patience.toNanos(), deadlineNanos);
+    }
+
+    /** Whether the bucket failed; to be asked on the thread that asked the bucket. */
+    boolean isBuckets(OriginException e) {
+      return e.isOfOrigin() && isBuckets();
+    }
+
+    /** Of a failure that names no exception. */
+    boolean isBuckets() {
+      boolean isTooShort = deadlineNanos - patienceEndNanos < 0;
+      return !Thread.currentThread().isInterrupted()
+          && !(isTooShort && System.nanoTime() - deadlineNanos >= 0);
     }
   }
 }

@@ -6,6 +6,9 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.client.rate.TokenBucket;
 import io.blockring.client.read.OriginException;
 import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.MirrorStatus.Copied;
+import io.blockring.wire.v1.MirrorStatus.Lag;
+import io.blockring.wire.v1.MirrorStatus.State;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,8 +31,8 @@ public final class Replicator implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Replicator.class);
   private static final int WORKERS = 2;
   private static final int QUEUE = 100;
-  private static final Duration TOLD_EVERY = Duration.ofSeconds(2);
-  private static final Duration TURN_CHECK = Duration.ofMillis(500);
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   /**
    * What a replicator may take.
@@ -49,8 +52,8 @@ public final class Replicator implements AutoCloseable {
   private final BooleanSupplier isRunner;
   private final Consumer<MirrorStatus> listener;
   private final TokenBucket rate;
-  private final Comparison comparison;
-  private final Progress progress;
+  private final BucketDiff comparison;
+  private final Counts progress;
   private final Thread thread;
   private volatile boolean isClosed;
 
@@ -58,7 +61,7 @@ public final class Replicator implements AutoCloseable {
    * @param mount for messages
    * @param own set up with waits for large requests; belongs to the replicator
    * @param isRunner whether this node is the one that copies now
-   * @param listener told how far it is, at least with every change of state
+   * @param listener receives a report, at least with every change of state
    */
   public Replicator(
       String mount,
@@ -75,8 +78,8 @@ public final class Replicator implements AutoCloseable {
     this.isRunner = isRunner;
     this.listener = listener;
     this.rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
-    this.comparison = new Comparison(source, own, limits.callTimeout().toNanos());
-    this.progress = new Progress(node);
+    this.comparison = new BucketDiff(source, own, limits.callTimeout().toNanos());
+    this.progress = new Counts(node);
     this.thread = Thread.ofVirtual().name("mirror-" + mount).unstarted(this::runOn);
   }
 
@@ -97,7 +100,7 @@ public final class Replicator implements AutoCloseable {
           run();
           Thread.sleep(limits.interval());
         } else {
-          Thread.sleep(TURN_CHECK);
+          Thread.sleep(POLL_INTERVAL);
         }
       }
     } catch (InterruptedException e) {
@@ -109,7 +112,7 @@ public final class Replicator implements AutoCloseable {
   void run() throws InterruptedException {
     try {
       progress.comparing();
-      tell();
+      publish();
       comparison.walk(
           object -> {
             progress.lacks(object);
@@ -118,7 +121,7 @@ public final class Replicator implements AutoCloseable {
       progress.compared();
       if (progress.report().getLag().getObjects() > 0) {
         progress.copying();
-        tell();
+        publish();
         copyAll();
       }
       progress.waiting();
@@ -129,7 +132,7 @@ public final class Replicator implements AutoCloseable {
       progress.unreachable(e.toString());
       log.error("mirror of {}: a run broke; tried again in {}", mount, limits.interval(), e);
     }
-    tell();
+    publish();
   }
 
   /** Walks again and hands what is missing to the workers, who keep the walk from running ahead. */
@@ -141,7 +144,8 @@ public final class Replicator implements AutoCloseable {
       workers.add(
           Thread.ofVirtual().name("mirror-" + mount + "-" + i).start(() -> work(queue, isWalked)));
     }
-    Thread teller = Thread.ofVirtual().name("mirror-tell-" + mount).start(this::tellOn);
+    Thread reporter =
+        Thread.ofVirtual().name("mirror-report-" + mount).start(this::publishPeriodically);
     try {
       comparison.walk(object -> offered(queue, object, workers));
       isWalked.set(true);
@@ -151,14 +155,14 @@ public final class Replicator implements AutoCloseable {
     } finally {
       isWalked.set(true);
       workers.forEach(Thread::interrupt);
-      teller.interrupt();
+      reporter.interrupt();
     }
   }
 
   private boolean offered(
       BlockingQueue<ListPage.Entry> queue, ListPage.Entry object, List<Thread> workers)
       throws InterruptedException {
-    while (!queue.offer(object, TURN_CHECK.toMillis(), TimeUnit.MILLISECONDS)) {
+    while (!queue.offer(object, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
       if (isOver() || workers.stream().noneMatch(Thread::isAlive)) {
         return false;
       }
@@ -166,7 +170,7 @@ public final class Replicator implements AutoCloseable {
     return !isOver();
   }
 
-  /** Another node's turn begins between two objects. */
+  /** Another node can take over between two objects. */
   private boolean isOver() {
     return isClosed || !isRunner.getAsBoolean();
   }
@@ -176,7 +180,7 @@ public final class Replicator implements AutoCloseable {
     try {
       while (!isOver()) {
         boolean wasWalked = isWalked.get();
-        ListPage.Entry object = queue.poll(TURN_CHECK.toMillis() / 10, TimeUnit.MILLISECONDS);
+        ListPage.Entry object = queue.poll(POLL_INTERVAL.toMillis() / 10, TimeUnit.MILLISECONDS);
         if (object != null) {
           copy(job, object);
         } else if (wasWalked) {
@@ -205,18 +209,18 @@ public final class Replicator implements AutoCloseable {
     }
   }
 
-  private void tellOn() {
+  private void publishPeriodically() {
     try {
       while (true) {
-        Thread.sleep(TOLD_EVERY);
-        tell();
+        Thread.sleep(REPORT_INTERVAL);
+        publish();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the run ends
     }
   }
 
-  private void tell() {
+  private void publish() {
     listener.accept(progress.report());
   }
 
@@ -225,5 +229,109 @@ public final class Replicator implements AutoCloseable {
     isClosed = true;
     thread.interrupt();
     own.close();
+  }
+
+  /** Counts of one replicator, made into reports. Safe for many threads. */
+  private static final class Counts {
+    private static final double NANOS = 1e9;
+
+    private final String node;
+    // All below: guarded by this.
+    private State state = State.STARTING;
+    private long lagObjects = -1;
+    private long lagBytes;
+    private long oldestEpochMillis;
+    private long foundObjects;
+    private long foundBytes;
+    private long foundOldest;
+    private long comparedEpochMillis;
+    private long copiedObjects;
+    private long copiedBytes;
+    private long failedCopies;
+    private String trouble = "";
+    private long copyingSinceNanos;
+    private long copiedAtStart;
+
+    Counts(String node) {
+      this.node = node;
+    }
+
+    synchronized void comparing() {
+      state = State.COMPARING;
+      foundObjects = 0;
+      foundBytes = 0;
+      foundOldest = 0;
+    }
+
+    synchronized void lacks(ListPage.Entry object) {
+      foundObjects++;
+      foundBytes += object.size();
+      long written = object.lastModifiedEpochMillis();
+      foundOldest = foundOldest == 0 ? written : Math.min(foundOldest, written);
+    }
+
+    synchronized void compared() {
+      lagObjects = foundObjects;
+      lagBytes = foundBytes;
+      oldestEpochMillis = foundOldest;
+      comparedEpochMillis = System.currentTimeMillis();
+      trouble = "";
+    }
+
+    synchronized void copying() {
+      state = State.COPYING;
+      copyingSinceNanos = System.nanoTime();
+      copiedAtStart = copiedBytes;
+    }
+
+    synchronized void stored(long bytes) {
+      copiedBytes += bytes;
+    }
+
+    /** An object is no longer missing. */
+    synchronized void settled(ListPage.Entry object, boolean isCopied) {
+      copiedObjects += isCopied ? 1 : 0;
+      lagObjects = Math.max(0, lagObjects - 1);
+      lagBytes = Math.max(0, lagBytes - object.size());
+    }
+
+    synchronized void failed(String why) {
+      failedCopies++;
+      trouble = why;
+    }
+
+    synchronized void waiting() {
+      state = State.WAITING;
+      if (lagObjects == 0) {
+        oldestEpochMillis = 0; // else the next comparison finds which is the oldest now
+      }
+    }
+
+    synchronized void unreachable(String why) {
+      state = State.UNREACHABLE;
+      trouble = why;
+    }
+
+    synchronized MirrorStatus report() {
+      boolean isCopying = state == State.COPYING;
+      double seconds = Math.max(0.001, (System.nanoTime() - copyingSinceNanos) / NANOS);
+      MirrorStatus.Builder report =
+          MirrorStatus.newBuilder()
+              .setNode(node)
+              .setState(state)
+              .setCopied(Copied.newBuilder().setObjects(copiedObjects).setBytes(copiedBytes))
+              .setFailedCopies(failedCopies)
+              .setBytesPerSecond(isCopying ? (long) ((copiedBytes - copiedAtStart) / seconds) : 0)
+              .setComparedEpochMillis(comparedEpochMillis)
+              .setTrouble(trouble);
+      if (lagObjects >= 0) {
+        report.setLag(
+            Lag.newBuilder()
+                .setObjects(lagObjects)
+                .setBytes(lagBytes)
+                .setOldestEpochMillis(oldestEpochMillis));
+      }
+      return report.build();
+    }
   }
 }

@@ -1,10 +1,14 @@
 package io.blockring.mirror;
 
+import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.origin.ListPage;
+import io.blockring.client.origin.Origin;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -13,22 +17,24 @@ import org.jspecify.annotations.Nullable;
  * through the cluster, so that what a reader brought over the link is not brought again, and what
  * the replicator brings is there for readers.
  */
-public interface SourceReads {
+public record SourceReads(Origin origin, Namespace namespace, Namespace.Mount mount) {
+  private static final int PAGE = 1_000;
 
-  /** One page of all names in key order. */
-  ListPage list(@Nullable String startAfter, long deadlineNanos) throws OriginException;
+  ListPage list(@Nullable String startAfter, long deadlineNanos) throws OriginException {
+    return origin.list("", "", startAfter, PAGE, deadlineNanos);
+  }
 
-  /** The current version of a key. */
-  OpenObject open(String key, ReadScope scope) throws ReadException;
+  OpenObject open(String key, ReadScope scope) throws ReadException {
+    // Only asked for: its bytes come block by block, from wherever they are nearest.
+    return namespace.open(mount, key, Namespace.Intent.STAT, scope);
+  }
 
-  /** Fills the rest of the buffer with the bytes from {@code offset} on. */
   void read(OpenObject object, long offset, ByteBuffer target, ReadScope scope)
-      throws ReadException;
-
-  /**
-   * The MD5 of the current object in hex, where the source vouches for one.
-   *
-   * @return empty when it does not
-   */
-  String md5(String key, long deadlineNanos) throws OriginException;
+      throws ReadException {
+    try {
+      namespace.read(object, offset, target.remaining(), new ByteSink.IntoBuffer(target), scope);
+    } catch (IOException e) {
+      throw new IllegalStateException("a buffer never refuses bytes", e);
+    }
+  }
 }

@@ -8,6 +8,7 @@ import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.RetryBudget;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.mirror.OwnBucket.Blame;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What answers for a source region that cannot be asked: what a resolver knew, else what the copy
- * in the own bucket says of itself. Such an answer may be of a version that was replaced since the
- * source was last heard, so it is given for a limited time only; and that a key is gone it never
- * says.
+ * in the mirror's bucket says of itself. Such an answer may be of a version that was replaced since
+ * the source was last heard, so it is given for a limited time only; and that a key is gone it
+ * never says.
  */
 public final class StandIn {
   private final SourceRegion source;
@@ -52,7 +52,7 @@ public final class StandIn {
     return own != null;
   }
 
-  /** What the own bucket says of a key; null when nothing. */
+  /** What the mirror's bucket says of a key; null when nothing. */
   public @Nullable ObjectMetadata recorded(String key, long deadlineNanos) {
     return own == null ? null : own.recorded(key, deadlineNanos);
   }

@@ -51,6 +51,9 @@ final class FakeBucket implements Origin, Copies {
   /** Bytes after which the next body ends with a failure; -1: at its end. */
   int cutAfter = -1;
 
+  /** The MD5 that the bucket reports for every object; empty for none. */
+  volatile String md5 = "";
+
   private int versions;
 
   synchronized ObjectMetadata put(String key, byte[] bytes) {
@@ -189,7 +192,12 @@ final class FakeBucket implements Origin, Copies {
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {
-    return list(startAfter, maxKeys, deadlineNanos);
+    return list(startAfter, Math.min(3, maxKeys), deadlineNanos); // Tests cross page borders.
+  }
+
+  @Override
+  public String md5(String key, long deadlineNanos) {
+    return md5;
   }
 
   @Override

@@ -12,11 +12,13 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.origin.Origin;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
 import io.blockring.wire.v1.MirrorStatus;
-import java.nio.ByteBuffer;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,13 +39,13 @@ class ReplicatorTest {
   private final FakeBucket bucket = new FakeBucket();
   private final AtomicBoolean isRunner = new AtomicBoolean(true);
   private final List<MirrorStatus> told = new ArrayList<>();
-  private @Nullable String vouched;
+
   private final Reads reads = new Reads();
   private final Replicator replicator =
       new Replicator(
           "models",
           "gpu-01",
-          reads,
+          new SourceReads(source, reads, reads.mount),
           bucket.copies(),
           new Replicator.Limits(
               1L << 40, Duration.ofDays(1), Duration.ZERO, Duration.ofSeconds(10)),
@@ -133,7 +135,7 @@ class ReplicatorTest {
   @Test
   void keeps_no_copy_whose_md5_is_not_the_sources() throws Exception {
     ObjectMetadata metadata = source.put("k", bytes(10, 1));
-    vouched = metadata.etag().replace("\"", "");
+    source.md5 = metadata.etag().replace("\"", "");
     replicator.run();
     assertThat(bucket.objects).isEmpty();
     assertThat(replicator.report().getTrouble()).contains("MD5");
@@ -223,7 +225,7 @@ class ReplicatorTest {
   }
 
   /** The source itself, without a cluster between. */
-  private final class Reads implements SourceReads {
+  private final class Reads implements Namespace {
     private final Namespace.Mount mount =
         new Namespace.Mount("models", MountId.of("s3://far/", "", 1 << 20, "auto"), 1 << 20);
 
@@ -234,12 +236,18 @@ class ReplicatorTest {
     private volatile long size = -1;
 
     @Override
-    public ListPage list(@Nullable String startAfter, long deadlineNanos) throws OriginException {
-      return source.list(startAfter, 3, deadlineNanos);
+    public List<Mount> mounts() {
+      return List.of(mount);
     }
 
     @Override
-    public OpenObject open(String key, ReadScope scope) throws ReadException {
+    public Mount mount(String name) {
+      return mount;
+    }
+
+    @Override
+    public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+        throws ReadException {
       try {
         ObjectMetadata found = source.head(key, scope.deadlineNanos());
         Identity identity = Objects.requireNonNull(found.identity());
@@ -265,8 +273,9 @@ class ReplicatorTest {
     }
 
     @Override
-    public void read(OpenObject object, long offset, ByteBuffer target, ReadScope scope)
-        throws ReadException {
+    public TierName read(
+        OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
+        throws ReadException, IOException {
       Version version = Objects.requireNonNull(object.version());
       try (Origin.Body body =
           source.getRange(
@@ -274,19 +283,23 @@ class ReplicatorTest {
               version.identity(),
               object.size(),
               offset,
-              target.remaining(),
+              (int) length,
               scope.deadlineNanos())) {
-        while (target.hasRemaining()) {
-          body.read(target);
+        while (length > 0) {
+          int count = body.read(sink.claim((int) length));
+          sink.commit(count, TierName.SOURCE_REGION);
+          length -= count;
         }
+        return TierName.SOURCE_REGION;
       } catch (OriginException e) {
         throw new ReadException(ReadException.Kind.UNAVAILABLE, "" + e.getMessage());
       }
     }
 
     @Override
-    public String md5(String key, long deadlineNanos) {
-      return vouched == null ? "" : vouched;
+    public ListPage list(
+        Mount mount, String prefix, String delimiter, String after, int maxKeys, ReadScope scope) {
+      throw new AssertionError("names must come from the source itself");
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.blockring.client.credentials;
 
-/** What a block or control port asks of whoever connects: the other side of the credentials. */
+/** What a block or control port asks of a caller: the other side of the credentials. */
 public sealed interface PeerAdmission {
 
   /** Nothing. */

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * What block and control ports want to see before they answer. Whoever has it is fully trusted by
- * the cluster: it reads every mount, and speaks for a node if it wants to.
+ * What block and control ports want to see before they answer. A process that has it is fully
+ * trusted by the cluster: it reads every mount, and speaks for a node if it wants to.
  */
 public sealed interface PeerCredentials {
 

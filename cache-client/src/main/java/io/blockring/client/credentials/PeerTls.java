@@ -55,7 +55,7 @@ public final class PeerTls {
     return authority;
   }
 
-  /** The accepting side: whoever shows no certificate of the authority gets no further. */
+  /** The accepting side: a caller that shows no certificate of the authority gets no further. */
   public SSLEngine serverEngine() {
     SSLEngine engine = context.createSSLEngine();
     SSLParameters parameters = engine.getSSLParameters();

@@ -98,7 +98,7 @@ final class PemFile {
         return;
       }
     } catch (GeneralSecurityException e) {
-      // No pair, said below.
+      // No pair, reported below.
     }
     throw new IOException(certificate + " is not the certificate of the key in " + key);
   }

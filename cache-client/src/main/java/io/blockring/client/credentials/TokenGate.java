@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks tokens that peers send. A token that was good is remembered, so that checking it again is
- * a look-up. Who is refused is not told why; the log is, at most once a minute. A token may be
- * replayed by whoever sees it for as long as it is good. Safe for many threads.
+ * a look-up. A refused caller gets no reason; the log gets it, at most once a minute. A token may
+ * be replayed by anyone who sees it for as long as it is good. Safe for many threads.
  */
 public final class TokenGate {
   /** How far two clocks may differ, either way, and how long a token is good. */
@@ -44,7 +44,7 @@ public final class TokenGate {
   }
 
   /**
-   * Whether whoever sent this holds the secret.
+   * Whether the sender of this token holds the secret.
    *
    * @param token null when there was none
    * @param from who sent it, for the log only

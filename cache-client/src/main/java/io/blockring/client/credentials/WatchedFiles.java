@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A value made of files, made again when one of them has changed: whoever rotates a secret replaces
- * the file and nothing else. Files that cannot be used any more leave the value as it was, with a
- * warning, and are read again at every look until they can: what was wrong may be nothing that the
- * files themselves tell. They are looked at once a second, on a virtual thread of their own which
- * ends when nobody has this any more; who asks for the value never waits for a disk. Safe for many
- * threads.
+ * A value made of files, made again when one of them has changed: an operator who rotates a secret
+ * replaces the file and nothing else. Files that cannot be used any more leave the value as it was,
+ * with a warning, and are read again at every look until they can: what was wrong may be nothing
+ * that the files themselves show the change. They are looked at once a second, on a virtual thread
+ * of their own which ends when nobody has this any more; who asks for the value never waits for a
+ * disk. Safe for many threads.
  */
 public final class WatchedFiles<T> implements Supplier<T> {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
@@ -36,7 +36,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
   private String stamps; // of what is in use or was tried last; guarded by this
   private @Nullable String problem; // why that is not in use, null when it is; guarded by this
 
-  /** Looks only when it is told to. */
+  /** Looks only on request. */
   WatchedFiles(List<Path> files, Reader<T> reader) throws IOException {
     this.files = List.copyOf(files);
     this.reader = reader;
@@ -47,7 +47,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
   /**
    * Reads for the first time.
    *
-   * @throws IOException when that fails: nothing can stand in for it yet
+   * @throws IOException when that fails: there is no earlier value yet
    */
   public static <T> WatchedFiles<T> open(List<Path> files, Reader<T> reader) throws IOException {
     WatchedFiles<T> watched = new WatchedFiles<>(files, reader);
@@ -95,7 +95,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
       problem = null;
       LOG.info("{} changed and is in use", files);
     } catch (IOException | RuntimeException e) {
-      // What else than IOException is thrown may tell what is in the files.
+      // Any exception but an IOException may reveal what is in the files.
       String found = e instanceof IOException ? "" + e.getMessage() : e.getClass().getName();
       if (!found.equals(problem)) {
         LOG.warn("{} changed and cannot be used, what it held stays: {}", files, found);

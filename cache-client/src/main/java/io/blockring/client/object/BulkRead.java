@@ -25,7 +25,7 @@ final class BulkRead {
   }
 
   private final Piece piece;
-  private final Semaphore turns;
+  private final Semaphore permits;
   // Guarded by this.
   private @Nullable ReadException failure;
   private TierName deepest = TierName.MEMORY;
@@ -33,7 +33,7 @@ final class BulkRead {
 
   BulkRead(Piece piece, int parallel) {
     this.piece = piece;
-    this.turns = new Semaphore(parallel);
+    this.permits = new Semaphore(parallel);
   }
 
   /**
@@ -60,7 +60,7 @@ final class BulkRead {
   }
 
   private void one(BlockRange range, ByteBuffer place) {
-    turns.acquireUninterruptibly();
+    permits.acquireUninterruptibly();
     try {
       if (!isStopped) {
         succeed(piece.read(range, new Place(place)));
@@ -72,7 +72,7 @@ final class BulkRead {
           new ReadException(
               ReadException.Kind.UNAVAILABLE, range + ": " + e.getMessage(), Duration.ZERO, e));
     } finally {
-      turns.release();
+      permits.release();
     }
   }
 

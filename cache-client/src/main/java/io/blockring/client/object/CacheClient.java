@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a Blockring cluster from a Java process: the same read path, checks and deadlines that
- * nodes use among themselves. Looks in local memory, then asks a block's owner, then the next in
- * line; never the bucket.
+ * nodes use among themselves. Looks in local memory, then asks a block's owner, then the next
+ * candidate; never the bucket.
  *
  * <pre>{@code
  * try (CacheClient cache = CacheClient.connect(CacheClientSettings.of(new ControlAddress("gpu-01", 7072)))) {

@@ -13,20 +13,27 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Reads any bytes of one version through a read path: cuts them into blocks, reads ahead where a
- * reader goes from block to block, in one read or in many, waits when the cluster or the bucket
- * asks for patience, and turns the read path's answers into what readers catch.
+ * reader goes from block to block, in one read or in many, waits when the cluster or the bucket is
+ * busy, and turns the read path's answers into what readers catch.
  */
 public final class ObjectReads {
   /** Blocks fetched ahead of readers at once, for them all. */
   private static final int MOST_FETCHED_AHEAD = 16;
+
+  private static final int MOST_ATTEMPTS = 10;
+  private static final long FIRST_PAUSE_MILLIS = 25;
+  private static final long LONGEST_PAUSE_MILLIS = 1_000;
+  private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   private final BlockSource readPath;
   private final ByteBudget budget;
@@ -108,8 +115,8 @@ public final class ObjectReads {
   }
 
   /**
-   * A reader who comes back for the bytes behind these shall not find each block cold. The first
-   * byte of a block is asked for: whoever owns it brings in all of it, and nothing is kept here.
+   * A reader who comes back for the bytes behind this range should not find each block cold. The
+   * first byte of a block is asked for: its owner brings in all of it, and nothing is kept here.
    */
   private void fetchAhead(Version version, long offset, long length, ReadScope scope) {
     if (length == 0 || scope.trafficClass() != TrafficClass.READ) {
@@ -169,7 +176,7 @@ public final class ObjectReads {
       if (sink.delivered() - before == range.length()) {
         return;
       }
-      Patience.await(attempt, range, answer, scope);
+      pauseOrThrow(attempt, range, answer, scope);
     }
   }
 
@@ -188,5 +195,71 @@ public final class ObjectReads {
       at += count;
     }
     return ranges;
+  }
+
+  /**
+   * Returns when it is time to ask again.
+   *
+   * @param attempt that got the answer, counted from 1
+   * @throws ReadException the answer, when another attempt would not help or not be in time
+   */
+  private static void pauseOrThrow(int attempt, BlockRange range, Answer answer, ReadScope scope)
+      throws ReadException {
+    ReadException refusal = refusal(range, answer);
+    long pause = pauseMillis(attempt, refusal);
+    if (attempt == MOST_ATTEMPTS || pause < 0 || pause >= scope.remainingMillis()) {
+      throw refusal;
+    }
+    try {
+      Thread.sleep(pause);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw refusal;
+    }
+  }
+
+  /** How long to wait before asking again; negative when that would not help. */
+  private static long pauseMillis(int attempt, ReadException refusal) {
+    if (refusal.kind() != ReadException.Kind.BUSY
+        && refusal.kind() != ReadException.Kind.THROTTLED) {
+      return -1;
+    }
+    if (refusal.retryAfter().compareTo(LONGEST_WAIT) > 0) {
+      return -1; // The day's budget is spent, or the bucket is closed for a while.
+    }
+    long most = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << attempt);
+    return Math.max(
+        Math.min(refusal.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS),
+        ThreadLocalRandom.current().nextLong(most));
+  }
+
+  /** What readers catch. */
+  private static ReadException refusal(BlockRange range, Answer answer) {
+    return switch (answer) {
+      case Answer.Complete complete ->
+          unavailable(range + ": a tier reported success but sent too few bytes");
+      case Answer.Absent absent -> unavailable(range + ": " + absent.reason());
+      case Answer.Failed failed -> unavailable(failed.reason());
+      case Answer.Changed changed ->
+          new ReadException(ReadException.Kind.CHANGED, range + " is gone: " + changed.reason());
+      case Answer.Busy busy ->
+          new ReadException(
+              ReadException.Kind.BUSY, range + ": " + busy.reason(), busy.retryAfter(), null);
+      case Answer.OriginTrouble trouble ->
+          new ReadException(
+              switch (trouble.kind()) {
+                case DENIED -> ReadException.Kind.DENIED;
+                case THROTTLED -> ReadException.Kind.THROTTLED;
+                case NOT_FOUND, CHANGED -> ReadException.Kind.CHANGED;
+                case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;
+              },
+              range + ": " + trouble.reason(),
+              trouble.retryAfter(),
+              null);
+    };
+  }
+
+  private static ReadException unavailable(String reason) {
+    return new ReadException(ReadException.Kind.UNAVAILABLE, reason);
   }
 }

@@ -22,7 +22,7 @@ final class ReadAhead implements AutoCloseable {
   private final BlockRange range;
   private final ByteBudget.Loan loan;
   private final ArrivingBlock arriving;
-  private final AtomicInteger holders = new AtomicInteger(2);
+  private final AtomicInteger references = new AtomicInteger(2);
   private volatile boolean isAbandoned;
 
   private ReadAhead(BlockRange range, ByteBudget.Loan loan) {
@@ -78,7 +78,7 @@ final class ReadAhead implements AutoCloseable {
   }
 
   private void letGo() {
-    if (holders.decrementAndGet() == 0) {
+    if (references.decrementAndGet() == 0) {
       loan.close();
     }
   }

@@ -7,8 +7,8 @@ import java.util.Map;
 
 /**
  * Readers that go through an object in separate reads, each from where the one before ended:
- * recognised by that alone, whoever asks and over whichever connection. Says which blocks such a
- * reader comes to next. Safe for many threads.
+ * recognised by that alone, on any connection. Says which blocks such a reader comes to next. Safe
+ * for many threads.
  */
 final class SequentialReads {
   /** Places where reads ended that are remembered; random reads push each other out. */

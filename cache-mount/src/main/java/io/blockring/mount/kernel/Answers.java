@@ -29,7 +29,7 @@ public final class Answers {
    * @param largestRead bytes of one read request
    * @param background how many reads ahead the kernel may have under way
    */
-  static ByteBuffer init(Request.Init asked, int largestRead, int readAhead, int background) {
+  static ByteBuffer init(FuseRequest.Init asked, int largestRead, int readAhead, int background) {
     long flags = Protocol.WANTED & asked.flags();
     return buffer(64)
         .putInt(Protocol.MAJOR)
@@ -51,7 +51,7 @@ public final class Answers {
     return put(buffer(ENTRY_BYTES), entry).flip();
   }
 
-  /** To LOOKUP of a name that is not there: the kernel may believe it for so long. */
+  /** To LOOKUP of a name that is not there: the kernel may believe it for this time. */
   public static ByteBuffer noEntry(Duration valid) {
     return buffer(ENTRY_BYTES).putLong(16, valid.toSeconds()).putInt(32, valid.toNanosPart());
   }
@@ -73,9 +73,16 @@ public final class Answers {
     return buffer(16).putLong(handle).clear();
   }
 
-  /** To STATFS: a file system without limits that matter, and without free space. */
+  /**
+   * To STATFS. A bucket has no size, but {@code df} hides a file system of 0 blocks, and monitoring
+   * agents raise an alarm for a full one. So the answer is 1 PiB, all of it free.
+   */
   public static ByteBuffer fileSystem() {
-    return buffer(80).putInt(40, CACHE_PAGE).putInt(44, LONGEST_NAME).putInt(48, CACHE_PAGE);
+    long blocks = (1L << 50) / CACHE_PAGE;
+    ByteBuffer out = buffer(80);
+    out.putLong(blocks).putLong(blocks).putLong(blocks); // total, free, available
+    out.putLong(blocks).putLong(blocks); // inodes: total, free
+    return out.putInt(CACHE_PAGE).putInt(LONGEST_NAME).putInt(CACHE_PAGE).clear();
   }
 
   /** Collects an answer to READDIR or READDIRPLUS. */
@@ -83,7 +90,7 @@ public final class Answers {
     private final ByteBuffer out;
     private final boolean isWithEntries;
 
-    public Names(Request.ReadDirectory asked) {
+    public Names(FuseRequest.ReadDirectory asked) {
       this.out = buffer(asked.size());
       this.isWithEntries = asked.isWithEntries();
     }
@@ -97,7 +104,7 @@ public final class Answers {
      * Adds a name.
      *
      * @param cookie where a later request goes on after this name
-     * @param entry its id is 0 unless the kernel shall know the inode by this answer
+     * @param entry its id is 0 unless the kernel should know the inode by this answer
      */
     public void add(String name, long cookie, Attributes.Entry entry) {
       byte[] text = name.getBytes(StandardCharsets.UTF_8);

@@ -50,7 +50,7 @@ public final class FuseDevice implements KernelChannel {
     Libc.mount(
         source,
         target,
-        MountTable.TYPE,
+        MountPoint.TYPE,
         Libc.MS_RDONLY | Libc.MS_NOSUID | Libc.MS_NODEV,
         "fd="
             + fd
@@ -68,8 +68,8 @@ public final class FuseDevice implements KernelChannel {
    * @param background how many reads ahead may be under way
    */
   public void handshake(int largestRead, int readAhead, int background) throws IOException {
-    Request first = receive();
-    if (!(first instanceof Request.Init init)) {
+    FuseRequest first = receive();
+    if (!(first instanceof FuseRequest.Init init)) {
       throw new IOException("the kernel's first request is " + first + ", not INIT");
     }
     if (init.major() != Protocol.MAJOR || init.minor() < Protocol.OLDEST_MINOR) {
@@ -88,7 +88,7 @@ public final class FuseDevice implements KernelChannel {
   }
 
   @Override
-  public @Nullable Request receive() throws IOException {
+  public @Nullable FuseRequest receive() throws IOException {
     while (true) {
       try {
         Libc.read(fd, request);

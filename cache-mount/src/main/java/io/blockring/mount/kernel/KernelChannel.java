@@ -15,7 +15,7 @@ public interface KernelChannel extends AutoCloseable {
    *
    * @return null when the file system is unmounted
    */
-  @Nullable Request receive() throws IOException;
+  @Nullable FuseRequest receive() throws IOException;
 
   /**
    * Answers with what remains of these buffers, one after the other.

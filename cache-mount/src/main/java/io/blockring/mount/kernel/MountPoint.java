@@ -4,13 +4,30 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A directory that something of ours is or may be mounted on. */
 public final class MountPoint {
   private static final Duration PROBE = Duration.ofSeconds(5);
+
+  /** The file system type of all Blockring mounts. */
+  static final String TYPE = "fuse.blockring";
+
+  /**
+   * One mount.
+   *
+   * @param device {@code major:minor}
+   * @param source what was mounted, as {@code blockring:/models}
+   */
+  public record Mounted(String device, String target, String type, String source) {
+    public boolean isOurs() {
+      return type.equals(TYPE);
+    }
+  }
 
   /** What a probe finds. */
   public enum State {
@@ -35,7 +52,7 @@ public final class MountPoint {
 
   /** Asks whether what is mounted there lives; takes at most 5 s. */
   public State probe() throws IOException, InterruptedException {
-    MountTable.Mounted mounted = MountTable.at(target);
+    Mounted mounted = mounted();
     if (mounted == null || !mounted.isOurs()) {
       return State.FREE;
     }
@@ -72,7 +89,7 @@ public final class MountPoint {
    * @throws IOException when it may not be set here
    */
   public void setReadAhead(int bytes) throws IOException {
-    MountTable.Mounted mounted = MountTable.at(target);
+    Mounted mounted = mounted();
     if (mounted == null) {
       throw new IOException("nothing is mounted at " + target);
     }
@@ -83,5 +100,40 @@ public final class MountPoint {
   /** Frees this process of the terminal it was started from. */
   public static void leaveTerminal() throws SystemCallException {
     Libc.setsid();
+  }
+
+  /** What is mounted at exactly this directory; the topmost of several. */
+  public @Nullable Mounted mounted() throws IOException {
+    return at(Files.readAllLines(Path.of("/proc/self/mountinfo")), target.toString());
+  }
+
+  static @Nullable Mounted at(List<String> table, String target) {
+    Mounted last = null;
+    for (String line : table) {
+      Mounted mounted = parse(line);
+      if (mounted.target().equals(target)) {
+        last = mounted;
+      }
+    }
+    return last;
+  }
+
+  /** See proc(5): the fields after the hyphen come after a varying number of optional ones. */
+  private static Mounted parse(String line) {
+    String[] fields = line.split(" ", -1);
+    int hyphen = 6;
+    while (!fields[hyphen].equals("-")) {
+      hyphen++;
+    }
+    return new Mounted(
+        fields[2], unescape(fields[4]), fields[hyphen + 1], unescape(fields[hyphen + 2]));
+  }
+
+  private static String unescape(String field) {
+    return field
+        .replace("\\040", " ")
+        .replace("\\011", "\t")
+        .replace("\\012", "\n")
+        .replace("\\134", "\\");
   }
 }

@@ -47,15 +47,15 @@ final class RequestReader {
    *
    * @throws IllegalArgumentException when it is shorter than it must be
    */
-  static Request read(ByteBuffer message) {
+  static FuseRequest read(ByteBuffer message) {
     ByteBuffer in = message.duplicate().order(ByteOrder.nativeOrder());
     if (in.remaining() < HEADER_BYTES || in.getInt(in.position()) != in.remaining()) {
       throw new IllegalArgumentException(
           "a FUSE message of " + in.remaining() + " bytes is shorter than it says");
     }
     int at = in.position();
-    Request.Header header =
-        new Request.Header(
+    FuseRequest.Header header =
+        new FuseRequest.Header(
             in.getInt(at + 4), in.getLong(at + 8), in.getLong(at + 16), in.getInt(at + 32));
     in.position(at + HEADER_BYTES);
     ByteBuffer body = in.slice().order(ByteOrder.nativeOrder());
@@ -67,50 +67,50 @@ final class RequestReader {
     }
   }
 
-  private static Request body(Request.Header header, ByteBuffer body) {
+  private static FuseRequest body(FuseRequest.Header header, ByteBuffer body) {
     int opcode = header.opcode();
     return switch (opcode) {
       case INIT -> init(header, body);
-      case LOOKUP -> new Request.Lookup(header, name(body));
+      case LOOKUP -> new FuseRequest.Lookup(header, name(body));
       case FORGET ->
-          new Request.Forget(
-              header, List.of(new Request.Forgotten(header.inode(), body.getLong(0))));
-      case BATCH_FORGET -> new Request.Forget(header, forgotten(body));
-      case GETATTR -> new Request.GetAttributes(header);
-      case OPEN -> new Request.Open(header, body.getInt(0));
-      case READ -> new Request.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
-      case RELEASE -> new Request.Release(header, body.getLong(0));
-      case OPENDIR -> new Request.OpenDirectory(header);
+          new FuseRequest.Forget(
+              header, List.of(new FuseRequest.Forgotten(header.inode(), body.getLong(0))));
+      case BATCH_FORGET -> new FuseRequest.Forget(header, forgotten(body));
+      case GETATTR -> new FuseRequest.GetAttributes(header);
+      case OPEN -> new FuseRequest.Open(header, body.getInt(0));
+      case READ -> new FuseRequest.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
+      case RELEASE -> new FuseRequest.Release(header, body.getLong(0));
+      case OPENDIR -> new FuseRequest.OpenDirectory(header);
       case READDIR, READDIRPLUS ->
-          new Request.ReadDirectory(
+          new FuseRequest.ReadDirectory(
               header, body.getLong(0), body.getLong(8), body.getInt(16), opcode == READDIRPLUS);
-      case RELEASEDIR -> new Request.ReleaseDirectory(header, body.getLong(0));
-      case STATFS -> new Request.StatFs(header);
-      case INTERRUPT -> new Request.Interrupt(header, body.getLong(0));
-      case DESTROY -> new Request.Destroy(header);
-      case SETATTR, WRITE -> new Request.Change(header);
-      case IOCTL -> new Request.DeviceControl(header);
-      case READLINK -> new Request.ReadLink(header);
+      case RELEASEDIR -> new FuseRequest.ReleaseDirectory(header, body.getLong(0));
+      case STATFS -> new FuseRequest.StatFs(header);
+      case INTERRUPT -> new FuseRequest.Interrupt(header, body.getLong(0));
+      case DESTROY -> new FuseRequest.Destroy(header);
+      case SETATTR, WRITE -> new FuseRequest.Change(header);
+      case IOCTL -> new FuseRequest.DeviceControl(header);
+      case READLINK -> new FuseRequest.ReadLink(header);
       default ->
           OTHER_CHANGES.contains(opcode)
-              ? new Request.Change(header)
-              : new Request.LeftToKernel(header);
+              ? new FuseRequest.Change(header)
+              : new FuseRequest.LeftToKernel(header);
     };
   }
 
-  private static Request.Init init(Request.Header header, ByteBuffer body) {
+  private static FuseRequest.Init init(FuseRequest.Header header, ByteBuffer body) {
     long flags = Integer.toUnsignedLong(body.getInt(12));
     if ((flags & Protocol.INIT_EXT) != 0 && body.limit() >= 20) {
       flags |= Integer.toUnsignedLong(body.getInt(16)) << 32;
     }
-    return new Request.Init(header, body.getInt(0), body.getInt(4), body.getInt(8), flags);
+    return new FuseRequest.Init(header, body.getInt(0), body.getInt(4), body.getInt(8), flags);
   }
 
-  private static List<Request.Forgotten> forgotten(ByteBuffer body) {
+  private static List<FuseRequest.Forgotten> forgotten(ByteBuffer body) {
     int count = body.getInt(0);
-    List<Request.Forgotten> inodes = new ArrayList<>();
+    List<FuseRequest.Forgotten> inodes = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      inodes.add(new Request.Forgotten(body.getLong(8 + 16 * i), body.getLong(16 + 16 * i)));
+      inodes.add(new FuseRequest.Forgotten(body.getLong(8 + 16 * i), body.getLong(16 + 16 * i)));
     }
     return inodes;
   }

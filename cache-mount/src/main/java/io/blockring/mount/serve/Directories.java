@@ -48,9 +48,9 @@ final class Directories {
    * @return null when there is none
    */
   Children.@Nullable Child find(Inode.Directory parent, @Nullable String name, ReadScope scope)
-      throws Refusal {
+      throws ErrnoException {
     if (name != null && Children.isTooLong(name)) {
-      throw new Refusal(Errno.ENAMETOOLONG, "a name has at most 255 bytes");
+      throw new ErrnoException(Errno.ENAMETOOLONG, "a name has at most 255 bytes");
     }
     if (name == null || !Children.isPossible(name)) {
       return null;
@@ -63,7 +63,7 @@ final class Directories {
   }
 
   /** A stream of all names. */
-  DirectoryStream stream(Inode.Directory directory) throws Refusal {
+  DirectoryStream stream(Inode.Directory directory) throws ErrnoException {
     if (directory.isListOfMounts()) {
       List<Children.Child> mounts =
           cluster.mounts().stream().map(mount -> new Children.Child(mount.name(), null)).toList();
@@ -76,9 +76,10 @@ final class Directories {
   }
 
   /** One page of what is right below a directory. */
-  ListPage page(Inode.Directory directory, String startAfter, ReadScope scope) throws Refusal {
+  ListPage page(Inode.Directory directory, String startAfter, ReadScope scope)
+      throws ErrnoException {
     Namespace.Mount mount = mount(directory.mount());
-    return Patience.ask(
+    return ErrnoException.retrying(
         scope, () -> cluster.list(mount, directory.prefix(), "/", startAfter, 1_000, scope));
   }
 
@@ -96,29 +97,31 @@ final class Directories {
   }
 
   /** The mount as it is now; one that was taken away leaves stale directories behind. */
-  Namespace.Mount mount(String name) throws Refusal {
+  Namespace.Mount mount(String name) throws ErrnoException {
     Namespace.Mount mount = cluster.mount(name);
     if (mount == null) {
-      throw new Refusal(Errno.ESTALE, "/" + name + " is no mount any more");
+      throw new ErrnoException(Errno.ESTALE, "/" + name + " is no mount any more");
     }
     return mount;
   }
 
   /** A key first, then keys below it: the same rule as {@code Children} has for listings. */
   private Children.@Nullable Child ask(Inode.Directory parent, String name, ReadScope scope)
-      throws Refusal {
+      throws ErrnoException {
     Namespace.Mount mount = mount(parent.mount());
     String key = parent.prefix() + name;
     try {
       OpenObject found =
-          Patience.ask(scope, () -> cluster.open(mount, key, Namespace.Intent.STAT, scope));
+          ErrnoException.retrying(
+              scope, () -> cluster.open(mount, key, Namespace.Intent.STAT, scope));
       return new Children.Child(name, Stamp.of(found));
-    } catch (Refusal e) {
+    } catch (ErrnoException e) {
       if (e.errno() != Errno.ENOENT) {
         throw e;
       }
     }
-    ListPage below = Patience.ask(scope, () -> cluster.list(mount, key + "/", "", "", 1, scope));
+    ListPage below =
+        ErrnoException.retrying(scope, () -> cluster.list(mount, key + "/", "", "", 1, scope));
     return below.entries().isEmpty() ? null : new Children.Child(name, null);
   }
 }

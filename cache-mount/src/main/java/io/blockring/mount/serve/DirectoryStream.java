@@ -41,7 +41,7 @@ final class DirectoryStream {
   }
 
   /** Returns null after the last. */
-  Children.@Nullable Child get(long number, ReadScope scope) throws Refusal {
+  Children.@Nullable Child get(long number, ReadScope scope) throws ErrnoException {
     if (number < pageStart) {
       rewind();
     }
@@ -65,7 +65,7 @@ final class DirectoryStream {
     }
   }
 
-  private void next(ReadScope scope) throws Refusal {
+  private void next(ReadScope scope) throws ErrnoException {
     if (source == null || directory == null || rules == null) {
       isLastPage = true;
       return;

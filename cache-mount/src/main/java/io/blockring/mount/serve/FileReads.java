@@ -3,7 +3,8 @@ package io.blockring.mount.serve;
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.read.ReadScope;
-import io.blockring.mount.kernel.Request;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,12 +34,12 @@ final class FileReads {
   }
 
   /** Answers with the bytes, fewer only at the end of the file. */
-  void read(OpenFile file, Request.Read asked, Exchange exchange, ReadScope scope)
-      throws Refusal, IOException {
+  void read(OpenFile file, FuseRequest.Read asked, PendingRequest pending, ReadScope scope)
+      throws ErrnoException, IOException {
     OpenObject object = file.object();
     int count = (int) Math.min(asked.size(), Math.max(0, object.size() - asked.offset()));
     if (count <= 0) {
-      exchange.answer(ByteBuffer.allocate(0));
+      pending.answer(ByteBuffer.allocate(0));
       return;
     }
     long ahead = file.note(asked.offset(), count, aheadBytes);
@@ -51,7 +52,7 @@ final class FileReads {
       for (int i = 0; i < pieces.size(); i++) {
         pieces.set(i, arrived(object, pieces.get(i), scope));
       }
-      exchange.answer(pieces.stream().map(Piece::bytes).toArray(ByteBuffer[]::new));
+      pending.answer(pieces.stream().map(Piece::bytes).toArray(ByteBuffer[]::new));
       for (Piece piece : pieces) {
         if (piece.window().isTakenAfter(piece.count())) {
           windows.drop(object, piece.window());
@@ -65,7 +66,7 @@ final class FileReads {
   /** Finds or starts a held window for each part of the range. */
   private void collect(
       OpenObject object, long offset, int count, long ahead, List<Piece> pieces, ReadScope scope)
-      throws Refusal {
+      throws ErrnoException {
     int size = Windows.bytes(Objects.requireNonNull(object.version()));
     long end = offset + count;
     for (long at = offset; at < end; ) {
@@ -98,11 +99,11 @@ final class FileReads {
   }
 
   /** Waits for a piece; one that was fetched for others and failed is asked for once more. */
-  private Piece arrived(OpenObject object, Piece piece, ReadScope scope) throws Refusal {
+  private Piece arrived(OpenObject object, Piece piece, ReadScope scope) throws ErrnoException {
     try {
       piece.window().await(piece.offset(), piece.count(), scope);
       return piece;
-    } catch (Refusal e) {
+    } catch (ErrnoException e) {
       windows.drop(object, piece.window());
       if (scope.isExpired()) {
         throw e;
@@ -111,7 +112,7 @@ final class FileReads {
     Window own = windows.alone(object, piece.offset(), piece.count(), scope);
     try {
       own.fetch(cluster, scope);
-    } catch (Refusal e) {
+    } catch (ErrnoException e) {
       own.letGo();
       throw e;
     }

@@ -6,7 +6,8 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Answers;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
-import io.blockring.mount.kernel.Request;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
@@ -28,7 +29,7 @@ public final class FileSystem {
   private static final Duration FOR_GOOD = Duration.ofDays(1);
 
   private final Namespace cluster;
-  private final ServeSettings settings;
+  private final Options settings;
   private final Answers answers;
   private final InodeTable inodes;
   private final Directories directories;
@@ -39,7 +40,7 @@ public final class FileSystem {
 
   private record OpenDirectory(Inode.Directory inode, DirectoryStream names) {}
 
-  public FileSystem(Namespace cluster, ServeSettings settings) {
+  public FileSystem(Namespace cluster, Options settings) {
     this.cluster = cluster;
     this.settings = settings;
     this.answers = new Answers(settings.userId(), settings.groupId());
@@ -50,22 +51,26 @@ public final class FileSystem {
   }
 
   /** Whether it is answered without asking anyone. */
-  static boolean isQuick(Request request) {
+  static boolean isQuick(FuseRequest request) {
     return switch (request) {
-      case Request.Lookup _, Request.Open _, Request.Read _, Request.ReadDirectory _ -> false;
-      case Request.Init _,
-          Request.Forget _,
-          Request.GetAttributes _,
-          Request.Release _,
-          Request.OpenDirectory _,
-          Request.ReleaseDirectory _,
-          Request.StatFs _,
-          Request.Interrupt _,
-          Request.Destroy _,
-          Request.Change _,
-          Request.DeviceControl _,
-          Request.ReadLink _,
-          Request.LeftToKernel _ ->
+      case FuseRequest.Lookup _,
+          FuseRequest.Open _,
+          FuseRequest.Read _,
+          FuseRequest.ReadDirectory _ ->
+          false;
+      case FuseRequest.Init _,
+          FuseRequest.Forget _,
+          FuseRequest.GetAttributes _,
+          FuseRequest.Release _,
+          FuseRequest.OpenDirectory _,
+          FuseRequest.ReleaseDirectory _,
+          FuseRequest.StatFs _,
+          FuseRequest.Interrupt _,
+          FuseRequest.Destroy _,
+          FuseRequest.Change _,
+          FuseRequest.DeviceControl _,
+          FuseRequest.ReadLink _,
+          FuseRequest.LeftToKernel _ ->
           true;
     };
   }
@@ -73,63 +78,65 @@ public final class FileSystem {
   /**
    * Answers one request.
    *
-   * @throws Refusal what it is to be answered with instead
+   * @throws ErrnoException what it is to be answered with instead
    */
-  void handle(Exchange exchange) throws Refusal, IOException {
-    switch (exchange.request()) {
-      case Request.Lookup asked -> lookUp(asked, exchange);
-      case Request.Forget forgotten ->
+  void handle(PendingRequest pending) throws ErrnoException, IOException {
+    switch (pending.request()) {
+      case FuseRequest.Lookup asked -> lookUp(asked, pending);
+      case FuseRequest.Forget forgotten ->
           forgotten.inodes().forEach(one -> inodes.forget(one.inode(), one.lookups()));
-      case Request.GetAttributes asked ->
-          exchange.answer(answers.attributes(inode(asked).attributes(), FOR_GOOD));
-      case Request.Open asked -> open(asked, exchange);
-      case Request.Read asked -> read(asked, exchange);
-      case Request.Release asked -> {
+      case FuseRequest.GetAttributes asked ->
+          pending.answer(answers.attributes(inode(asked).attributes(), FOR_GOOD));
+      case FuseRequest.Open asked -> open(asked, pending);
+      case FuseRequest.Read asked -> read(asked, pending);
+      case FuseRequest.Release asked -> {
         files.remove(asked.handle());
-        exchange.answer();
+        pending.answer();
       }
-      case Request.OpenDirectory asked -> openDirectory(asked, exchange);
-      case Request.ReadDirectory asked -> readDirectory(asked, exchange);
-      case Request.ReleaseDirectory asked -> {
+      case FuseRequest.OpenDirectory asked -> openDirectory(asked, pending);
+      case FuseRequest.ReadDirectory asked -> readDirectory(asked, pending);
+      case FuseRequest.ReleaseDirectory asked -> {
         streams.remove(asked.handle());
-        exchange.answer();
+        pending.answer();
       }
-      case Request.StatFs _ -> exchange.answer(Answers.fileSystem());
-      case Request.Destroy _ -> exchange.answer();
-      case Request.Change _ -> exchange.refuse(Errno.EROFS);
-      case Request.DeviceControl _ -> exchange.refuse(Errno.ENOTTY);
-      case Request.ReadLink _ -> exchange.refuse(Errno.EINVAL);
-      case Request.Init _, Request.Interrupt _, Request.LeftToKernel _ ->
-          exchange.refuse(Errno.ENOSYS);
+      case FuseRequest.StatFs _ -> pending.answer(Answers.fileSystem());
+      case FuseRequest.Destroy _ -> pending.answer();
+      case FuseRequest.Change _ -> pending.refuse(Errno.EROFS);
+      case FuseRequest.DeviceControl _ -> pending.refuse(Errno.ENOTTY);
+      case FuseRequest.ReadLink _ -> pending.refuse(Errno.EINVAL);
+      case FuseRequest.Init _, FuseRequest.Interrupt _, FuseRequest.LeftToKernel _ ->
+          pending.refuse(Errno.ENOSYS);
     }
   }
 
-  private void lookUp(Request.Lookup asked, Exchange exchange) throws Refusal, IOException {
+  private void lookUp(FuseRequest.Lookup asked, PendingRequest pending)
+      throws ErrnoException, IOException {
     Inode.Directory parent = directory(asked);
     Children.Child child = directories.find(parent, asked.name(), scope());
     if (child == null) {
-      exchange.answer(Answers.noEntry(settings.absence()));
+      pending.answer(Answers.noEntry(settings.absence()));
       return;
     }
     Inode inode = inodes.lookUp(parent, child);
-    if (!exchange.answer(answers.entry(entry(inode)))) {
+    if (!pending.answer(answers.entry(entry(inode)))) {
       inodes.forget(inode.id(), 1);
     }
   }
 
   /**
-   * Asks which version is current. When it is not the inode's, the kernel is told that the inode is
+   * Asks which version is current. When it is not the inode's, the kernel learns that the inode is
    * stale: it then looks the name up again by itself and opens what that finds.
    */
-  private void open(Request.Open asked, Exchange exchange) throws Refusal, IOException {
+  private void open(FuseRequest.Open asked, PendingRequest pending)
+      throws ErrnoException, IOException {
     if (!(inode(asked) instanceof Inode.File file)) {
-      throw new Refusal(Errno.EISDIR, "a directory is no file");
+      throw new ErrnoException(Errno.EISDIR, "a directory is no file");
     }
     ReadScope scope = scope();
     Namespace.Mount mount = directories.mount(file.mount());
     OpenObject current = current(mount, file, scope);
     if (current.version() == null) {
-      throw new Refusal(
+      throw new ErrnoException(
           Errno.EOPNOTSUPP, "/" + file.mount() + "/" + file.key() + " has no strong identity");
     }
     if (!file.binds(current)) {
@@ -137,64 +144,65 @@ public final class FileSystem {
     }
     long handle = lastHandle.incrementAndGet();
     files.put(handle, new FileReads.OpenFile(current));
-    if (!exchange.answer(Answers.opened(handle))) {
+    if (!pending.answer(Answers.opened(handle))) {
       files.remove(handle);
     }
   }
 
   private OpenObject current(Namespace.Mount mount, Inode.File file, ReadScope scope)
-      throws Refusal {
+      throws ErrnoException {
     try {
-      return Patience.ask(
+      return ErrnoException.retrying(
           scope, () -> cluster.open(mount, file.key(), Namespace.Intent.READ, scope));
-    } catch (Refusal e) {
+    } catch (ErrnoException e) {
       throw e.errno() == Errno.ENOENT ? stale(file) : e;
     }
   }
 
-  private Refusal stale(Inode.File file) {
+  private ErrnoException stale(Inode.File file) {
     inodes.retire(file);
     directories.forget(file.mount(), file.key());
-    return new Refusal(
+    return new ErrnoException(
         Errno.ESTALE, "/" + file.mount() + "/" + file.key() + " was replaced or deleted");
   }
 
-  private void read(Request.Read asked, Exchange exchange) throws Refusal, IOException {
+  private void read(FuseRequest.Read asked, PendingRequest pending)
+      throws ErrnoException, IOException {
     FileReads.OpenFile file = files.get(asked.handle());
     if (file == null) {
-      throw new Refusal(Errno.EINVAL, "no file has handle " + asked.handle());
+      throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
     }
-    reads.read(file, asked, exchange, scope());
+    reads.read(file, asked, pending, scope());
   }
 
-  private void openDirectory(Request.OpenDirectory asked, Exchange exchange)
-      throws Refusal, IOException {
+  private void openDirectory(FuseRequest.OpenDirectory asked, PendingRequest pending)
+      throws ErrnoException, IOException {
     Inode.Directory inode = directory(asked);
     long handle = lastHandle.incrementAndGet();
     streams.put(handle, new OpenDirectory(inode, directories.stream(inode)));
-    if (!exchange.answer(Answers.openedDirectory(handle))) {
+    if (!pending.answer(Answers.openedDirectory(handle))) {
       streams.remove(handle);
     }
   }
 
   /** Cookies: 1 after {@code .}, 2 after {@code ..}, then the name's number plus 3. */
-  private void readDirectory(Request.ReadDirectory asked, Exchange exchange)
-      throws Refusal, IOException {
+  private void readDirectory(FuseRequest.ReadDirectory asked, PendingRequest pending)
+      throws ErrnoException, IOException {
     OpenDirectory open = streams.get(asked.handle());
     if (open == null) {
-      throw new Refusal(Errno.EINVAL, "no directory has handle " + asked.handle());
+      throw new ErrnoException(Errno.EINVAL, "no directory has handle " + asked.handle());
     }
     ReadScope scope = scope();
     NamesGiven given = new NamesGiven(open.inode(), asked);
     synchronized (open) {
       try {
         given.collect(open.names(), scope);
-      } catch (Refusal e) {
+      } catch (ErrnoException e) {
         given.takeBack();
         throw e;
       }
     }
-    if (!exchange.answer(given.names.bytes())) {
+    if (!pending.answer(given.names.bytes())) {
       given.takeBack();
     }
   }
@@ -202,17 +210,17 @@ public final class FileSystem {
   /** The names of one answer; with inodes, each counts as a look-up. */
   private final class NamesGiven {
     private final Inode.Directory parent;
-    private final Request.ReadDirectory asked;
+    private final FuseRequest.ReadDirectory asked;
     private final Answers.Names names;
     private final List<Inode> counted = new ArrayList<>();
 
-    NamesGiven(Inode.Directory parent, Request.ReadDirectory asked) {
+    NamesGiven(Inode.Directory parent, FuseRequest.ReadDirectory asked) {
       this.parent = parent;
       this.asked = asked;
       this.names = answers.new Names(asked);
     }
 
-    void collect(DirectoryStream stream, ReadScope scope) throws Refusal {
+    void collect(DirectoryStream stream, ReadScope scope) throws ErrnoException {
       long cookie = asked.offset();
       for (String dots : List.of(".", "..")) {
         if (cookie == dots.length() - 1 && names.hasRoomFor(dots)) {
@@ -248,22 +256,52 @@ public final class FileSystem {
     return new Attributes.Entry(0, attributes, Duration.ZERO, Duration.ZERO);
   }
 
-  private Inode inode(Request asked) throws Refusal {
+  private Inode inode(FuseRequest asked) throws ErrnoException {
     @Nullable Inode inode = inodes.get(asked.header().inode());
     if (inode == null) {
-      throw new Refusal(Errno.ESTALE, "no inode has id " + asked.header().inode());
+      throw new ErrnoException(Errno.ESTALE, "no inode has id " + asked.header().inode());
     }
     return inode;
   }
 
-  private Inode.Directory directory(Request asked) throws Refusal {
+  private Inode.Directory directory(FuseRequest asked) throws ErrnoException {
     if (inode(asked) instanceof Inode.Directory directory) {
       return directory;
     }
-    throw new Refusal(Errno.ENOTDIR, "a file is no directory");
+    throw new ErrnoException(Errno.ENOTDIR, "a file is no directory");
   }
 
   private ReadScope scope() {
     return ReadScope.forReader(settings.deadline().toMillis());
+  }
+
+  /**
+   * How a mounted file system behaves.
+   *
+   * @param mount the cluster's mount; empty for a directory of all mounts
+   * @param prefix below it; empty, or ending with a slash
+   * @param deadline of each request of the kernel
+   * @param freshness how long names and directories may be taken for granted; opening a file always
+   *     asks
+   * @param memoryBytes of buffers for reads; at least 16 MiB
+   * @param aheadBytes how far to read ahead of one reader
+   * @param userId whose the files are
+   * @param groupId likewise
+   */
+  public record Options(
+      String mount,
+      String prefix,
+      Duration deadline,
+      Duration freshness,
+      long memoryBytes,
+      long aheadBytes,
+      int userId,
+      int groupId) {
+
+    /** Names that are not there: programs wait for files to appear. */
+    Duration absence() {
+      Duration second = Duration.ofSeconds(1);
+      return freshness.compareTo(second) < 0 ? freshness : second;
+    }
   }
 }

@@ -1,9 +1,10 @@
 package io.blockring.mount.serve;
 
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
-import io.blockring.mount.kernel.Request;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,13 +12,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Takes requests from the kernel until it unmounts: one platform thread for each channel takes them
- * and answers what needs nobody; the rest runs on virtual threads, at most so many at once.
+ * and answers what needs nobody; the rest runs on virtual threads, a bounded number at once.
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
@@ -28,7 +30,7 @@ public final class KernelSession {
   private final FileSystem files;
   private final IntPredicate isDying;
   private final Semaphore turns = new Semaphore(MOST_AT_ONCE);
-  private final Map<Long, Exchange> waiting = new ConcurrentHashMap<>();
+  private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
   private final CountDownLatch ended;
 
   private KernelSession(FileSystem files, IntPredicate isDying, int channels) {
@@ -59,9 +61,9 @@ public final class KernelSession {
 
   private void take(KernelChannel channel) {
     try (channel) {
-      Request request = channel.receive();
+      FuseRequest request = channel.receive();
       while (request != null) {
-        dispatch(new Exchange(channel, request));
+        dispatch(new PendingRequest(channel, request));
         request = channel.receive();
       }
     } catch (IOException | RuntimeException e) {
@@ -71,54 +73,54 @@ public final class KernelSession {
     }
   }
 
-  private void dispatch(Exchange exchange) {
-    if (exchange.request() instanceof Request.Interrupt interrupt) {
-      interrupt(interrupt, exchange);
-    } else if (FileSystem.isQuick(exchange.request())) {
-      run(exchange);
+  private void dispatch(PendingRequest pending) {
+    if (pending.request() instanceof FuseRequest.Interrupt interrupt) {
+      interrupt(interrupt, pending);
+    } else if (FileSystem.isQuick(pending.request())) {
+      run(pending);
     } else {
-      long unique = exchange.request().header().unique();
+      long unique = pending.request().header().unique();
       turns.acquireUninterruptibly();
-      waiting.put(unique, exchange);
+      waiting.put(unique, pending);
       Thread.ofVirtual()
           .name("request-" + unique)
           .start(
               () -> {
                 try {
-                  run(exchange);
+                  run(pending);
                 } finally {
-                  waiting.remove(unique, exchange);
+                  waiting.remove(unique, pending);
                   turns.release();
                 }
               });
     }
   }
 
-  private void run(Exchange exchange) {
+  private void run(PendingRequest pending) {
     try {
-      answer(exchange);
+      answer(pending);
     } catch (IOException e) {
-      log.error("no answer could be given to {}", exchange.request(), e);
+      log.error("no answer could be given to {}", pending.request(), e);
     }
   }
 
-  private void answer(Exchange exchange) throws IOException {
+  private void answer(PendingRequest pending) throws IOException {
     try {
-      files.handle(exchange);
-    } catch (Refusal e) {
+      files.handle(pending);
+    } catch (ErrnoException e) {
       if (e.isTrouble()) {
-        log.warn("{}: {}", exchange.request(), e.getMessage());
+        log.warn("{}: {}", pending.request(), e.getMessage());
       }
-      exchange.refuse(e.errno());
+      pending.refuse(e.errno());
     } catch (RuntimeException | Error e) {
-      log.error("{} failed here", exchange.request(), e);
-      exchange.refuse(Errno.EIO);
+      log.error("{} failed here", pending.request(), e);
+      pending.refuse(Errno.EIO);
     }
   }
 
-  /** Has no answer of its own, unless the kernel shall say it again. */
-  private void interrupt(Request.Interrupt interrupt, Exchange itself) {
-    Exchange target = waiting.get(interrupt.target());
+  /** Has no answer of its own, unless the kernel should repeat it. */
+  private void interrupt(FuseRequest.Interrupt interrupt, PendingRequest itself) {
+    PendingRequest target = waiting.get(interrupt.target());
     if (target == null) {
       try {
         itself.refuse(Errno.EAGAIN);
@@ -130,8 +132,8 @@ public final class KernelSession {
     Thread.ofVirtual().name("interrupt-" + interrupt.target()).start(() -> breakOff(target));
   }
 
-  /** The kernel tells only of the first signal, so whether a deadly one follows is looked for. */
-  private void breakOff(Exchange target) {
+  /** The kernel reports only the first signal, so whether a deadly one follows is looked for. */
+  private void breakOff(PendingRequest target) {
     try {
       while (!target.isAnswered()) {
         if (isDying.test(target.request().header().processId())) {
@@ -162,6 +164,43 @@ public final class KernelSession {
     } catch (IOException | NumberFormatException e) {
       // It is not in our sight: let the request's own deadline end it.
       return false;
+    }
+  }
+
+  /** One request and its one answer, which the first to give it gives. */
+  static final class PendingRequest {
+    private final KernelChannel channel;
+    private final FuseRequest request;
+    private final AtomicBoolean isAnswered = new AtomicBoolean();
+
+    PendingRequest(KernelChannel channel, FuseRequest request) {
+      this.channel = channel;
+      this.request = request;
+    }
+
+    FuseRequest request() {
+      return request;
+    }
+
+    boolean isAnswered() {
+      return isAnswered.get();
+    }
+
+    /**
+     * Answers what was asked.
+     *
+     * @return false when the answer reached nobody
+     */
+    boolean answer(ByteBuffer... pieces) throws IOException {
+      return isAnswered.compareAndSet(false, true)
+          && channel.answer(request.header().unique(), pieces);
+    }
+
+    /** Answers with an error, unless there is an answer already. */
+    void refuse(int errno) throws IOException {
+      if (isAnswered.compareAndSet(false, true)) {
+        channel.refuse(request.header().unique(), errno);
+      }
     }
   }
 }

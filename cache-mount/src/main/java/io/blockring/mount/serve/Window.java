@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A range of one version on its way into a borrowed buffer, from which the kernel takes what it
- * asks for as soon as that has arrived. The buffer goes back when the last holder has let go;
- * whoever makes a window is its first holder.
+ * asks for as soon as that has arrived. The buffer goes back when the last reference is released;
+ * the creator of a window has the first reference.
  */
 final class Window {
   private final OpenObject object;
@@ -26,14 +26,14 @@ final class Window {
   private final int length;
   private final ByteBudget.Loan loan;
   private final ByteBuffer bytes;
-  private final AtomicInteger holders = new AtomicInteger(1);
+  private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger served = new AtomicInteger();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition change = lock.newCondition();
   // Guarded by lock.
   private int arrived;
   private boolean isEnded;
-  private @Nullable Refusal failure;
+  private @Nullable ErrnoException failure;
 
   /**
    * @param length at most what the loan's buffer holds
@@ -54,35 +54,35 @@ final class Window {
     return offset >= start && offset + count <= start + length;
   }
 
-  /** One holder more, unless all have let go. */
+  /** Adds a reference, unless all were released. */
   boolean hold() {
-    int now = holders.get();
+    int now = references.get();
     while (now > 0) {
-      if (holders.compareAndSet(now, now + 1)) {
+      if (references.compareAndSet(now, now + 1)) {
         return true;
       }
-      now = holders.get();
+      now = references.get();
     }
     return false;
   }
 
   void letGo() {
-    if (holders.decrementAndGet() == 0) {
+    if (references.decrementAndGet() == 0) {
       loan.close();
     }
   }
 
   /** Fetches everything, going on at the first missing byte while that may help. */
-  void fetch(Namespace cluster, ReadScope scope) throws Refusal {
+  void fetch(Namespace cluster, ReadScope scope) throws ErrnoException {
     Arrival arrival = new Arrival();
     try {
-      Patience.ask(scope, () -> read(cluster, arrival, scope));
+      ErrnoException.retrying(scope, () -> read(cluster, arrival, scope));
       end(null);
-    } catch (Refusal e) {
+    } catch (ErrnoException e) {
       end(e);
       throw e;
     } catch (RuntimeException | Error e) {
-      end(new Refusal(Errno.EIO, object.name() + ": " + e));
+      end(new ErrnoException(Errno.EIO, object.name() + ": " + e));
       throw e;
     }
   }
@@ -99,9 +99,9 @@ final class Window {
   /**
    * Waits until these bytes are there.
    *
-   * @throws Refusal why they will not come, or that they did not until the deadline
+   * @throws ErrnoException why they will not come, or that they did not until the deadline
    */
-  void await(long offset, int count, ReadScope scope) throws Refusal {
+  void await(long offset, int count, ReadScope scope) throws ErrnoException {
     int needed = (int) (offset - start) + count;
     lock.lock();
     try {
@@ -112,12 +112,12 @@ final class Window {
       if (arrived < needed) {
         throw failure != null
             ? failure
-            : new Refusal(
+            : new ErrnoException(
                 Errno.EIO, object.name() + ": bytes " + offset + "+" + count + " came too late");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Refusal(Errno.EIO, "interrupted");
+      throw new ErrnoException(Errno.EIO, "interrupted");
     } finally {
       lock.unlock();
     }
@@ -129,7 +129,7 @@ final class Window {
   }
 
   /**
-   * The kernel has taken so many bytes.
+   * The kernel has taken this number of bytes.
    *
    * @return whether it has taken as many as there are: it keeps them itself now
    */
@@ -164,7 +164,7 @@ final class Window {
     }
   }
 
-  private void end(@Nullable Refusal why) {
+  private void end(@Nullable ErrnoException why) {
     lock.lock();
     try {
       isEnded = true;

@@ -53,7 +53,7 @@ final class Windows {
   /**
    * A shared window from the offset to the end of its place, being fetched; held for the caller.
    */
-  Window open(OpenObject object, long offset, ReadScope scope) throws Refusal {
+  Window open(OpenObject object, long offset, ReadScope scope) throws ErrnoException {
     ByteBudget.Loan loan = borrow(scope);
     Window window;
     synchronized (this) {
@@ -92,7 +92,7 @@ final class Windows {
   }
 
   /** A window of exactly this range, for the caller alone; not yet fetched. */
-  Window alone(OpenObject object, long offset, int count, ReadScope scope) throws Refusal {
+  Window alone(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
     return new Window(object, offset, count, borrow(scope));
   }
 
@@ -123,7 +123,7 @@ final class Windows {
             () -> {
               try {
                 window.fetch(cluster, scope);
-              } catch (Refusal e) {
+              } catch (ErrnoException e) {
                 // Who waits for it hears of it, and asks once more by itself.
                 return;
               } finally {
@@ -132,7 +132,7 @@ final class Windows {
             });
   }
 
-  private ByteBudget.Loan borrow(ReadScope scope) throws Refusal {
+  private ByteBudget.Loan borrow(ReadScope scope) throws ErrnoException {
     ByteBudget.Loan loan = budget.borrow(0);
     while (loan == null && dropEldest()) {
       loan = budget.borrow(0);
@@ -141,7 +141,7 @@ final class Windows {
       loan = budget.borrow(scope.remainingMillis());
     }
     if (loan == null) {
-      throw new Refusal(
+      throw new ErrnoException(
           Errno.EIO,
           "all " + budget.totalBytes() + " bytes of buffers were in use until the deadline");
     }

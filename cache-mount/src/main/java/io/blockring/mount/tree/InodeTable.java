@@ -37,7 +37,7 @@ public final class InodeTable {
     byId.put(ROOT, new Known(root, new DirectoryName(mount, prefix)));
   }
 
-  /** Null when the kernel was never told of it or has forgotten it. */
+  /** Null when the kernel never knew the inode or has forgotten it. */
   public synchronized @Nullable Inode get(long id) {
     Known known = byId.get(id);
     return known == null ? null : known.inode;
@@ -58,7 +58,7 @@ public final class InodeTable {
     return known.inode;
   }
 
-  /** The kernel counts on so many look-ups less. */
+  /** The kernel has dropped this number of look-ups. */
   public synchronized void forget(long id, long lookups) {
     Known known = byId.get(id);
     if (known == null || id == ROOT) {

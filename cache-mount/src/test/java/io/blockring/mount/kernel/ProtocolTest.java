@@ -26,25 +26,25 @@ class ProtocolTest {
     message.putLong(40, 5).putLong(48, 1L << 40).putInt(56, 131_072);
     assertThat(RequestReader.read(message))
         .isEqualTo(
-            new Request.Read(
-                new Request.Header(RequestReader.READ, 4_711, 9, 123), 5, 1L << 40, 131_072));
+            new FuseRequest.Read(
+                new FuseRequest.Header(RequestReader.READ, 4_711, 9, 123), 5, 1L << 40, 131_072));
   }
 
   @Test
   void a_name_ends_at_its_zero_and_is_utf_8_or_none() {
     ByteBuffer message = message(RequestReader.LOOKUP, 3);
     message.put(40, new byte[] {(byte) 0xc3, (byte) 0xb6, 0});
-    assertThat(((Request.Lookup) RequestReader.read(message)).name()).isEqualTo("ö");
+    assertThat(((FuseRequest.Lookup) RequestReader.read(message)).name()).isEqualTo("ö");
     message.put(40, new byte[] {(byte) 0xff, (byte) 0xb6, 0});
-    assertThat(((Request.Lookup) RequestReader.read(message)).name()).isNull();
+    assertThat(((FuseRequest.Lookup) RequestReader.read(message)).name()).isNull();
   }
 
   @Test
   void many_inodes_are_forgotten_at_once() {
     ByteBuffer message = message(RequestReader.BATCH_FORGET, 8 + 32);
     message.putInt(40, 2).putLong(48, 11).putLong(56, 1).putLong(64, 12).putLong(72, 3);
-    assertThat(((Request.Forget) RequestReader.read(message)).inodes())
-        .isEqualTo(List.of(new Request.Forgotten(11, 1), new Request.Forgotten(12, 3)));
+    assertThat(((FuseRequest.Forget) RequestReader.read(message)).inodes())
+        .isEqualTo(List.of(new FuseRequest.Forgotten(11, 1), new FuseRequest.Forgotten(12, 3)));
   }
 
   @Test
@@ -62,18 +62,19 @@ class ProtocolTest {
   @Test
   void whatever_changes_something_is_a_change_and_the_unknown_is_left_to_the_kernel() {
     for (int opcode : List.of(4, 6, 8, 9, 10, 11, 12, 13, 16, 21, 24, 35, 43, 45, 47, 51)) {
-      assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(Request.Change.class);
+      assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(FuseRequest.Change.class);
     }
     for (int opcode : List.of(20, 22, 23, 25, 31, 34, 40, 46, 50, 52, 99)) {
-      assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(Request.LeftToKernel.class);
+      assertThat(RequestReader.read(message(opcode, 64)))
+          .isInstanceOf(FuseRequest.LeftToKernel.class);
     }
   }
 
   @Test
   void init_takes_what_is_wanted_of_what_is_offered() {
-    Request.Init asked =
-        new Request.Init(
-            new Request.Header(RequestReader.INIT, 1, 0, 0),
+    FuseRequest.Init asked =
+        new FuseRequest.Init(
+            new FuseRequest.Header(RequestReader.INIT, 1, 0, 0),
             7,
             45,
             131_072,
@@ -114,9 +115,9 @@ class ProtocolTest {
 
   @Test
   void names_are_padded_and_bounded() {
-    Request.ReadDirectory asked =
-        new Request.ReadDirectory(
-            new Request.Header(RequestReader.READDIR, 1, 1, 1), 1, 0, 64, false);
+    FuseRequest.ReadDirectory asked =
+        new FuseRequest.ReadDirectory(
+            new FuseRequest.Header(RequestReader.READDIR, 1, 1, 1), 1, 0, 64, false);
     Answers.Names names = new Answers(0, 0).new Names(asked);
     Attributes.Entry entry = new Attributes.Entry(0, FILE, Duration.ZERO, Duration.ZERO);
     names.add("abc", 7, entry);
@@ -138,10 +139,10 @@ class ProtocolTest {
             "22 1 0:20 / /mnt/a\\040b rw,relatime shared:1 - tmpfs tmpfs rw",
             "23 1 0:52 / /mnt/a\\040b ro,nosuid - fuse.blockring blockring:/models ro",
             "24 1 0:53 / /mnt ro - fuse.blockring blockring:/ ro");
-    MountTable.Mounted mounted = MountTable.at(table, "/mnt/a b");
+    MountPoint.Mounted mounted = MountPoint.at(table, "/mnt/a b");
     assertThat(mounted)
         .isEqualTo(
-            new MountTable.Mounted("0:52", "/mnt/a b", "fuse.blockring", "blockring:/models"));
-    assertThat(MountTable.at(table, "/mnt/a")).isNull();
+            new MountPoint.Mounted("0:52", "/mnt/a b", "fuse.blockring", "blockring:/models"));
+    assertThat(MountPoint.at(table, "/mnt/a")).isNull();
   }
 }

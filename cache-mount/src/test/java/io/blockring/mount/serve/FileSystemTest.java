@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.ReadException;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
-import io.blockring.mount.kernel.Request;
+import io.blockring.mount.kernel.FuseRequest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -74,7 +74,7 @@ class FileSystemTest {
     }
     long directory = kernel.lookUp(ROOT, "d").inode();
     for (boolean isWithEntries : new boolean[] {false, true}) {
-      long handle = kernel.ask(new Request.OpenDirectory(kernel.header(directory))).handle();
+      long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(directory))).handle();
       assertThat(names(directory, handle, 0, isWithEntries)).isEqualTo(expected);
       assertThat(names(directory, handle, 1_500, isWithEntries))
           .isEqualTo(expected.subList(1_500, expected.size()));
@@ -91,7 +91,7 @@ class FileSystemTest {
       ByteBuffer bytes =
           kernel
               .ask(
-                  new Request.ReadDirectory(
+                  new FuseRequest.ReadDirectory(
                       kernel.header(inode), handle, cookie, 4_096, isWithEntries))
               .bytes();
       if (!bytes.hasRemaining()) {
@@ -191,7 +191,7 @@ class FileSystemTest {
   void a_listing_that_proves_old_is_not_believed_any_more() throws Exception {
     cluster.put("d/f", 10, "1");
     long directory = kernel.lookUp(ROOT, "d").inode();
-    long handle = kernel.ask(new Request.OpenDirectory(kernel.header(directory))).handle();
+    long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(directory))).handle();
     names(directory, handle, 0, false);
     cluster.put("d/f", 10, "2");
     long old = kernel.lookUp(directory, "f").inode();
@@ -215,33 +215,42 @@ class FileSystemTest {
     cluster.put("f", 10_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);
-    Request first = new Request.Read(kernel.header(0), handle, 0, 100);
+    FuseRequest first = new FuseRequest.Read(kernel.header(0), handle, 0, 100);
     kernel.send(first);
-    kernel.send(new Request.Interrupt(kernel.header(0), first.header().unique()));
+    kernel.send(new FuseRequest.Interrupt(kernel.header(0), first.header().unique()));
     cluster.hang.countDown();
     assertBytes(kernel.await(first).bytes(), "1", 0, 100);
 
     cluster.hang = new CountDownLatch(1);
     isDying.set(true);
-    Request second = new Request.Read(kernel.header(0), handle, 0, 100);
+    FuseRequest second = new FuseRequest.Read(kernel.header(0), handle, 0, 100);
     kernel.send(second);
-    kernel.send(new Request.Interrupt(kernel.header(0), second.header().unique()));
+    kernel.send(new FuseRequest.Interrupt(kernel.header(0), second.header().unique()));
     assertThat(kernel.await(second).errno()).isEqualTo(Errno.EINTR);
-    Request gone = new Request.Interrupt(kernel.header(0), 12_345);
+    FuseRequest gone = new FuseRequest.Interrupt(kernel.header(0), 12_345);
     assertThat(kernel.ask(gone).errno()).as("say it again").isEqualTo(Errno.EAGAIN);
   }
 
   @Test
   void changes_are_refused_and_what_the_kernel_does_better_is_left_to_it() throws Exception {
-    assertThat(kernel.ask(new Request.Change(kernel.header(ROOT))).errno()).isEqualTo(Errno.EROFS);
-    assertThat(kernel.ask(new Request.LeftToKernel(kernel.header(ROOT))).errno())
+    assertThat(kernel.ask(new FuseRequest.Change(kernel.header(ROOT))).errno())
+        .isEqualTo(Errno.EROFS);
+    assertThat(kernel.ask(new FuseRequest.LeftToKernel(kernel.header(ROOT))).errno())
         .isEqualTo(Errno.ENOSYS);
-    assertThat(kernel.ask(new Request.DeviceControl(kernel.header(ROOT))).errno())
+    assertThat(kernel.ask(new FuseRequest.DeviceControl(kernel.header(ROOT))).errno())
         .isEqualTo(Errno.ENOTTY);
-    assertThat(kernel.ask(new Request.ReadLink(kernel.header(ROOT))).errno())
+    assertThat(kernel.ask(new FuseRequest.ReadLink(kernel.header(ROOT))).errno())
         .isEqualTo(Errno.EINVAL);
     assertThat(kernel.open(ROOT).errno()).isEqualTo(Errno.EISDIR);
-    assertThat(kernel.ask(new Request.StatFs(kernel.header(ROOT))).bytes().getInt(44))
+    assertThat(kernel.ask(new FuseRequest.StatFs(kernel.header(ROOT))).bytes().getInt(44))
         .isEqualTo(255);
+  }
+
+  @Test
+  void has_blocks_and_inodes_so_that_df_lists_it() throws Exception {
+    ByteBuffer answer = kernel.ask(new FuseRequest.StatFs(kernel.header(ROOT))).bytes();
+    assertThat(answer.getLong(0)).as("blocks").isPositive();
+    assertThat(answer.getLong(16)).as("available blocks").isEqualTo(answer.getLong(0));
+    assertThat(answer.getLong(24)).as("inodes").isPositive();
   }
 }

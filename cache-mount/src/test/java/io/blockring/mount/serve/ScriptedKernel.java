@@ -1,8 +1,8 @@
 package io.blockring.mount.serve;
 
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
-import io.blockring.mount.kernel.Request;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class ScriptedKernel implements KernelChannel {
   static final int PROCESS = 4_711;
 
-  private static final Request END = new Request.Destroy(new Request.Header(0, 0, 0, 0));
+  private static final FuseRequest END =
+      new FuseRequest.Destroy(new FuseRequest.Header(0, 0, 0, 0));
   private static final long PATIENCE_SECONDS = 20;
 
   /**
@@ -37,14 +38,15 @@ final class ScriptedKernel implements KernelChannel {
     }
   }
 
-  private final BlockingQueue<Request> requests = new ArrayBlockingQueue<>(1_000);
+  private final BlockingQueue<FuseRequest> requests = new ArrayBlockingQueue<>(1_000);
   private final ConcurrentHashMap<Long, BlockingQueue<Answer>> answers = new ConcurrentHashMap<>();
   private final AtomicLong unique = new AtomicLong(1);
   private final KernelSession session;
 
   ScriptedKernel(FakeCluster cluster, Duration deadline, IntPredicate isDying) {
-    ServeSettings settings =
-        new ServeSettings("models", "", deadline, Duration.ofMinutes(1), 64L << 20, 4L << 20, 0, 0);
+    FileSystem.Options settings =
+        new FileSystem.Options(
+            "models", "", deadline, Duration.ofMinutes(1), 64L << 20, 4L << 20, 0, 0);
     this.session = KernelSession.start(new FileSystem(cluster, settings), List.of(this), isDying);
   }
 
@@ -52,17 +54,17 @@ final class ScriptedKernel implements KernelChannel {
     this(cluster, Duration.ofSeconds(PATIENCE_SECONDS), process -> false);
   }
 
-  Request.Header header(long inode) {
-    return new Request.Header(0, unique.addAndGet(2), inode, PROCESS);
+  FuseRequest.Header header(long inode) {
+    return new FuseRequest.Header(0, unique.addAndGet(2), inode, PROCESS);
   }
 
   /** Asks without waiting. */
-  void send(Request request) {
+  void send(FuseRequest request) {
     answers.put(request.header().unique(), new ArrayBlockingQueue<>(1));
     requests.add(request);
   }
 
-  Answer await(Request request) throws InterruptedException {
+  Answer await(FuseRequest request) throws InterruptedException {
     Answer answer =
         Objects.requireNonNull(answers.get(request.header().unique()))
             .poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
@@ -72,27 +74,27 @@ final class ScriptedKernel implements KernelChannel {
     return answer;
   }
 
-  Answer ask(Request request) throws InterruptedException {
+  Answer ask(FuseRequest request) throws InterruptedException {
     send(request);
     return await(request);
   }
 
   Answer lookUp(long parent, String name) throws InterruptedException {
-    return ask(new Request.Lookup(header(parent), name));
+    return ask(new FuseRequest.Lookup(header(parent), name));
   }
 
   Answer open(long inode) throws InterruptedException {
-    return ask(new Request.Open(header(inode), 0));
+    return ask(new FuseRequest.Open(header(inode), 0));
   }
 
   Answer read(long handle, long offset, int size) throws InterruptedException {
-    return ask(new Request.Read(header(0), handle, offset, size));
+    return ask(new FuseRequest.Read(header(0), handle, offset, size));
   }
 
   @Override
-  public @Nullable Request receive() throws IOException {
+  public @Nullable FuseRequest receive() throws IOException {
     try {
-      Request request = requests.take();
+      FuseRequest request = requests.take();
       return request.equals(END) ? null : request;
     } catch (InterruptedException e) {
       throw new IOException(e);

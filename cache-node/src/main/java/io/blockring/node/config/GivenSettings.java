@@ -38,7 +38,7 @@ import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * What a file, the environment and flags say, by key and with its place. A later source replaces
- * what an earlier one said of a key. Values stay the texts that were written: YAML's own types,
+ * what an earlier one set for a key. Values stay the texts that were written: YAML's own types,
  * where 0123 is 83, never come into it. SnakeYAML reads the file, because Jackson's own YAML parser
  * takes an alias for a text.
  */

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 
-/** Everything a node is told. Each component of the node gets its own section only. */
+/** All settings of a node. Each component of the node gets its own section only. */
 public record NodeSettings(
     Member node,
     ClusterSettings cluster,
@@ -121,7 +121,7 @@ public record NodeSettings(
     }
   }
 
-  /** The host that others are told. */
+  /** The host at which others reach this node. */
   public String advertisedHost() {
     return node.host().isEmpty() ? ports.host() : node.host();
   }

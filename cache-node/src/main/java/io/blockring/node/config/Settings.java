@@ -17,6 +17,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
+import io.blockring.node.config.MountSettings.Freshness;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -99,7 +99,7 @@ public final class DeclaredMounts implements Declarable {
           all = all.withMounts(mounts);
         }
       } catch (SettingsException | IllegalArgumentException e) {
-        // Told among the problems of this node when it is to be opened.
+        // Reported among the problems of this node when it is to be opened.
       }
     }
     return all;

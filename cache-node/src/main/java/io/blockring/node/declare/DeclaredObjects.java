@@ -1,17 +1,20 @@
 package io.blockring.node.declare;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.node.config.SettingsException;
-import io.blockring.node.declare.Declarations.Declaration;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.OperationException;
 import io.blockring.node.http.admin.Route;
 import io.blockring.node.state.ClusterState;
+import io.blockring.node.state.RecordKey;
+import io.blockring.node.state.StateRecord;
 import io.blockring.wire.v1.DeclaredChange;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.DeclaredObject.Difference;
 import io.blockring.wire.v1.DeclaredObject.Kind;
 import io.blockring.wire.v1.DeclaredObject.State;
+import io.blockring.wire.v1.DeclaredRecord;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -33,11 +36,14 @@ public final class DeclaredObjects {
   private static final Set<State> DRIFT = Set.of(State.CHANGED, State.MISSING);
   private static final String OWNER = "[A-Za-z0-9][A-Za-z0-9._/-]{0,62}";
 
-  private final Declarations declarations;
+  /** Kind of the records with what each owner applied last; changes by hand differ from them. */
+  private static final String APPLIED = "declared";
+
+  private final ClusterState clusterState;
   private final Map<Kind, Declarable> kinds = new EnumMap<>(Kind.class);
 
   public DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> kinds) {
-    this.declarations = new Declarations(clusterState);
+    this.clusterState = clusterState;
     this.kinds.putAll(kinds);
   }
 
@@ -107,10 +113,15 @@ public final class DeclaredObjects {
     kinds.forEach(
         (kind, things) -> {
           SortedMap<String, Map<String, String>> now = things.all();
-          SortedMap<String, Declaration> said = declarations.of(label(kind));
+
           SortedSet<String> names = new TreeSet<>(now.keySet());
-          names.addAll(said.keySet());
-          names.forEach(name -> all.add(object(kind, name, said.get(name), now.get(name))));
+          String prefix = label(kind) + "/";
+          for (StateRecord record : clusterState.living(APPLIED)) {
+            if (record.key().id().startsWith(prefix)) {
+              names.add(record.key().id().substring(prefix.length()));
+            }
+          }
+          names.forEach(name -> all.add(object(kind, name, applied(kind, name), now.get(name))));
         });
     return all;
   }
@@ -122,22 +133,22 @@ public final class DeclaredObjects {
 
   public DeclaredObject one(Kind kind, String name) throws OperationException {
     Map<String, String> now = things(kind).all().get(name);
-    Declaration said = declarations.get(label(kind), name);
-    if (now == null && said == null) {
+    DeclaredRecord applied = applied(kind, name);
+    if (now == null && applied == null) {
       throw new OperationException(
           OperationException.Kind.NOT_FOUND, "no " + label(kind) + " '" + name + "' is declared");
     }
-    return object(kind, name, said, now);
+    return object(kind, name, applied, now);
   }
 
   private DeclaredObject object(
-      Kind kind, String name, @Nullable Declaration said, @Nullable Map<String, String> now) {
+      Kind kind, String name, @Nullable DeclaredRecord applied, @Nullable Map<String, String> now) {
     List<Difference> differences =
-        said == null || now == null
+        applied == null || now == null
             ? List.of()
-            : things(kind).differences(name, said.settings(), now);
+            : things(kind).differences(name, applied.getSettingsMap(), now);
     State state =
-        said == null
+        applied == null
             ? State.BY_HAND
             : now == null
                 ? State.MISSING
@@ -145,7 +156,7 @@ public final class DeclaredObjects {
     return DeclaredObject.newBuilder()
         .setKind(kind)
         .setName(name)
-        .setOwner(said == null ? "" : said.owner())
+        .setOwner(applied == null ? "" : applied.getOwner())
         .setState(state)
         .putAllSettings(now == null ? Map.of() : now)
         .addAllDifferences(differences)
@@ -156,7 +167,7 @@ public final class DeclaredObjects {
    * Makes it so.
    *
    * @param owner empty for a change by hand
-   * @param settings all of them: what is not said has its default
+   * @param settings all of them: a missing key has its default
    * @param isDryRun checks and says what it would do
    * @throws OperationException of kind INVALID, naming every problem; CONFLICT when it is another
    *     owner's
@@ -164,7 +175,7 @@ public final class DeclaredObjects {
   public DeclaredChange put(
       Kind kind, String name, String owner, Map<String, String> settings, boolean isDryRun)
       throws OperationException {
-    Declaration said = requireOwned(kind, name, owner);
+    DeclaredRecord applied = requireOwned(kind, name, owner);
     Declarable things = things(kind);
     try {
       things.check(name, settings);
@@ -176,8 +187,10 @@ public final class DeclaredObjects {
     List<Difference> differences = things.differences(name, before, settings);
     boolean isSame = before != null && differences.isEmpty();
     if (!isDryRun) {
-      if (!owner.isEmpty()) {
-        declarations.put(label(kind), name, new Declaration(owner, settings));
+      DeclaredRecord now =
+          DeclaredRecord.newBuilder().setOwner(owner).putAllSettings(settings).build();
+      if (!owner.isEmpty() && !now.equals(applied)) {
+        clusterState.put(key(kind, name), now.toByteString());
       }
       if (!isSame) {
         things.put(name, settings);
@@ -186,7 +199,7 @@ public final class DeclaredObjects {
     return change(
         kind,
         name,
-        owner.isEmpty() && said != null ? said.owner() : owner,
+        owner.isEmpty() && applied != null ? applied.getOwner() : owner,
         before == null ? Change.CREATED : isSame ? Change.UNCHANGED : Change.CHANGED,
         differences);
   }
@@ -204,28 +217,28 @@ public final class DeclaredObjects {
 
   public DeclaredChange remove(Kind kind, String name, String owner, boolean isDryRun)
       throws OperationException {
-    Declaration said = requireOwned(kind, name, owner);
+    DeclaredRecord applied = requireOwned(kind, name, owner);
     one(kind, name);
     if (!isDryRun) {
       things(kind).remove(name);
       if (!owner.isEmpty()) {
-        declarations.remove(label(kind), name);
+        clusterState.remove(key(kind, name));
       }
     }
-    return change(kind, name, said == null ? "" : said.owner(), Change.REMOVED, List.of());
+    return change(kind, name, applied == null ? "" : applied.getOwner(), Change.REMOVED, List.of());
   }
 
   /** By hand everything may be changed; documents keep to their own. */
-  private @Nullable Declaration requireOwned(Kind kind, String name, String owner)
+  private @Nullable DeclaredRecord requireOwned(Kind kind, String name, String owner)
       throws OperationException {
-    Declaration said = declarations.get(label(kind), name);
-    if (!owner.isEmpty() && said != null && !said.owner().equals(owner)) {
+    DeclaredRecord applied = applied(kind, name);
+    if (!owner.isEmpty() && applied != null && !applied.getOwner().equals(owner)) {
       throw new OperationException(
           OperationException.Kind.CONFLICT,
           "%s '%s' is declared by %s, not by %s: take it out of one of both documents"
-              .formatted(label(kind), name, said.owner(), owner));
+              .formatted(label(kind), name, applied.getOwner(), owner));
     }
-    return said;
+    return applied;
   }
 
   private Declarable things(Kind kind) {
@@ -234,5 +247,20 @@ public final class DeclaredObjects {
 
   private static String label(Kind kind) {
     return kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  private @Nullable DeclaredRecord applied(Kind kind, String name) {
+    StateRecord record = clusterState.get(key(kind, name));
+    try {
+      return record == null || record.isTombstone()
+          ? null
+          : DeclaredRecord.parseFrom(record.body());
+    } catch (InvalidProtocolBufferException e) {
+      return DeclaredRecord.getDefaultInstance();
+    }
+  }
+
+  private static RecordKey key(Kind kind, String name) {
+    return new RecordKey(APPLIED, label(kind) + "/" + name);
   }
 }

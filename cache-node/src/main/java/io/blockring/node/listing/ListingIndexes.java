@@ -276,7 +276,7 @@ public final class ListingIndexes implements AutoCloseable {
           use(mount, record);
         } catch (IOException e) {
           lacking++;
-          if (missing == 0) { // Else it was said, and is tried every few seconds.
+          if (missing == 0) { // Else it was logged, and is tried every few seconds.
             log.info("the index of /{} is not here yet: {}", bound.mount().name(), e.toString());
           }
         }

@@ -8,10 +8,10 @@ import io.blockring.client.origin.Copies;
 import io.blockring.mirror.Breaker;
 import io.blockring.mirror.OwnBucket;
 import io.blockring.mirror.Replicator;
+import io.blockring.mirror.SourceReads;
 import io.blockring.node.config.MountSettings;
 import io.blockring.node.http.admin.Route;
 import io.blockring.node.membership.Cluster;
-import io.blockring.node.read.MirrorReads;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.RecordKey;
@@ -116,7 +116,7 @@ public final class Mirrors implements AutoCloseable {
     return new Replicator(
         mount.mount().name(),
         cluster.view().selfId(),
-        new MirrorReads(mount, namespace),
+        new SourceReads(mount.origin(), namespace, mount.mount()),
         writer,
         new Replicator.Limits(
             settings.mirror().rate().bytes(),

@@ -14,7 +14,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.mirror.StandIn;
-import io.blockring.node.config.Freshness;
+import io.blockring.node.config.MountSettings.Freshness;
 import io.blockring.node.fill.Fills;
 import io.blockring.ring.Ring;
 import java.io.IOException;

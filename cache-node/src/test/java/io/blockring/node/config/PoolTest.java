@@ -2,6 +2,7 @@ package io.blockring.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.node.config.LimitSettings.Pool;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -1,5 +1,6 @@
 package io.blockring.node.config;
 
+import io.blockring.node.config.LimitSettings.Pool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.config.BlockStoreSettings.Disk;
+import io.blockring.node.config.MountSettings.Freshness;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.Files;

@@ -1,8 +1,6 @@
 package io.blockring.mount;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Starts this program once more, to stay; waits until it serves or has said why it cannot. */
-final class Background {
+/** Starts this program again in the background, and waits until that process serves or exits. */
+final class Daemon {
   /** What it says on its standard output once the mount answers. */
   static final String READY = "ready";
 
@@ -20,7 +18,7 @@ final class Background {
   private final Target target;
   private final Path log;
 
-  Background(String[] arguments, Target target, @Nullable Path log) {
+  Daemon(String[] arguments, Target target, @Nullable Path log) {
     this.arguments = arguments;
     this.target = target;
     this.log = log != null ? log.toAbsolutePath() : defaultLog(target);
@@ -35,31 +33,20 @@ final class Background {
               .redirectInput(Path.of("/dev/null").toFile())
               .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
               .start();
-      String first = firstLine(process);
+      String first = process.inputReader(StandardCharsets.UTF_8).readLine();
       if (READY.equals(first)) {
-        System.out.println(
-            target.source().substring("blockring:".length())
-                + " is mounted at "
-                + target
-                + " (process "
-                + process.pid()
-                + ", log "
-                + log
-                + ")");
+        String source = target.source().substring("blockring:".length());
+        System.out.printf(
+            "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
         return;
       }
       int code = process.waitFor();
-      throw new MountFailure(status(code), reason(before));
+      boolean isOwnStatus = code >= MountFailure.USAGE && code <= MountFailure.CONFIG;
+      throw new MountFailure(isOwnStatus ? code : MountFailure.INTERNAL, reason(before));
     } catch (IOException e) {
       throw new MountFailure(
-          ExitStatus.INTERNAL, "the background process does not start: " + e.getMessage(), e);
+          MountFailure.INTERNAL, "the background process does not start: " + e.getMessage(), e);
     }
-  }
-
-  private static @Nullable String firstLine(Process process) throws IOException {
-    BufferedReader said =
-        new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-    return said.readLine();
   }
 
   private List<String> command() {
@@ -75,24 +62,15 @@ final class Background {
   /** The last line that the process wrote before it ended says what was wrong. */
   private String reason(long before) throws IOException {
     byte[] all = Files.readAllBytes(log);
-    String said =
+    String logged =
         new String(all, (int) before, (int) (all.length - before), StandardCharsets.UTF_8);
     String last = "";
-    for (String line : said.lines().toList()) {
+    for (String line : logged.lines().toList()) {
       if (line.startsWith(Mount.PREFIX)) {
         last = line.substring(Mount.PREFIX.length());
       }
     }
     return last.isEmpty() ? "the background process died; its log is " + log : last;
-  }
-
-  private static ExitStatus status(int code) {
-    for (ExitStatus status : ExitStatus.values()) {
-      if (status.code() == code && status != ExitStatus.OK) {
-        return status;
-      }
-    }
-    return ExitStatus.INTERNAL;
   }
 
   private static Path defaultLog(Target target) {

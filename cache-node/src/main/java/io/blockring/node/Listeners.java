@@ -4,8 +4,8 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.node.blockport.BlockPort;
 import io.blockring.node.blockport.BlockPortSettings;
+import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.config.Pool;
 import io.blockring.node.config.StartException;
 import io.blockring.node.control.BlockCalls;
 import io.blockring.node.control.ControlCalls;
@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Opens the ports of a node, each with what answers there and its metrics. */
-final class NodePorts {
+final class Listeners {
   private final NodeSettings settings;
   private final Metrics metrics;
   private final Closeables closeables;
@@ -38,7 +38,7 @@ final class NodePorts {
   /**
    * @param closeables gets each server before it starts
    */
-  NodePorts(NodeSettings settings, Metrics metrics, Closeables closeables) {
+  Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) {
     this.settings = settings;
     this.metrics = metrics;
     this.closeables = closeables;

@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What the kernel asks, decoded. Offsets and sizes are bytes. */
-public sealed interface Request {
+public sealed interface FuseRequest {
 
   Header header();
 
@@ -19,30 +19,30 @@ public sealed interface Request {
 
   /** Which protocol the kernel speaks. */
   record Init(Header header, int major, int minor, int maxReadahead, long flags)
-      implements Request {}
+      implements FuseRequest {}
 
   /**
    * Asks for a name in a directory.
    *
    * @param name as the bytes say; null when they are no UTF-8, which no key can be
    */
-  record Lookup(Header header, @Nullable String name) implements Request {}
+  record Lookup(Header header, @Nullable String name) implements FuseRequest {}
 
   /** Look-ups that the kernel no longer counts on. Has no answer. */
-  record Forget(Header header, List<Forgotten> inodes) implements Request {}
+  record Forget(Header header, List<Forgotten> inodes) implements FuseRequest {}
 
   /** How many look-ups of one inode are taken back. */
   record Forgotten(long inode, long lookups) {}
 
-  record GetAttributes(Header header) implements Request {}
+  record GetAttributes(Header header) implements FuseRequest {}
 
-  record Open(Header header, int flags) implements Request {}
+  record Open(Header header, int flags) implements FuseRequest {}
 
-  record Read(Header header, long handle, long offset, int size) implements Request {}
+  record Read(Header header, long handle, long offset, int size) implements FuseRequest {}
 
-  record Release(Header header, long handle) implements Request {}
+  record Release(Header header, long handle) implements FuseRequest {}
 
-  record OpenDirectory(Header header) implements Request {}
+  record OpenDirectory(Header header) implements FuseRequest {}
 
   /**
    * Asks for the names in a directory.
@@ -52,31 +52,31 @@ public sealed interface Request {
    * @param isWithEntries whether each name comes with its inode (READDIRPLUS)
    */
   record ReadDirectory(Header header, long handle, long offset, int size, boolean isWithEntries)
-      implements Request {}
+      implements FuseRequest {}
 
-  record ReleaseDirectory(Header header, long handle) implements Request {}
+  record ReleaseDirectory(Header header, long handle) implements FuseRequest {}
 
-  record StatFs(Header header) implements Request {}
+  record StatFs(Header header) implements FuseRequest {}
 
   /**
    * A signal came for who waits for another request.
    *
    * @param target that request's unique
    */
-  record Interrupt(Header header, long target) implements Request {}
+  record Interrupt(Header header, long target) implements FuseRequest {}
 
   /** The last request of a mount. */
-  record Destroy(Header header) implements Request {}
+  record Destroy(Header header) implements FuseRequest {}
 
   /** Anything that would change the file system. */
-  record Change(Header header) implements Request {}
+  record Change(Header header) implements FuseRequest {}
 
   /** An ioctl on a file. */
-  record DeviceControl(Header header) implements Request {}
+  record DeviceControl(Header header) implements FuseRequest {}
 
   /** Symbolic links are read; there are none. */
-  record ReadLink(Header header) implements Request {}
+  record ReadLink(Header header) implements FuseRequest {}
 
-  /** What is better left to the kernel: told so once, it does not ask again. */
-  record LeftToKernel(Header header) implements Request {}
+  /** What is better left to the kernel: after one ENOSYS the kernel does not ask again. */
+  record LeftToKernel(Header header) implements FuseRequest {}
 }

@@ -12,12 +12,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what the own bucket lacks: walks both listings side by side, a page of each in memory.
+ * Finds what the mirror's bucket lacks: walks both listings side by side, a page of each in memory.
  * Whether an object of the right size is a copy of the listed version its mark says, which costs a
- * HEAD at the own bucket; a lossy table of what was found current keeps the next walk from asking
- * again.
+ * HEAD at the mirror's bucket; a lossy table of what was found current keeps the next walk from
+ * asking again.
  */
-final class Comparison {
+final class BucketDiff {
   private static final int PAGE = 1_000;
   private static final int REMEMBERED = 1 << 18;
   private static final long SECOND = 1_000;
@@ -39,7 +39,7 @@ final class Comparison {
   /**
    * @param callNanos deadline of each question
    */
-  Comparison(SourceReads source, Copies own, long callNanos) {
+  BucketDiff(SourceReads source, Copies own, long callNanos) {
     this.source = source;
     this.own = own;
     this.callNanos = callNanos;
@@ -87,7 +87,7 @@ final class Comparison {
         copied != null
             && copied.size() == wanted.size()
             && (wanted.etag().isEmpty() || copied.etag().equals(wanted.etag()))
-            // HEAD answers tell whole seconds, listings of some stores more.
+            // HEAD answers have whole seconds, listings of some stores more.
             && copied.lastModifiedEpochMillis() / SECOND
                 == wanted.lastModifiedEpochMillis() / SECOND;
     if (isCurrent) {

@@ -1,0 +1,88 @@
+package io.blockring.mount.serve;
+
+import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Errno;
+
+/** A request that is answered with an error number. */
+final class ErrnoException extends Exception {
+  private static final long serialVersionUID = 1L;
+  private static final int MOST_UNAVAILABLE = 4;
+  private static final long FIRST_PAUSE_MILLIS = 50;
+  private static final long LONGEST_PAUSE_MILLIS = 1_000;
+
+  private final int errno;
+
+  ErrnoException(int errno, String message) {
+    super(message);
+    this.errno = errno;
+  }
+
+  private ErrnoException(int errno, ReadException cause) {
+    super(cause.getMessage(), cause);
+    this.errno = errno;
+  }
+
+  static ErrnoException of(ReadException e) {
+    int errno =
+        switch (e.kind()) {
+          case NOT_FOUND -> Errno.ENOENT;
+          case CHANGED -> Errno.ESTALE;
+          case DENIED -> Errno.EACCES;
+          case THROTTLED, BUSY, UNAVAILABLE -> Errno.EIO;
+        };
+    return new ErrnoException(errno, e);
+  }
+
+  int errno() {
+    return errno;
+  }
+
+  /** Whether somebody should read of it in the log: the cluster failed, nobody asked wrongly. */
+  boolean isTrouble() {
+    return errno == Errno.EIO || errno == Errno.EACCES;
+  }
+
+  /** Something that may fail for a while. */
+  @FunctionalInterface
+  interface Question<T> {
+    T ask() throws ReadException;
+  }
+
+  /**
+   * Asks the cluster, and retries where that may help: a program that reads a file cannot "try
+   * again later". Retries until the deadline when the cluster or the bucket is busy, and a few
+   * times when no member answered.
+   */
+  static <T> T retrying(ReadScope scope, Question<T> question) throws ErrnoException {
+    int unavailable = 0;
+    long pause = FIRST_PAUSE_MILLIS;
+    while (true) {
+      try {
+        return question.ask();
+      } catch (ReadException e) {
+        boolean mayHelp =
+            switch (e.kind()) {
+              case THROTTLED, BUSY -> true;
+              case UNAVAILABLE -> ++unavailable < MOST_UNAVAILABLE;
+              case NOT_FOUND, CHANGED, DENIED -> false;
+            };
+        long wait = Math.max(pause, Math.min(e.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS));
+        if (!mayHelp || wait >= scope.remainingMillis() || !slept(wait)) {
+          throw of(e);
+        }
+        pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+      }
+    }
+  }
+
+  private static boolean slept(long millis) {
+    try {
+      Thread.sleep(millis);
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+}
