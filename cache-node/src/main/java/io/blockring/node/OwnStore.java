@@ -31,7 +31,11 @@ final class OwnStore {
           StoreSettings.of(
                   disks,
                   settings.limits().threads(Pool.DISK_READS),
-                  settings.limits().threads(Pool.DISK_WRITES))
+                  settings.limits().threads(Pool.DISK_WRITES),
+                  settings
+                      .store()
+                      .localCopies()
+                      .fractionOf(settings.store().budgetBytes(settings.node())))
               .withMounts(keepings(settings)));
     } catch (IOException | IllegalArgumentException e) {
       throw new StartException("store.disks: " + e.getMessage(), e);

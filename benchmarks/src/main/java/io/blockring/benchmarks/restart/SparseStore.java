@@ -53,7 +53,7 @@ final class SparseStore {
 
   private static void writeFormat(Path file) throws IOException {
     String head =
-        "blockring block store\nformat 1\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
+        "blockring block store\nformat 2\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
             .formatted(DISK_ID, SLOT_BYTES, SEGMENT_SLOTS);
     CRC32C crc = new CRC32C();
     crc.update(head.getBytes(StandardCharsets.ISO_8859_1));
@@ -81,10 +81,11 @@ final class SparseStore {
 
   private static void writePage(
       ByteBuffer page, long number, int first, int count, boolean areLarge, Random fingerprints) {
-    page.putInt(0x42524958).put((byte) 1).put((byte) 0).putShort((short) count);
+    page.putInt(0x42524958).put((byte) 2).put((byte) 0).putShort((short) count);
     page.putLong(number).putLong(DISK_ID).putInt(SLOT_BYTES).putInt(0);
     for (int block = first; block < first + count; block++) {
-      page.put((byte) (areLarge ? 1 : 2)).put((byte) 0).putShort((short) 0);
+      page.put((byte) (areLarge ? 1 : 2)).put((byte) 0);
+      page.putShort((short) (areLarge ? 0 : SLOT_BYTES / PAGE_BYTES));
       page.putInt(areLarge ? block : block / SMALL_PER_SLOT);
       page.putLong(fingerprints.nextLong());
       page.putInt(areLarge ? 0 : block % SMALL_PER_SLOT * SMALL_RECORD_BYTES);

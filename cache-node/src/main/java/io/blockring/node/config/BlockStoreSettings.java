@@ -8,8 +8,16 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /** Section {@code store}: blocks on disks. */
-public record BlockStoreSettings(List<Disk> disks) {
+public record BlockStoreSettings(List<Disk> disks, Amount localCopies) {
   private static final Amount DEFAULT_BUDGET = new Amount(Amount.Unit.BYTES, 10L << 30);
+
+  public BlockStoreSettings {
+    Settings.check(
+        localCopies.unit() != Amount.Unit.AUTO,
+        "localCopies",
+        localCopies,
+        "a size or between 0% and 100%");
+  }
 
   /** One entry of {@code store.disks}. */
   public record Disk(Path path, Amount budget, ByteSize freeSpaceFloor) {

@@ -182,7 +182,7 @@ public final class Handoff implements AutoCloseable {
       store.keep(KeepAction.UNPIN, key(block), mount.id());
     }
     if (!Targets.isOwn(view(), block.getPlacementHash(), replicasOf(block.getMount()))) {
-      store.setSpare(key(block), true);
+      store.setCopy(key(block), true);
     }
   }
 

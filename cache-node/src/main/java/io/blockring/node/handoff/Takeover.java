@@ -188,7 +188,7 @@ public final class Takeover {
       try {
         if (store.contains(key(block))) {
           // Who offers it relies on this copy from now on.
-          store.setSpare(key(block), false);
+          store.setCopy(key(block), false);
           return Outcome.HAD;
         }
         return move(block, mount);

@@ -207,7 +207,16 @@ public enum NodeMeter {
       "blockring_store_scrubbed_bytes",
       "Bytes of blocks that were read and proved without a reader."),
   STORE_PINNED_BYTES(
-      Type.GAUGE, "blockring_store_pinned_bytes", "Bytes of slots that nothing is evicted from."),
+      Type.GAUGE, "blockring_store_pinned_bytes", "Bytes that pinned blocks take on the disks."),
+  STORE_CAPACITY_BYTES(
+      Type.GAUGE,
+      "blockring_store_capacity_bytes",
+      "Room for blocks: the budget less the index and what the file systems cannot give."),
+  STORE_USED_BYTES(
+      Type.GAUGE, "blockring_store_used_bytes", "Bytes that blocks take on the disks."),
+  STORE_COPY_BYTES(
+      Type.GAUGE, "blockring_store_copy_bytes", "Bytes that local copies take on the disks."),
+  STORE_COPY_BLOCKS(Type.GAUGE, "blockring_store_copy_blocks", "Blocks that are local copies."),
   STORE_LEASES(Type.GAUGE, "blockring_store_leases", "Blocks held in place by readers now."),
   DISK_HEALTHY(
       Type.GAUGE,

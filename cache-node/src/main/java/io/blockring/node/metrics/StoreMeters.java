@@ -30,6 +30,10 @@ public final class StoreMeters {
     metrics.counter(NodeMeter.STORE_PACKED_FROM_BYTES, () -> statistics.get().packedFromBytes());
     metrics.counter(NodeMeter.STORE_SCRUBBED_BYTES, () -> statistics.get().scrubbedBytes());
     metrics.gauge(NodeMeter.STORE_PINNED_BYTES, () -> statistics.get().pinnedBytes());
+    metrics.gauge(NodeMeter.STORE_CAPACITY_BYTES, () -> statistics.get().capacityBytes());
+    metrics.gauge(NodeMeter.STORE_USED_BYTES, () -> statistics.get().usedBytes());
+    metrics.gauge(NodeMeter.STORE_COPY_BYTES, () -> statistics.get().copyBytes());
+    metrics.gauge(NodeMeter.STORE_COPY_BLOCKS, () -> statistics.get().copyBlocks());
     metrics.gauge(NodeMeter.STORE_LEASES, () -> statistics.get().activeLeases());
     List<StoreStatistics.Disk> disks = statistics.get().disks();
     for (int i = 0; i < disks.size(); i++) {

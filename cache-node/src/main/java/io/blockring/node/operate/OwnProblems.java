@@ -114,7 +114,7 @@ public final class OwnProblems {
             problems.add(StatusApi.degraded(code, nodeId, "disk " + disk.path() + " " + what));
     switch (disk.state()) {
       case HEALTHY -> {
-        if (disk.isLow()) {
+        if (disk.isFull()) {
           add.accept(
               "disk_full",
               "is full: its file system has %s free, and freeSpaceFloor is %s"

@@ -71,7 +71,7 @@ public final class SpreadCopies implements AutoCloseable {
   /** Another member has taken a block to keep it. */
   void taken(BlockRange block) {
     if (!isMissed.test(block)) {
-      store.setSpare(block.key(), true);
+      store.setCopy(block.key(), true);
     }
   }
 

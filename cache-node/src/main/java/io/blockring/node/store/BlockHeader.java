@@ -20,15 +20,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockHeader {
   /** Bytes before the cell checksums. */
-  static final int FIXED_BYTES = 64;
+  static final int FIXED_BYTES = 96;
 
-  static final byte VERSION = 1;
+  static final byte VERSION = 2;
 
   private static final int MAGIC = 0x4252424B;
   private static final int STORED_AT = 32;
   private static final int HOME_AT = 40;
-  private static final int TABLE_CRC_AT = 56;
-  private static final int CRC_AT = 60;
+  private static final int RESERVED_BYTES = 32;
+  private static final int TABLE_CRC_AT = 88;
+  private static final int CRC_AT = 92;
 
   /** How long an answer of the kernel's is believed. */
   private static final long MOMENT_NANOS = 100_000_000;
@@ -141,7 +142,6 @@ final class BlockHeader {
    * Writes the header of a block at the target's start; flips it.
    *
    * @param block all of it, as readers see it
-   * @param home zeros where it is not known
    * @param storedBytes as many as the block when the encoding is plain
    */
   static void encode(
@@ -171,6 +171,7 @@ final class BlockHeader {
         .putInt(CELL_BYTES)
         .putLong(home.placementHash())
         .putLong(home.mount())
+        .put(new byte[RESERVED_BYTES])
         .putInt(crc(target.duplicate().position(FIXED_BYTES), 4 * Blocks.cells(length)));
     target.putInt(crc(target.duplicate().rewind(), CRC_AT)).rewind();
   }

@@ -3,6 +3,7 @@ package io.blockring.node.store;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.MountId;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -47,12 +48,20 @@ public interface BlockStore extends AutoCloseable {
   /** Forgets a block. Readers that hold a lease finish; space is reused after them. */
   void drop(BlockKey key, DropReason reason);
 
+  /** Like {@link #reserve}, for a local copy of a block that another member keeps. */
+  @Nullable Reservation reserveCopy(BlockKey key, MountId mount, long placementHash, int length);
+
+  /** False when local copies have no share of the disks. */
+  boolean keepsCopies();
+
+  /** Whether the block is here as a local copy. Touches no disk. */
+  boolean isCopy(BlockKey key);
+
   /**
-   * Says whether another member has the block as its own. Such a spare copy goes before all blocks
-   * that nobody else is known to have, until it is used again or this is taken back; a restart
-   * forgets it. Blocks that are packed with others go with these. Touches no disk.
+   * Turns an owned block into a local copy, or a copy into an owned block. A pinned block stays
+   * owned. Touches no disk; durable with the next flush.
    */
-  void setSpare(BlockKey key, boolean isSpare);
+  void setCopy(BlockKey key, boolean isCopy);
 
   /**
    * Does with a block what an operator asks; waits for the disk where the block must be written
@@ -61,6 +70,16 @@ public interface BlockStore extends AutoCloseable {
    * @param mount whose block it is
    */
   KeepCounts keep(KeepAction action, BlockKey key, MountId mount);
+
+  boolean isPinned(BlockKey key);
+
+  /**
+   * The room that blocks of these mounts can have at once when everything else that may be evicted
+   * is gone. Pinned blocks are not counted. See {@link StoreStatistics#roomOf}.
+   *
+   * @param isPinned whether the blocks are to be pinned
+   */
+  long roomFor(Set<MountId> mounts, boolean isPinned);
 
   /** Lets every pin go, also of versions that nobody can name any more. */
   KeepCounts unpinAll();
@@ -104,7 +123,7 @@ public interface BlockStore extends AutoCloseable {
 
   /** What an operator asks for blocks that are in a store. */
   enum KeepAction {
-    /** Never evict it, whatever is read. */
+    /** Never evict it. A local copy counts as absent. */
     PIN,
     /** Treat it as any other of its mount again. */
     UNPIN,

@@ -10,18 +10,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is where on one disk: memory only, at most 32 bytes a block. Says which slot a new block
- * gets and which block must go for it. Safe for many threads: whoever needs several calls as one
- * holds its monitor, never across I/O.
+ * What is where on one disk: memory only, about 32 bytes a block. Chooses the slot of a new block,
+ * and evicts until its bytes fit. Safe for many threads: a caller that needs several calls as one
+ * holds the monitor, never across I/O.
  */
-final class BlockTable implements FingerprintMap.Fingerprints {
-  /** In a region's length, which is otherwise an even number that tells it from the one before. */
-  private static final int UNALLOCATED_REGION = 1;
+final class BlockTable {
 
   /** Above what any number of uses makes. */
   static final int PINNED_HEAT = Byte.MAX_VALUE;
@@ -31,69 +30,109 @@ final class BlockTable implements FingerprintMap.Fingerprints {
   /** Looked at while the table is held. */
   private static final int SLOTS_AT_ONCE = 1024;
 
-  private static final int REGION_NUMBERS = 1 << 24;
+  /** Bounds the work for one new block. */
+  private static final int MOST_EVICTED = 64;
 
   private final int slotBytes;
   private final int maxBlocks;
 
-  /**
-   * Told of every slot that is emptied, every small block that is removed, and every committed
-   * block that changes hands, to be logged.
-   */
+  /** Gets the index record of every removal, and of every change to a committed block. */
   private final Consumer<IndexRecord> changes;
 
   private final SlotTable slots;
   private final SmallBlocks small = new SmallBlocks();
-  private final FingerprintMap map = new FingerprintMap(this);
+  private final FingerprintMap map = new FingerprintMap(this::fingerprintOf);
   private final Eviction eviction;
   private final Tenants tenants;
 
-  /** Each share's, that its next small block goes to; where in it. */
-  private final int[] openRegions;
+  /** The regions that new small blocks go to, by {@link #regionIndex}. */
+  private final int[] openRegions = new int[2 * Eviction.MOST_SHARES];
 
-  private final int[] openOffsets;
-  private int regions;
+  private final long capacityBytes;
+
+  /** The capacity, or less when the file system cannot give that much. */
+  private long limitBytes;
+
   private int largeBlocks;
-  private long bytes;
-  private long evictedBlocks;
-  private long evictedBytes;
-  private long expiredBlocks;
-  private long grownSlots;
   private boolean isClosed;
 
+  // Counts, guarded by the monitor. Bytes are those that readers see.
+  long bytes;
+  long copyBlocks;
+  long evictedBlocks;
+  long evictedBytes;
+  long expiredBlocks;
+
   BlockTable(
-      int slotCount, int slotBytes, int maxBlocks, Tenants tenants, Consumer<IndexRecord> changes) {
+      long capacityBytes,
+      int slotBytes,
+      int maxBlocks,
+      double copyFraction,
+      Tenants tenants,
+      Consumer<IndexRecord> changes) {
+    int slotRoom = SlotFiles.room(slotBytes, slotBytes);
+    int fullSlots = (int) (capacityBytes / slotRoom);
+    this.capacityBytes = capacityBytes;
+    this.limitBytes = capacityBytes;
     this.slotBytes = slotBytes;
     this.maxBlocks = maxBlocks;
     this.changes = changes;
-    this.slots = new SlotTable(slotCount);
     this.tenants = tenants;
-    this.eviction = new Eviction(slotCount, tenants.shares(), this::identity);
-    this.openRegions = new int[Eviction.MOST_SHARES];
-    this.openOffsets = new int[openRegions.length];
+    this.eviction =
+        new Eviction(fullSlots, slotRoom, tenants.shares(), copyFraction, this::identity);
+    this.slots = new SlotTable(fullSlots, slotBytes, eviction::growTo);
     Arrays.fill(openRegions, SlotTable.NONE);
   }
 
-  /** Whether blocks of this length are packed into regions. */
-  boolean isSmall(int length) {
-    return length < Math.min(slotBytes / 4, SmallBlocks.LENGTH_LIMIT);
+  /** Each share fills one region with owned blocks and one with copies. */
+  static int regionIndex(int share, boolean isCopy) {
+    return 2 * share + (isCopy ? 1 : 0);
   }
 
   synchronized int blocks() {
     return largeBlocks + small.count();
   }
 
-  /** Of all blocks, without headers. */
-  synchronized long bytes() {
-    return bytes;
+  /** The room taken on the SSD, reservations included. */
+  synchronized long usedBytes() {
+    return slots.usedBytes();
   }
 
-  synchronized long evictedBlocks() {
-    return evictedBlocks;
+  /** The room that new blocks can take before anything is evicted. */
+  synchronized long leftBytes() {
+    return Math.max(
+        0,
+        Math.min(
+            limitBytes - usedBytes(),
+            (long) (maxBlocks - blocks()) * SlotFiles.room(slotBytes, slotBytes)));
   }
 
-  synchronized long evictedBytes() {
-    return evictedBytes;
+  /** See {@link BlockStore#roomFor}. */
+  synchronized long roomFor(Set<MountId> mounts, boolean isPinned) {
+    List<Integer> shares = mounts.stream().map(tenants::shareOf).distinct().toList();
+    List<Eviction.Share> limits = tenants.shares();
+    long most =
+        isPinned
+            ? limits.get(Tenants.PINNED).ceiling() - bytesOf(Tenants.PINNED)
+            : shares.stream()
+                .mapToLong(share -> Math.min(capacityBytes, limits.get(share).ceiling()))
+                .sum();
+    return Math.max(0, Math.min(most, limitBytes - eviction.protectedFrom(shares)));
+  }
+
+  /** The room of the slots that hold only copies. */
+  synchronized long copyBytes() {
+    return eviction.copyBytes();
+  }
+
+  /** The file system can give this many more bytes; negative when it has too few already. */
+  synchronized void limitGrowth(long moreBytes) {
+    limitBytes = Math.min(capacityBytes, usedBytes() + moreBytes);
+  }
+
+  /** Whether the file system, not the budget, keeps the store from growing. */
+  synchronized boolean isOutOfSpace() {
+    return limitBytes < capacityBytes && limitBytes - usedBytes() < 2L * slotBytes;
   }
 
   synchronized long leases() {
@@ -151,12 +190,49 @@ final class BlockTable implements FingerprintMap.Fingerprints {
     }
   }
 
-  /** Says so of a block that has a slot of its own; small ones go with their region. */
-  synchronized void setSpare(long fingerprint, boolean isSpare) {
+  synchronized boolean isCopy(long fingerprint) {
+    int reference = map.find(fingerprint);
+    return reference != 0 && isCopyAt(reference);
+  }
+
+  private boolean isCopyAt(int reference) {
+    return reference < 0 ? small.isCopy(entry(reference)) : eviction.isCopy(reference - 1);
+  }
+
+  /** Marks a block as a local copy or as owned. A pinned block stays owned. */
+  synchronized void setCopy(long fingerprint, boolean isCopy) {
     Place place = find(fingerprint);
-    if (place != null && !place.isSmall()) {
-      eviction.setSpare(place.slot(), isSpare);
+    int reference = map.find(fingerprint);
+    if (place == null || isCopyAt(reference) == isCopy || shareOf(place) == Tenants.PINNED) {
+      return;
     }
+    int slot = place.slot();
+    copyBlocks += isCopy ? 1 : -1;
+    if (place.isSmall()) {
+      small.setCopy(entry(reference), isCopy);
+      slots.addOwned(slot, isCopy ? -1 : 1);
+      classify(slot);
+    } else {
+      move(slot, eviction.share(slot), isCopy);
+    }
+    if (eviction.isCopy(slot)) {
+      eviction.setUnused(slot);
+    }
+    if (place.isSmall() ? small.isCommitted(entry(reference)) : slots.isCommitted(slot)) {
+      changes.accept(record(fingerprint, place, isCopy));
+    }
+  }
+
+  /** A region is evicted whole, so it counts as a copy only while all its blocks are copies. */
+  private void classify(int slot) {
+    if (slots.first(slot) != SmallBlocks.NONE && eviction.isCopy(slot) == slots.hasOwned(slot)) {
+      move(slot, eviction.share(slot), !slots.hasOwned(slot));
+    }
+  }
+
+  private void move(int slot, int share, boolean isCopy) {
+    eviction.remove(slot, slots.room(slot));
+    eviction.add(slot, share, isCopy, slots.room(slot));
   }
 
   synchronized void release(Place place) {
@@ -172,85 +248,61 @@ final class BlockTable implements FingerprintMap.Fingerprints {
   }
 
   /**
-   * Takes room for a block of a share, evicting others. What is taken is invisible until {@link
-   * #publish}, or given back by {@link #abandon}.
+   * Takes room for a block, evicting others. The room is invisible until {@link #publish}, or is
+   * given back by {@link #abandon}.
    *
-   * @param mayGrow whether the disk has space for one more slot
-   * @return null when nothing may be taken now
+   * @param storedBytes less than the length for a compressed block, which must fit into a region
+   * @return null when no room can be taken now
    */
-  synchronized @Nullable Place take(int share, int length, boolean mayGrow) {
-    if (!makeRoomInIndex(share)) {
+  synchronized @Nullable Place take(int share, boolean isCopy, int length, int storedBytes) {
+    if (storedBytes < length || Place.isSmall(length, slotBytes)) {
+      return takeInRegion(share, isCopy, length, storedBytes);
+    }
+    if (!makeRoom(share, isCopy, SlotFiles.room(length, slotBytes), true)) {
       return null;
     }
-    if (isSmall(length)) {
-      return takeInRegion(share, length, length, Encoding.PLAIN, mayGrow);
-    }
-    int slot = takeSlot(share, mayGrow);
-    return slot == SlotTable.NONE ? null : Place.large(slot, length);
+    int slot = slots.take(length == slotBytes);
+    slots.setLength(slot, length);
+    return Place.large(slot, length);
   }
 
   /**
-   * As {@link #take}, in a region, for a block that was compressed.
-   *
-   * @param storedBytes of it; with its header it must fit into a region
+   * @param isWritten whether a write was tried, which may have allocated space
    */
-  synchronized @Nullable Place takePacked(int share, int length, int storedBytes, boolean mayGrow) {
-    return makeRoomInIndex(share)
-        ? takeInRegion(share, length, storedBytes, Encoding.LZ4, mayGrow)
-        : null;
-  }
-
-  /** How many slots without space were taken so far; space must have been allocated for each. */
-  synchronized long grownSlots() {
-    return grownSlots;
-  }
-
-  /**
-   * Gives back what could not be written because the disk is full: its slot is taken again only
-   * when the disk has space for it.
-   */
-  synchronized void abandonUnallocated(Place place) {
-    int slot = place.slot();
+  synchronized void abandon(Place place, boolean isWritten) {
     if (place.isSmall()) {
-      slots.setLength(slot, UNALLOCATED_REGION);
-      int share = eviction.share(slot);
-      if (slot == openRegions[share]) {
-        openRegions[share] = SlotTable.NONE;
+      release(place);
+    } else {
+      slots.giveBack(place.slot(), isWritten || place.length() == slotBytes);
+    }
+  }
+
+  /** Makes a block visible in the place that was taken for it. It must not be there yet. */
+  synchronized void publish(long fingerprint, Place place, int share, boolean isCopy) {
+    int slot = place.slot();
+    insert(fingerprint, place, isCopy);
+    if (place.isSmall()) {
+      if (eviction.isCopy(slot)) {
+        eviction.use(slot);
       }
       release(place);
     } else {
-      free(slot, false);
+      enter(slot, share, isCopy);
     }
   }
 
-  synchronized void abandon(Place place) {
-    if (place.isSmall()) {
-      release(place);
-    } else {
-      free(place.slot(), true);
-    }
-  }
-
-  /**
-   * Makes a block visible in the place that was taken for it. It must not be there yet.
-   *
-   * @param share for which the place was taken
-   */
-  synchronized void publish(long fingerprint, Place place, int share) {
-    insert(fingerprint, place);
-    if (place.isSmall()) {
-      release(place);
-    } else {
-      eviction.enter(place.slot(), share);
-      eviction.setMark(place.slot(), tenants.markNow(share));
-    }
+  private void enter(int slot, int share, boolean isCopy) {
+    eviction.add(slot, share, isCopy, slots.room(slot));
+    eviction.setMark(slot, tenants.markNow(share));
+    eviction.use(slot);
   }
 
   /** What the index is to say of a block that is there. */
-  synchronized IndexRecord record(long fingerprint, Place place) {
+  private IndexRecord record(long fingerprint, Place place, boolean isCopy) {
     int share = eviction.share(place.slot());
     int filled = tenants.filledSeconds(share, eviction.mark(place.slot()));
-    return IndexRecord.added(fingerprint, place, tenants.tag(share), filled);
+    int regionBytes = place.isSmall() ? slots.room(place.slot()) : 0;
+    return IndexRecord.added(fingerprint, place, regionBytes, isCopy, tenants.tag(share), filled);
   }
 
   /**
@@ -275,10 +327,6 @@ final class BlockTable implements FingerprintMap.Fingerprints {
       }
     }
     return end == slots.highWater() ? 0 : end;
-  }
-
-  synchronized long expiredBlocks() {
-    return expiredBlocks;
   }
 
   /**
@@ -315,16 +363,16 @@ final class BlockTable implements FingerprintMap.Fingerprints {
    * @return false when it is gone, or the share may have no more
    */
   synchronized boolean handOver(long fingerprint, Place place, int share) {
-    boolean isFull = share == Tenants.PINNED && eviction.isAtCeiling(share);
-    if (isFull || !place.equals(find(fingerprint))) {
+    boolean isFull =
+        share == Tenants.PINNED && eviction.exceedsCeiling(share, slots.room(place.slot()));
+    if (isFull || isCopy(fingerprint) || !place.equals(find(fingerprint))) {
       return false;
     }
     int slot = place.slot();
-    eviction.leave(slot);
-    eviction.restore(slot, share);
+    move(slot, share, false);
     eviction.setMark(slot, tenants.markNow(share));
     if (slots.isCommitted(slot)) {
-      changes.accept(record(fingerprint, place));
+      changes.accept(record(fingerprint, place, false));
     }
     return true;
   }
@@ -335,15 +383,12 @@ final class BlockTable implements FingerprintMap.Fingerprints {
    * @return the blocks that were
    */
   synchronized KeepCounts unpin(int firstSlot, int slotCount) {
-    if (openRegions[Tenants.PINNED] != SlotTable.NONE) {
-      seal(Tenants.PINNED);
-    }
+    seal(regionIndex(Tenants.PINNED, false));
     List<IndexRecord> unpinned = new ArrayList<>();
     int end = (int) Math.min((long) firstSlot + slotCount, slots.highWater());
     for (int slot = firstSlot; slot < end; slot++) {
       if (isFilled(slot) && eviction.share(slot) == Tenants.PINNED) {
-        eviction.leave(slot);
-        eviction.restore(slot, Tenants.OTHERS);
+        move(slot, Tenants.OTHERS, false);
         copySlot(slot, false, changes);
         copySlot(slot, true, unpinned::add);
       }
@@ -353,13 +398,13 @@ final class BlockTable implements FingerprintMap.Fingerprints {
         .reduce(KeepCounts.NONE, KeepCounts::plus);
   }
 
-  /** Slots that a share has. */
-  synchronized int slotsOf(int share) {
-    return eviction.size(share);
+  /** The room that a share takes. */
+  synchronized long bytesOf(int share) {
+    return eviction.bytes(share);
   }
 
   /**
-   * Marks a block durable if it is still where it was.
+   * Adds a flushed block to the index if it is still where it was.
    *
    * @return false when it is gone
    */
@@ -371,8 +416,9 @@ final class BlockTable implements FingerprintMap.Fingerprints {
     if (reference < 0) {
       small.commit(entry(reference));
     } else {
-      slots.setCommitted(place.slot(), true);
+      slots.commit(place.slot());
     }
+    changes.accept(record(fingerprint, place, isCopyAt(reference)));
     return true;
   }
 
@@ -394,18 +440,19 @@ final class BlockTable implements FingerprintMap.Fingerprints {
     return true;
   }
 
-  /**
-   * Takes a slot out of use so that its space can be given back: a free one, or one that is evicted
-   * for it.
-   */
+  /** Evicts one slot because the store must shrink; false when nothing can go. */
+  synchronized boolean shrink() {
+    return evict(eviction.anyVictim(this::mayGo));
+  }
+
+  /** Takes a free slot whose space must go back to the file system, or {@link SlotTable#NONE}. */
   synchronized int takeToHandBack() {
-    int slot = slots.takeFree();
-    return slot == SlotTable.NONE ? evict(eviction.anyVictim(this::mayGo)) : slot;
+    return slots.allocatedBytes() > limitBytes ? slots.takeFree() : SlotTable.NONE;
   }
 
   /** The slot's space has been given back, or not. */
   synchronized void handedBack(int slot, boolean isDone) {
-    free(slot, !isDone);
+    slots.giveBack(slot, !isDone);
   }
 
   /** Before the first {@link #restore}: how many blocks the index names, at most. */
@@ -434,7 +481,7 @@ final class BlockTable implements FingerprintMap.Fingerprints {
   /** After the last record. */
   synchronized void restored() {
     for (int slot = 0; slot < slots.highWater(); slot++) {
-      if (slots.state(slot) == State.REGION && slots.word(slot) == SmallBlocks.NONE) {
+      if (slots.state(slot) == State.REGION && slots.first(slot) == SmallBlocks.NONE) {
         restoreEmpty(slot);
       }
     }
@@ -497,8 +544,7 @@ final class BlockTable implements FingerprintMap.Fingerprints {
     return slots.memoryBytes() + small.memoryBytes() + map.memoryBytes() + eviction.memoryBytes();
   }
 
-  @Override
-  public long of(int reference) {
+  private long fingerprintOf(int reference) {
     return reference < 0 ? small.fingerprint(entry(reference)) : slots.word(reference - 1);
   }
 
@@ -507,7 +553,9 @@ final class BlockTable implements FingerprintMap.Fingerprints {
   }
 
   private boolean isOpen(int slot) {
-    return slots.state(slot) == State.REGION && openRegions[eviction.share(slot)] == slot;
+    int share = eviction.share(slot);
+    return openRegions[regionIndex(share, false)] == slot
+        || openRegions[regionIndex(share, true)] == slot;
   }
 
   /** Whoever reads a block of the slot reads on; the slot is free after them. */
@@ -524,100 +572,96 @@ final class BlockTable implements FingerprintMap.Fingerprints {
     settle(slot);
   }
 
-  /** What eviction knows a slot's content by. A region never comes back, so each has its own. */
   private long identity(int slot) {
-    return slots.state(slot) == State.BLOCK
-        ? slots.word(slot)
-        : FingerprintMap.mix((long) slots.length(slot) << Integer.SIZE | slot);
+    return slots.identity(slot);
   }
 
-  private boolean makeRoomInIndex(int share) {
-    for (int tries = 0; blocks() >= maxBlocks; tries++) {
-      int slot = tries < 4 ? evictFor(share) : SlotTable.NONE;
-      if (slot == SlotTable.NONE) {
-        return false;
-      }
-      free(slot, true);
-    }
-    return true;
-  }
-
-  private @Nullable Place takeInRegion(
-      int share, int length, int storedBytes, Encoding encoding, boolean mayGrow) {
+  private @Nullable Place takeInRegion(int share, boolean isCopy, int length, int storedBytes) {
     int recordBytes = Place.recordBytes(length, storedBytes);
-    if (!isRoomInOpenRegion(share, recordBytes)) {
-      int slot = takeSlot(share, mayGrow);
-      if (slot == SlotTable.NONE) {
-        return null;
-      }
-      seal(share);
-      openRegions[share] = slot;
-      openOffsets[share] = 0;
-      becomeRegion(slot);
-      eviction.enter(slot, share);
-      eviction.setMark(slot, tenants.markNow(share));
+    int index = regionIndex(share, isCopy);
+    int slot = openRegions[index];
+    // The blocks of a region have one age, so that the region can expire.
+    boolean isNew =
+        slot == SlotTable.NONE
+            || slots.length(slot) + recordBytes > slotBytes
+            || eviction.mark(slot) != tenants.markNow(share);
+    if (isNew) {
+      seal(index);
     }
-    Place place = new Place(openRegions[share], openOffsets[share], length, true, encoding);
-    openOffsets[share] += recordBytes;
+    int offset = isNew ? 0 : slots.length(slot);
+    int room = SlotFiles.wholePages(offset + recordBytes) - SlotFiles.wholePages(offset);
+    if (!makeRoom(share, isCopy, room, isNew)) {
+      return null;
+    }
+    if (isNew) {
+      slot = slots.take(false);
+      openRegions[index] = slot;
+      slots.becomeRegion(slot);
+      enter(slot, share, isCopy);
+    }
+    extend(slot, offset + recordBytes);
+    Place place =
+        new Place(slot, offset, length, true, storedBytes < length ? Encoding.LZ4 : Encoding.PLAIN);
     hold(place);
     return place;
   }
 
-  /** Blocks of one region are of one age, so that it can expire. */
-  private boolean isRoomInOpenRegion(int share, int recordBytes) {
-    int slot = openRegions[share];
-    return slot != SlotTable.NONE
-        && openOffsets[share] + recordBytes <= slotBytes
-        && eviction.mark(slot) == tenants.markNow(share);
+  private void extend(int region, int end) {
+    int before = slots.room(region);
+    slots.setLength(region, Math.max(end, slots.length(region)));
+    eviction.charge(region, slots.room(region) - before);
   }
 
-  private void seal(int share) {
-    int sealed = openRegions[share];
-    openRegions[share] = SlotTable.NONE;
+  private boolean makeRoom(int share, boolean isCopy, int room, boolean needsSlot) {
+    long before = slots.usedBytes();
+    for (int evicted = 0; evicted < MOST_EVICTED; evicted++) {
+      // A store above its limit only stops growing here. Upkeep shrinks it.
+      boolean isFull =
+          slots.usedBytes() + room > Math.max(limitBytes, before)
+              || blocks() >= maxBlocks
+              || (needsSlot && !slots.hasEmpty());
+      // A share above a lowered ceiling gives twice what it takes.
+      boolean mustGive =
+          eviction.exceedsCeiling(share, room) && before - slots.usedBytes() < 2L * room;
+      if (!isFull && !mustGive) {
+        eviction.admitted(room);
+        return true;
+      }
+      if (!evict(eviction.victim(share, isCopy, room, this::mayGo))) {
+        if (isFull && share != Tenants.PINNED) {
+          sealLastRegions(share);
+        }
+        return false;
+      }
+    }
+    return false;
+  }
+
+  /** On a nearly full file system the open regions may be all that a share could evict. */
+  private void sealLastRegions(int share) {
+    seal(regionIndex(share, false));
+    seal(regionIndex(share, true));
+  }
+
+  private void seal(int index) {
+    int sealed = openRegions[index];
+    openRegions[index] = SlotTable.NONE;
     if (sealed != SlotTable.NONE) {
       settle(sealed);
     }
   }
 
-  private int takeSlot(int share, boolean mayGrow) {
-    if (eviction.isAtCeiling(share)) {
-      int own = evictFor(share);
-      if (own != SlotTable.NONE && eviction.isAtCeiling(share)) {
-        shrink(share);
-      }
-      return own;
-    }
-    int slot = slots.takeFree();
-    if (slot == SlotTable.NONE && mayGrow) {
-      slot = slots.takeUnused();
-      grownSlots += slot == SlotTable.NONE ? 0 : 1;
-    }
-    return slot == SlotTable.NONE ? evictFor(share) : slot;
-  }
-
-  /** The ceiling was lowered since these blocks came. */
-  private void shrink(int share) {
-    int surplus = evictFor(share);
-    if (surplus != SlotTable.NONE) {
-      free(surplus, true);
-    }
-  }
-
-  private int evictFor(int share) {
-    return evict(eviction.victim(share, this::mayGo));
-  }
-
-  private int evict(int slot) {
+  private boolean evict(int slot) {
     if (slot == Eviction.NONE) {
-      return SlotTable.NONE;
+      return false;
     }
     int blocksBefore = blocks();
     long bytesBefore = bytes;
     empty(slot);
-    slots.setState(slot, State.HELD);
+    slots.giveBack(slot, true);
     evictedBlocks += blocksBefore - blocks();
     evictedBytes += bytesBefore - bytes;
-    return slot;
+    return true;
   }
 
   /** Frees a slot that has nothing left to wait for. */
@@ -626,22 +670,17 @@ final class BlockTable implements FingerprintMap.Fingerprints {
       return;
     }
     if (slots.state(slot) == State.DYING) {
-      free(slot, true);
-    } else if (slots.state(slot) == State.REGION && slots.word(slot) == SmallBlocks.NONE) {
-      boolean isAllocated = slots.length(slot) != UNALLOCATED_REGION;
+      slots.giveBack(slot, true);
+    } else if (slots.state(slot) == State.REGION && slots.first(slot) == SmallBlocks.NONE) {
       empty(slot);
-      free(slot, isAllocated);
+      slots.giveBack(slot, true);
     }
-  }
-
-  private void free(int slot, boolean isAllocated) {
-    slots.giveBack(slot, isAllocated);
   }
 
   /** Forgets all that is in a slot, and says so. */
   private void empty(int slot) {
     forget(slot);
-    eviction.leave(slot);
+    eviction.remove(slot, slots.room(slot));
     changes.accept(IndexRecord.freed(slot));
   }
 
@@ -650,63 +689,67 @@ final class BlockTable implements FingerprintMap.Fingerprints {
       map.remove(slots.word(slot));
       bytes -= slots.length(slot);
       largeBlocks--;
+      copyBlocks -= eviction.isCopy(slot) ? 1 : 0;
     } else {
-      int entry = (int) slots.word(slot);
+      int entry = slots.first(slot);
       while (entry != SmallBlocks.NONE) {
         int next = small.next(entry);
-        map.remove(small.fingerprint(entry));
-        bytes -= small.place(entry).length();
-        small.remove(entry);
+        forgetSmall(entry, slot);
         entry = next;
       }
-      slots.setWord(slot, SmallBlocks.NONE);
+      slots.setFirst(slot, SmallBlocks.NONE);
     }
   }
 
-  private void insert(long fingerprint, Place place) {
+  private void forgetSmall(int entry, int slot) {
+    map.remove(small.fingerprint(entry));
+    bytes -= small.place(entry).length();
+    if (small.isCopy(entry)) {
+      copyBlocks--;
+    } else {
+      slots.addOwned(slot, -1);
+    }
+    small.remove(entry);
+  }
+
+  private void insert(long fingerprint, Place place, boolean isCopy) {
     int slot = place.slot();
     if (place.isSmall()) {
-      int entry = small.add(fingerprint, place, (int) slots.word(slot));
-      slots.setWord(slot, entry);
+      int entry = small.add(fingerprint, place, slots.first(slot));
+      small.setCopy(entry, isCopy);
+      slots.setFirst(slot, entry);
+      slots.addOwned(slot, isCopy ? 0 : 1);
+      classify(slot);
       map.put(fingerprint, -(entry + 1));
     } else {
       slots.setState(slot, State.BLOCK);
       slots.setWord(slot, fingerprint);
-      slots.setLength(slot, place.length());
-      slots.setCommitted(slot, false);
       largeBlocks++;
       map.put(fingerprint, slot + 1);
     }
     bytes += place.length();
-  }
-
-  private void becomeRegion(int slot) {
-    slots.setState(slot, State.REGION);
-    slots.setWord(slot, SmallBlocks.NONE);
-    regions = (regions + 1) % REGION_NUMBERS;
-    slots.setLength(slot, 2 * regions);
+    copyBlocks += isCopy ? 1 : 0;
   }
 
   private void removeSmall(long fingerprint, int slot) {
     int removed = entry(map.find(fingerprint));
-    map.remove(fingerprint);
     int before = SmallBlocks.NONE;
-    int entry = (int) slots.word(slot);
+    int entry = slots.first(slot);
     while (entry != removed) {
       before = entry;
       entry = small.next(entry);
     }
     if (before == SmallBlocks.NONE) {
-      slots.setWord(slot, small.next(removed));
+      slots.setFirst(slot, small.next(removed));
     } else {
       small.setNext(before, small.next(removed));
     }
-    bytes -= small.place(removed).length();
-    small.remove(removed);
+    forgetSmall(removed, slot);
+    classify(slot);
   }
 
   private boolean isPossible(Place place) {
-    boolean isInDisk = place.slot() >= 0 && place.slot() < slots.count();
+    boolean isInDisk = slots.isSlot(place.slot());
     boolean isInSlot = place.length() >= 0 && place.length() <= slotBytes;
     if (!isInDisk || !isInSlot || !place.isSmall()) {
       return isInDisk && isInSlot && place.encoding() == Encoding.PLAIN;
@@ -724,43 +767,46 @@ final class BlockTable implements FingerprintMap.Fingerprints {
   private void restoreBlock(IndexRecord record) {
     long fingerprint = record.fingerprint();
     Place place = record.place();
-    if (blocks() >= maxBlocks) {
-      return;
-    }
     Place known = find(fingerprint);
     if (known != null && known.isSmall()) {
       removeSmall(fingerprint, known.slot());
     } else if (known != null) {
       restoreEmpty(known.slot());
     }
+    if (blocks() >= maxBlocks) {
+      return;
+    }
     int slot = place.slot();
     int share = tenants.shareOf(record.tenant());
     boolean isInRegion = place.isSmall() && slots.state(slot) == State.REGION;
     if (isInRegion && eviction.share(slot) != share) {
-      eviction.leave(slot);
-      eviction.restore(slot, share);
+      move(slot, share, false);
       eviction.setMark(slot, tenants.markOf(share, record.filledSeconds()));
     }
     if (!isInRegion) {
       restoreEmpty(slot);
       if (place.isSmall()) {
-        becomeRegion(slot);
+        slots.becomeRegion(slot);
+      } else {
+        slots.setLength(slot, place.length());
       }
-      eviction.restore(slot, share);
+      eviction.add(slot, share, record.isCopy(), slots.room(slot));
       eviction.setMark(slot, tenants.markOf(share, record.filledSeconds()));
     }
-    insert(fingerprint, place);
+    insert(fingerprint, place, record.isCopy());
     if (place.isSmall()) {
-      small.commit((int) slots.word(slot));
+      extend(slot, Math.min(record.regionBytes(), slotBytes));
+      small.commit(slots.first(slot));
     } else {
-      slots.setCommitted(slot, true);
+      slots.commit(slot);
     }
   }
 
   private void restoreEmpty(int slot) {
     if (isFilled(slot)) {
       forget(slot);
-      eviction.leave(slot);
+      eviction.remove(slot, slots.room(slot));
+      slots.setLength(slot, 0);
       slots.setState(slot, State.UNUSED);
     }
   }
@@ -768,12 +814,13 @@ final class BlockTable implements FingerprintMap.Fingerprints {
   private int copySlot(int slot, boolean isAll, Consumer<IndexRecord> target) {
     int copied = 0;
     if (slots.state(slot) == State.BLOCK && (isAll || slots.isCommitted(slot))) {
-      target.accept(record(slots.word(slot), Place.large(slot, slots.length(slot))));
+      target.accept(
+          record(slots.word(slot), Place.large(slot, slots.length(slot)), eviction.isCopy(slot)));
       copied++;
     } else if (slots.state(slot) == State.REGION) {
-      for (int e = (int) slots.word(slot); e != SmallBlocks.NONE; e = small.next(e)) {
+      for (int e = slots.first(slot); e != SmallBlocks.NONE; e = small.next(e)) {
         if (isAll || small.isCommitted(e)) {
-          target.accept(record(small.fingerprint(e), small.place(e)));
+          target.accept(record(small.fingerprint(e), small.place(e), small.isCopy(e)));
           copied++;
         }
       }

@@ -52,7 +52,8 @@ public final class BlockWalk {
   }
 
   /** A block that is kept, as its header names it. */
-  public record KeptBlock(BlockKey key, int length, BlockHome home, boolean isPinned) {}
+  public record KeptBlock(
+      BlockKey key, int length, BlockHome home, boolean isPinned, boolean isCopy) {}
 
   /** A {@link BlockWalk} of one disk. */
   private static final class DiskWalk {
@@ -124,7 +125,8 @@ public final class BlockWalk {
       BlockKey key = BlockHeader.key(header.flip());
       if (key != null && FingerprintMap.of(key) == block.fingerprint()) {
         boolean isPinned = Tenants.isPinned(block.tenant());
-        ready.add(new KeptBlock(key, place.length(), BlockHeader.home(header), isPinned));
+        ready.add(
+            new KeptBlock(key, place.length(), BlockHeader.home(header), isPinned, block.isCopy()));
       }
     }
 
@@ -146,8 +148,6 @@ public final class BlockWalk {
    * @param mount the first 8 bytes of the mount's id; 0 where nothing is known
    */
   public record BlockHome(long placementHash, long mount) {
-    /** Of blocks that were written before homes were. */
-    static final BlockHome UNKNOWN = new BlockHome(0, 0);
 
     static BlockHome of(MountId mount, long placementHash) {
       return new BlockHome(placementHash, mount.digest().high());

@@ -6,22 +6,19 @@ import io.blockring.node.store.BlockWalk.BlockHome;
 import io.blockring.node.store.MountKeeping.Compression;
 import io.blockring.node.store.Place.Encoding;
 import io.blockring.node.store.disk.DiskFile;
-import io.blockring.node.store.disk.KernelException;
 import io.blockring.node.store.eviction.Eviction;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes room on a disk for blocks, and puts them there on the disk's write threads. Safe for many
  * threads; what is counted here is guarded by the table's monitor.
  */
 final class BlockWriter {
-  private static final Logger LOG = LoggerFactory.getLogger(BlockWriter.class);
 
   /** Beyond so many flushes' worth of bytes not yet durable, the disk cannot keep up. */
   private static final int MAX_FLUSHES_BEHIND = 2;
@@ -36,16 +33,12 @@ final class BlockWriter {
       long fingerprint,
       int length,
       Compression compression,
-      int share) {}
+      int share,
+      boolean isCopy) {}
 
   /** A slot that is being filled: it is detached once, before its first block. */
   private static final class Region {
-    private final int slot;
     private boolean isDetached;
-
-    private Region(int slot) {
-      this.slot = slot;
-    }
   }
 
   /** Where a block is to be written. */
@@ -57,11 +50,8 @@ final class BlockWriter {
   /** Each write thread's, from its first block on that is compressed. */
   private final ThreadLocal<ByteBuffer> packingRoom;
 
-  /** By share. */
-  private final @Nullable Region[] openRegions = new Region[Eviction.MOST_SHARES];
-
-  /** Said once, not for every block. */
-  private volatile boolean hasRunOutOfSpace;
+  /** By {@link BlockTable#regionIndex}. */
+  private final @Nullable Region[] openRegions = new Region[2 * Eviction.MOST_SHARES];
 
   long refusedBlocks;
   long writtenBytes;
@@ -78,13 +68,13 @@ final class BlockWriter {
   /** Null when no room may be taken now. */
   BlockStore.@Nullable Reservation reserve(Incoming block) {
     synchronized (table) {
-      if (table.isClosed() || isBehind()) {
+      if (table.isClosed() || isBehind() || (block.isCopy && isHalfBusy())) {
         refusedBlocks++;
         return null;
       }
       // How much a block takes that may be compressed is known when it has been.
       boolean isSizeKnown = block.compression == Compression.NONE;
-      Room room = isSizeKnown ? take(block, null) : null;
+      Room room = isSizeKnown ? take(block, block.length) : null;
       return isSizeKnown && room == null ? null : new Held(block, room, null);
     }
   }
@@ -96,6 +86,12 @@ final class BlockWriter {
    */
   BlockStore.Reservation replace(Incoming block, Place former) {
     return new Held(block, null, former);
+  }
+
+  /** Copies arrive at network speed. They leave half of the disk's backlog to owned blocks. */
+  private boolean isHalfBusy() {
+    return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes() / 2
+        || disk.threads.queued() > disk.settings.queueBound() / 2;
   }
 
   /** Whether so much waits for its flush that no more is taken. */
@@ -132,7 +128,7 @@ final class BlockWriter {
       CompletableFuture<Boolean> isKept = new CompletableFuture<>();
       Runnable refused =
           () -> {
-            refuse(room);
+            refuse(room, false);
             isKept.complete(false);
           };
       if (!disk.threads.tryWrite(() -> write(block, isKept), refused)) {
@@ -144,8 +140,8 @@ final class BlockWriter {
     private void write(ByteBuffer block, CompletableFuture<Boolean> isKept) {
       try {
         ByteBuffer packed = room == null ? pack(block, incoming.compression) : null;
-        Room taken = room == null ? take(incoming, packed) : room;
         ByteBuffer stored = packed == null ? block : packed;
+        Room taken = room == null ? take(incoming, stored.remaining()) : room;
         isKept.complete(
             taken != null
                 && BlockWriter.this.write(incoming, taken, block, stored)
@@ -159,7 +155,7 @@ final class BlockWriter {
     @Override
     public void close() {
       if (isSpent.compareAndSet(false, true) && room != null) {
-        table.abandon(room.place);
+        table.abandon(room.place, false);
       }
     }
   }
@@ -182,34 +178,26 @@ final class BlockWriter {
     return Pieces.pack(block, target) ? target : null;
   }
 
-  /** Takes room for a block, compressed if {@code packed} is there; counts one that gets none. */
-  private @Nullable Room take(Incoming block, @Nullable ByteBuffer packed) {
+  /** Takes room for a block; counts one that gets none. */
+  private @Nullable Room take(Incoming block, int storedBytes) {
     synchronized (table) {
-      long grownBefore = table.grownSlots();
-      boolean mayGrow = disk.space.mayTake(disk.slotFootprint);
-      Place place =
-          packed == null
-              ? table.take(block.share, block.length, mayGrow)
-              : table.takePacked(block.share, block.length, packed.remaining(), mayGrow);
-      disk.space.take((table.grownSlots() - grownBefore) * disk.slotFootprint);
+      Place place = table.take(block.share, block.isCopy, block.length, storedBytes);
       if (place == null) {
         refusedBlocks++;
         return null;
       }
-      return new Room(place, regionOf(place, block.share));
+      return new Room(place, regionOf(place, BlockTable.regionIndex(block.share, block.isCopy)));
     }
   }
 
-  private Region regionOf(Place place, int share) {
+  private Region regionOf(Place place, int index) {
     if (!place.isSmall()) {
-      return new Region(place.slot());
+      return new Region();
     }
-    Region region = openRegions[share];
-    if (region == null || region.slot != place.slot() || place.offset() == 0) {
-      region = new Region(place.slot());
-      openRegions[share] = region;
+    if (place.offset() == 0) {
+      openRegions[index] = new Region();
     }
-    return region;
+    return Objects.requireNonNull(openRegions[index]);
   }
 
   /**
@@ -220,9 +208,10 @@ final class BlockWriter {
   private boolean write(Incoming incoming, Room room, ByteBuffer block, ByteBuffer stored) {
     ByteBuffer header = disk.buffers.take();
     try {
-      detach(room.region);
       Place place = room.place;
-      DiskFile file = disk.files.openForWriting(place.slot());
+      disk.upkeep.handBack();
+      detach(room.region, place);
+      DiskFile file = disk.files.of(place.slot());
       BlockHeader.encode(
           incoming.key, incoming.home, block, place.encoding(), stored.remaining(), header);
       file.write(stored.duplicate(), disk.files.dataPosition(place));
@@ -230,12 +219,8 @@ final class BlockWriter {
       disk.health.writes.succeeded();
       return true;
     } catch (IOException e) {
-      if (e instanceof KernelException kernel && kernel.isOutOfSpace()) {
-        ranOutOfSpace(room.place, e);
-      } else {
-        disk.health.writes.failed(e);
-        refuse(room);
-      }
+      refuse(room, true);
+      disk.upkeep.writeFailed(e);
       return false;
     } finally {
       disk.buffers.giveBack(header);
@@ -243,11 +228,11 @@ final class BlockWriter {
   }
 
   /** That the slot was freed is with the kernel before the slot changes: see the crash argument. */
-  private void detach(Region region) throws IOException {
+  private void detach(Region region, Place place) throws IOException {
     synchronized (region) {
       if (!region.isDetached) {
         disk.log.write();
-        disk.files.detach(region.slot);
+        disk.files.detach(place);
         region.isDetached = true;
       }
     }
@@ -259,10 +244,13 @@ final class BlockWriter {
     synchronized (table) {
       boolean isReplaced = former != null && table.remove(block.fingerprint, former);
       if ((former != null && !isReplaced) || table.find(block.fingerprint) != null) {
-        table.abandon(place);
+        table.abandon(place, true);
+        if (former == null && !block.isCopy) {
+          table.setCopy(block.fingerprint, false);
+        }
         return former == null;
       }
-      table.publish(block.fingerprint, place, block.share);
+      table.publish(block.fingerprint, place, block.share, block.isCopy);
       disk.commits.written(block.fingerprint, place);
       writtenBytes += storedBytes;
       if (place.encoding() == Encoding.LZ4) {
@@ -275,39 +263,11 @@ final class BlockWriter {
   }
 
   /** Counts a block that is not kept, and gives its room back if it had some. */
-  private void refuse(@Nullable Room room) {
+  private void refuse(@Nullable Room room, boolean isWritten) {
     synchronized (table) {
       refusedBlocks++;
       if (room != null) {
-        table.abandon(room.place);
-      }
-    }
-  }
-
-  /** No fault of the device: the store goes on with the slots it has. */
-  private void ranOutOfSpace(Place place, IOException cause) {
-    if (!hasRunOutOfSpace) {
-      hasRunOutOfSpace = true;
-      LOG.warn(
-          "{}; new blocks take the place of old ones until there is space", cause.getMessage());
-    }
-    if (!place.isSmall()) {
-      punch(place.slot());
-    }
-    synchronized (table) {
-      refusedBlocks++;
-      disk.space.ranOut();
-      table.abandonUnallocated(place);
-    }
-  }
-
-  private void punch(int slot) {
-    try {
-      disk.files.punch(slot);
-    } catch (IOException e) {
-      // Without inodes there is no file to give back from: a fault of the device neither.
-      if (!(e instanceof KernelException kernel && kernel.isOutOfSpace())) {
-        disk.health.writes.failed(e);
+        table.abandon(room.place, isWritten);
       }
     }
   }

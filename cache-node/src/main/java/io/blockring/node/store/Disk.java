@@ -33,14 +33,12 @@ final class Disk implements AutoCloseable {
   final StoreSettings settings;
   final Directory directory;
   final Capacity capacity;
-  final long slotFootprint;
 
   final BlockTable table;
   final Tenants tenants;
   final IndexLog log;
   final GroupCommit commits;
   final SlotFiles files;
-  final FreeSpace space;
 
   final DiskExecutor threads;
   final DiskHealth health;
@@ -83,13 +81,19 @@ final class Disk implements AutoCloseable {
     this.directory = directory;
     this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
     this.format = DiskFormat.openOrReset(directory, slotBytes);
-    this.slotFootprint = slotBytes + (long) SlotFiles.headerBytes(slotBytes);
-    this.space = new FreeSpace(fileStore, disk.freeFloorBytes());
     this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
-    this.files = new SlotFiles(directory, slotBytes, capacity.slots());
-    this.tenants = new Tenants(mounts, capacity.slots(), clock(nanoTime));
+    this.files = new SlotFiles(directory, slotBytes, SlotTable.mostSlots(capacity.slots()));
+    this.tenants =
+        new Tenants(
+            mounts, capacity.slots(), SlotFiles.room(slotBytes, slotBytes), clock(nanoTime));
     this.table =
-        new BlockTable(capacity.slots(), slotBytes, capacity.maxBlocks(), tenants, this::changed);
+        new BlockTable(
+            capacity.bytes(),
+            slotBytes,
+            capacity.maxBlocks(),
+            settings.localCopies(),
+            tenants,
+            this::changed);
     table.expect(IndexLog.mostBlocks(directory));
     this.log = IndexLog.open(directory, format, table, table::restore);
     directory.sync();
@@ -102,7 +106,7 @@ final class Disk implements AutoCloseable {
     this.watch = new DiskWatch(this);
     this.writer = new BlockWriter(this);
     this.pins = new DiskPins(this);
-    this.upkeep = new Upkeep(this, nanoTime, name + "-flush");
+    this.upkeep = new Upkeep(this, fileStore, disk.freeFloorBytes(), nanoTime, name + "-flush");
     this.scrub = new Scrub(this, name + "-scrub");
     upkeep.thread.start();
     scrub.thread.start();
@@ -125,8 +129,8 @@ final class Disk implements AutoCloseable {
           "{}: {} blocks, {} of {} bytes used; index read in {} ms",
           disk.path(),
           opened.table.blocks(),
-          opened.table.highWater() * opened.slotFootprint,
-          opened.capacity.budgetBytes(),
+          opened.table.usedBytes(),
+          opened.capacity.bytes(),
           (System.nanoTime() - start) / 1_000_000);
       return opened;
     } catch (IOException | RuntimeException e) {
@@ -165,15 +169,16 @@ final class Disk implements AutoCloseable {
   }
 
   BlockStore.@Nullable Reservation reserve(
-      BlockKey key, MountId mount, long placementHash, long fingerprint, int length) {
+      BlockKey key, MountId mount, long placementHash, int length, boolean isCopy) {
     return writer.reserve(
         new BlockWriter.Incoming(
             key,
             BlockHome.of(mount, placementHash),
-            fingerprint,
+            FingerprintMap.of(key),
             length,
             mounts.getOrDefault(mount, MountKeeping.DEFAULT).compression(),
-            tenants.shareOf(mount)));
+            tenants.shareOf(mount),
+            isCopy));
   }
 
   void drop(long fingerprint, BlockStore.DropReason reason) {
@@ -207,27 +212,32 @@ final class Disk implements AutoCloseable {
               toString(),
               health.state(),
               health.trouble(),
-              table.bytes(),
+              table.bytes,
               capacity.budgetBytes(),
-              space.usableBytes(),
-              space.floorBytes(),
+              upkeep.freeBytes,
+              upkeep.floorBytes,
+              upkeep.isFull(),
               threads.queued(),
               threads.shed());
       return new StoreStatistics(
           table.blocks(),
-          table.bytes(),
+          table.bytes,
           capacity.budgetBytes(),
-          table.evictedBlocks(),
-          table.evictedBytes(),
-          table.expiredBlocks(),
+          table.evictedBlocks,
+          table.evictedBytes,
+          table.expiredBlocks,
           corruptBlocks,
           writer.refusedBlocks,
-          (long) table.slotsOf(Tenants.PINNED) * settings.slotBytes(),
+          table.bytesOf(Tenants.PINNED),
           writer.writtenBytes,
           writer.packedBytes,
           writer.packedFromBytes,
           scrub.scrubbedBytes(),
           table.leases(),
+          table.usedBytes() + table.leftBytes(),
+          table.usedBytes(),
+          table.copyBytes(),
+          table.copyBlocks,
           List.of(disk));
     }
   }
@@ -322,13 +332,18 @@ final class Disk implements AutoCloseable {
    * What a disk's budget buys. Slots, their headers and the index at its largest fit into it.
    *
    * @param indexBytes set aside for the index; while it is rewritten there are two
+   * @param bytes the room for blocks and their headers
+   * @param slots how many full slots fit into that room
    */
-  record Capacity(long budgetBytes, long indexBytes, int slots, int maxBlocks) {
+  record Capacity(long budgetBytes, long indexBytes, long bytes, int slots, int maxBlocks) {
     private static final int INDEX_SHARE = 32;
     private static final long MIN_INDEX_BYTES = 1 << 20;
 
     /** Three records and a share of their pages: the index, twice as long as needed, and a copy. */
     private static final int INDEX_BYTES_PER_BLOCK = 100;
+
+    /** Blocks that take less room on average fill the index before they fill the disk. */
+    static final int LEAST_ROOM = INDEX_BYTES_PER_BLOCK * (INDEX_SHARE - 1);
 
     private static final int MIN_SLOTS = 4;
 
@@ -344,8 +359,9 @@ final class Disk implements AutoCloseable {
       long mostNeeded =
           MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
       long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), mostNeeded);
-      long perSlot = settings.slotBytes() + (long) SlotFiles.headerBytes(settings.slotBytes());
-      long slots = Math.min((budget - index) / perSlot, SmallBlocks.SLOT_LIMIT - 1);
+      long perSlot = SlotFiles.room(settings.slotBytes(), settings.slotBytes());
+      long bytes = Math.min(budget - index, perSlot * (SmallBlocks.SLOT_LIMIT - 1));
+      long slots = bytes / perSlot;
       if (slots < MIN_SLOTS) {
         throw new IllegalArgumentException(
             "store: the budget of %s is %d bytes, must be at least %d (%d slots of %d bytes and the index)"
@@ -357,7 +373,7 @@ final class Disk implements AutoCloseable {
                     settings.slotBytes()));
       }
       long maxBlocks = Math.min(settings.maxBlocksPerDisk(), index / INDEX_BYTES_PER_BLOCK);
-      return new Capacity(budget, index, (int) slots, (int) maxBlocks);
+      return new Capacity(budget, index, bytes, (int) slots, (int) maxBlocks);
     }
 
     /** Whether an index of this length, naming so many blocks, should be rewritten. */

@@ -131,7 +131,16 @@ final class DiskBay implements AutoCloseable {
     }
     StoreStatistics.Disk down =
         new StoreStatistics.Disk(
-            settings.path().toString(), StoreStatistics.DiskState.DOWN, trouble, 0, 0, 0, 0, 0, 0);
+            settings.path().toString(),
+            StoreStatistics.DiskState.DOWN,
+            trouble,
+            0,
+            0,
+            0,
+            0,
+            false,
+            0,
+            0);
     return past.plus(StoreStatistics.empty(List.of(down)));
   }
 

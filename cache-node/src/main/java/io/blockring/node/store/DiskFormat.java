@@ -55,6 +55,16 @@ record DiskFormat(long diskId, int slotBytes) {
     if (end < 0 || !text.substring(end).equals(checksumLine(text.substring(0, end)))) {
       return startEmpty(file, "is damaged: its checksum differs");
     }
+    String version =
+        text.lines().filter(line -> line.startsWith("format ")).findAny().orElse("no format");
+    if (!version.equals("format " + BlockHeader.VERSION)) {
+      return startEmpty(
+          file,
+          "has "
+              + version
+              + ", and this version of Blockring reads only format "
+              + BlockHeader.VERSION);
+    }
     String expected = new DiskFormat(idIn(text), slotBytes).text();
     return text.equals(expected)
         ? Optional.of(new DiskFormat(idIn(text), slotBytes))
@@ -62,7 +72,7 @@ record DiskFormat(long diskId, int slotBytes) {
   }
 
   private static Optional<DiskFormat> startEmpty(Path file, String why) {
-    LOG.warn("{} {}; its blocks cannot be used, starting empty", file, why);
+    LOG.warn("{} {}; the disk starts empty, and its blocks are fetched again", file, why);
     return Optional.empty();
   }
 

@@ -28,7 +28,9 @@ final class DiskPins {
   }
 
   KeepCounts pin(BlockKey key, long fingerprint) {
-    return move(key, fingerprint, Tenants.PINNED);
+    return table.isCopy(fingerprint)
+        ? KeepCounts.ofAbsent()
+        : move(key, fingerprint, Tenants.PINNED);
   }
 
   /**
@@ -74,7 +76,7 @@ final class DiskPins {
     }
     return table.find(fingerprint) == null
         ? KeepCounts.ofAbsent()
-        : KeepCounts.ofRefused(whyNot(share));
+        : KeepCounts.ofRefused(whyNot(share, place));
   }
 
   private boolean isWrittenAnew(BlockKey key, long fingerprint, Place place, int share) {
@@ -91,7 +93,7 @@ final class DiskPins {
     }
     Compression compression = place.encoding() == Encoding.LZ4 ? Compression.LZ4 : Compression.NONE;
     BlockWriter.Incoming block =
-        new BlockWriter.Incoming(key, home, fingerprint, place.length(), compression, share);
+        new BlockWriter.Incoming(key, home, fingerprint, place.length(), compression, share, false);
     try (BlockStore.Reservation room = disk.writer.replace(block, place)) {
       return room.commit(bytes.flip())
           .get(disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS);
@@ -103,12 +105,12 @@ final class DiskPins {
     }
   }
 
-  private String whyNot(int share) {
-    int held = table.slotsOf(share);
-    int most = disk.tenants.shares().get(share).ceiling();
-    return held >= most
-        ? "%s: %d of the %d slots of %d bytes that may be pinned are; the others are for what is not"
-            .formatted(disk, held, most, disk.settings.slotBytes())
+  private String whyNot(int share, Place place) {
+    long held = table.bytesOf(share);
+    long most = disk.tenants.shares().get(share).ceiling();
+    return held + SlotFiles.room(place.length(), disk.settings.slotBytes()) > most
+        ? "%s: %d of at most %d bytes are pinned, and the block has %d"
+            .formatted(disk, held, most, place.length())
         : disk + ": no room could be taken, or the disk failed";
   }
 
@@ -117,7 +119,7 @@ final class DiskPins {
     return place == null ? KeepCounts.ofAbsent() : KeepCounts.ofDone(place.length());
   }
 
-  private boolean isPinned(long fingerprint) {
+  boolean isPinned(long fingerprint) {
     synchronized (table) {
       Place place = table.find(fingerprint);
       return place != null && table.shareOf(place) == Tenants.PINNED;

@@ -211,7 +211,7 @@ final class DiskWatch {
         file.write(buffer.clear().limit(PAGE_BYTES), 0);
         file.sync();
       } catch (KernelException e) {
-        if (!e.isOutOfSpace()) {
+        if (!KernelException.isOutOfSpace(e)) {
           throw e;
         }
       }

@@ -1,6 +1,7 @@
 package io.blockring.node.store;
 
 import io.blockring.client.namespace.BlockKey;
+import java.util.function.IntToLongFunction;
 
 /**
  * Finds blocks by fingerprint: 64 bits that stand for a block's key in memory and in the index. The
@@ -13,19 +14,14 @@ import io.blockring.client.namespace.BlockKey;
  */
 final class FingerprintMap {
 
-  /** Knows the fingerprint of everything that is in the map. */
-  interface Fingerprints {
-    long of(int reference);
-  }
-
   private static final int SHARD_BITS = 8;
   private static final int FIRST_PLACES = 16;
 
-  private final Fingerprints fingerprints;
+  private final IntToLongFunction fingerprints;
   private final int[][] shards = new int[1 << SHARD_BITS][];
   private final int[] sizes = new int[1 << SHARD_BITS];
 
-  FingerprintMap(Fingerprints fingerprints) {
+  FingerprintMap(IntToLongFunction fingerprints) {
     this.fingerprints = fingerprints;
     for (int i = 0; i < shards.length; i++) {
       shards[i] = new int[FIRST_PLACES];
@@ -75,7 +71,7 @@ final class FingerprintMap {
     int[] places = shards[shard(fingerprint)];
     int at = home(fingerprint, places.length);
     while (places[at] != 0) {
-      if (fingerprints.of(places[at]) == fingerprint) {
+      if (fingerprints.applyAsLong(places[at]) == fingerprint) {
         return places[at];
       }
       at = next(at, places.length);
@@ -97,13 +93,13 @@ final class FingerprintMap {
     int shard = shard(fingerprint);
     int[] places = shards[shard];
     int hole = home(fingerprint, places.length);
-    while (fingerprints.of(places[hole]) != fingerprint) {
+    while (fingerprints.applyAsLong(places[hole]) != fingerprint) {
       hole = next(hole, places.length);
     }
     sizes[shard]--;
     // Whatever probed past the hole moves up into it, so that no tombstones are needed.
     for (int at = next(hole, places.length); places[at] != 0; at = next(at, places.length)) {
-      int home = home(fingerprints.of(places[at]), places.length);
+      int home = home(fingerprints.applyAsLong(places[at]), places.length);
       if (distance(home, at, places.length) >= distance(hole, at, places.length)) {
         places[hole] = places[at];
         hole = at;
@@ -130,7 +126,7 @@ final class FingerprintMap {
     int[] resized = new int[places];
     for (int reference : shards[shard]) {
       if (reference != 0) {
-        place(resized, fingerprints.of(reference), reference);
+        place(resized, fingerprints.applyAsLong(reference), reference);
       }
     }
     shards[shard] = resized;

@@ -99,9 +99,8 @@ final class GroupCommit {
     synchronized (table) {
       for (Written block : flushed) {
         // Evicted meanwhile: its slot may hold other bytes by now, or its own, not yet flushed.
-        if (!writtenSinceFlushBegan.contains(block.fingerprint)
-            && table.commit(block.fingerprint, block.place)) {
-          log.add(table.record(block.fingerprint, block.place));
+        if (!writtenSinceFlushBegan.contains(block.fingerprint)) {
+          table.commit(block.fingerprint, block.place);
         }
       }
     }

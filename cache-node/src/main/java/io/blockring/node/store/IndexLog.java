@@ -134,6 +134,8 @@ final class IndexLog {
     } catch (IOException e) {
       isIncomplete = true;
       fresh.close();
+      Files.deleteIfExists(path); // On a full disk it would hold the last free bytes.
+
       throw e;
     } finally {
       synchronized (table) {

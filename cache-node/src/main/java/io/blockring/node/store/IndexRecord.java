@@ -8,10 +8,18 @@ import org.jspecify.annotations.Nullable;
  * One change of the index: 32 bytes in docs/design/on-disk-format.md.
  *
  * @param fingerprint 0 where a whole slot is meant
+ * @param regionBytes the room that the block's region took at that time; 0 for a large block
  * @param tenant whose the block is, a {@linkplain Tenants#tag tag}; 0 where that is of no account
  * @param filledSeconds since 1970 when it was filled; 0 where that is of no account
  */
-record IndexRecord(Kind kind, long fingerprint, Place place, int tenant, int filledSeconds) {
+record IndexRecord(
+    Kind kind,
+    long fingerprint,
+    Place place,
+    int regionBytes,
+    boolean isCopy,
+    int tenant,
+    int filledSeconds) {
 
   /** What changed, and its number on disk. */
   enum Kind {
@@ -39,31 +47,35 @@ record IndexRecord(Kind kind, long fingerprint, Place place, int tenant, int fil
 
   static final int BYTES = 32;
 
+  private static final int COPY_FLAG = 1 << 24;
+  private static final int THREE_BYTES = COPY_FLAG - 1;
   private static final Kind[] KINDS = Kind.values();
 
-  static IndexRecord added(long fingerprint, Place place) {
-    return added(fingerprint, place, 0, 0);
-  }
-
-  static IndexRecord added(long fingerprint, Place place, int tenant, int filledSeconds) {
+  static IndexRecord added(
+      long fingerprint,
+      Place place,
+      int regionBytes,
+      boolean isCopy,
+      int tenant,
+      int filledSeconds) {
     Kind kind = place.isSmall() ? Kind.SMALL : Kind.LARGE;
-    return new IndexRecord(kind, fingerprint, place, tenant, filledSeconds);
+    return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
   }
 
   static IndexRecord freed(int slot) {
-    return new IndexRecord(Kind.SLOT_FREED, 0, Place.large(slot, 0), 0, 0);
+    return new IndexRecord(Kind.SLOT_FREED, 0, Place.large(slot, 0), 0, false, 0, 0);
   }
 
   static IndexRecord forgotten(long fingerprint, Place place) {
-    return new IndexRecord(Kind.SMALL_FORGOTTEN, fingerprint, place, 0, 0);
+    return new IndexRecord(Kind.SMALL_FORGOTTEN, fingerprint, place, 0, false, 0, 0);
   }
 
   void write(ByteBuffer target) {
     target
         .put(kind.number)
         .put(place.encoding().number())
-        .putShort((short) 0)
-        .putInt(place.slot())
+        .putShort((short) (regionBytes / SlotFiles.PAGE_BYTES))
+        .putInt((isCopy ? COPY_FLAG : 0) | place.slot())
         .putLong(fingerprint)
         .putInt(place.offset())
         .putInt(place.length())
@@ -75,10 +87,10 @@ record IndexRecord(Kind kind, long fingerprint, Place place, int tenant, int fil
   static @Nullable IndexRecord read(ByteBuffer source) {
     Kind kind = Kind.of(source.get());
     Encoding encoding = Encoding.of(source.get());
-    source.getShort();
-    int slot = source.getInt();
+    int regionBytes = source.getChar() * SlotFiles.PAGE_BYTES;
+    int flagsAndSlot = source.getInt();
     long fingerprint = source.getLong();
-    int offset = source.getInt();
+    int offset = source.getInt() & THREE_BYTES;
     int length = source.getInt();
     int tenant = source.getInt();
     int filledSeconds = source.getInt();
@@ -86,7 +98,8 @@ record IndexRecord(Kind kind, long fingerprint, Place place, int tenant, int fil
       return null;
     }
     boolean isSmall = kind == Kind.SMALL || kind == Kind.SMALL_FORGOTTEN;
-    Place place = new Place(slot, offset, length, isSmall, encoding);
-    return new IndexRecord(kind, fingerprint, place, tenant, filledSeconds);
+    boolean isCopy = (flagsAndSlot & COPY_FLAG) != 0;
+    Place place = new Place(flagsAndSlot & THREE_BYTES, offset, length, isSmall, encoding);
+    return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
   }
 }

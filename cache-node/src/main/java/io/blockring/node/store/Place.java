@@ -19,12 +19,9 @@ record Place(int slot, int offset, int length, boolean isSmall, Encoding encodin
     return new Place(slot, 0, length, false, Encoding.PLAIN);
   }
 
-  static Place small(int slot, int offset, int length) {
-    return new Place(slot, offset, length, true, Encoding.PLAIN);
-  }
-
-  static Place packed(int slot, int offset, int length) {
-    return new Place(slot, offset, length, true, Encoding.LZ4);
+  /** Whether plain blocks of this length are packed into regions. */
+  static boolean isSmall(int length, int slotBytes) {
+    return length < Math.min(slotBytes / 4, SmallBlocks.LENGTH_LIMIT);
   }
 
   /** What a block of this length, stored as so many bytes, takes of its region. */

@@ -68,7 +68,11 @@ final class Scrub {
       LOG.warn("{}: its file system refuses direct reads, so blocks are not scrubbed", disk);
       thread.stop();
     } else if (disk.threads.queued() == 0 && disk.health.isReadable()) {
-      step();
+      // Short blocks make more slots than the pause was computed for.
+      int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.slots());
+      for (int i = 0; i < steps; i++) {
+        step();
+      }
     }
   }
 

@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  */
 final class SlotFiles {
   static final int SEGMENT_SLOTS = 512;
+  static final int PAGE_BYTES = 4096;
 
   private final Directory directory;
   private final int slotBytes;
-  private final int slots;
   private final int headerBytes;
   private final long dataStart;
   private final AtomicReferenceArray<DiskFile> files;
@@ -24,7 +24,6 @@ final class SlotFiles {
   SlotFiles(Directory directory, int slotBytes, int slots) {
     this.directory = directory;
     this.slotBytes = slotBytes;
-    this.slots = slots;
     this.headerBytes = headerBytes(slotBytes);
     this.dataStart = roundUp((long) SEGMENT_SLOTS * headerBytes, slotBytes);
     this.files = new AtomicReferenceArray<>((slots + SEGMENT_SLOTS - 1) / SEGMENT_SLOTS);
@@ -32,23 +31,27 @@ final class SlotFiles {
 
   /** What the header of a large block takes, in whole pages. */
   static int headerBytes(int slotBytes) {
-    return (int) roundUp(BlockHeader.bytes(slotBytes), 4096);
+    return wholePages(BlockHeader.bytes(slotBytes));
   }
 
-  /** Opens what the first slots need, and gives back what a smaller budget left over. */
+  static int wholePages(int bytes) {
+    return (int) roundUp(bytes, PAGE_BYTES);
+  }
+
+  /** The room that a large block takes on the SSD, with its header. */
+  static int room(int length, int slotBytes) {
+    return wholePages(length) + headerBytes(slotBytes);
+  }
+
+  /** Opens the files of the first slots, and gives back the space of all later slots. */
   void open(int slotsInUse) throws IOException {
     for (int slot = 0; slot < slotsInUse; slot += SEGMENT_SLOTS) {
       openForWriting(slot);
     }
-    int inLast = slots % SEGMENT_SLOTS;
-    DiskFile last = files.get(files.length() - 1);
-    if (inLast > 0 && last != null) {
-      long end = dataStart + (long) inLast * slotBytes;
-      if (last.size() > end) {
-        last.punch(end, last.size() - end);
-      }
+    if (slotsInUse % SEGMENT_SLOTS > 0) {
+      of(slotsInUse).setSize(slotPosition(slotsInUse));
     }
-    int surplus = files.length();
+    int surplus = Math.ceilDiv(slotsInUse, SEGMENT_SLOTS);
     while (Files.deleteIfExists(directory.path().resolve(name(surplus)))) {
       surplus++;
     }
@@ -60,7 +63,7 @@ final class SlotFiles {
   }
 
   /** The file of a slot, made if need be. */
-  DiskFile openForWriting(int slot) throws IOException {
+  private DiskFile openForWriting(int slot) throws IOException {
     int segment = segment(slot);
     DiskFile file = files.get(segment);
     if (file != null) {
@@ -95,14 +98,34 @@ final class SlotFiles {
         : slotPosition(place.slot());
   }
 
-  /** Must precede the first write into a slot: see docs/adr/0004-slot-reuse-and-sendfile.md. */
-  void detach(int slot) throws IOException {
-    openForWriting(slot).detach(slotPosition(slot), slotBytes);
+  /**
+   * Must precede the first write into a slot: see docs/adr/0004-slot-reuse-and-sendfile.md. One
+   * call covers the whole slot, because the kernel zeroes a folio in place that a range covers in
+   * part.
+   */
+  void detach(Place first) throws IOException {
+    DiskFile file = openForWriting(first.slot());
+    long start = slotPosition(first.slot());
+    synchronized (this) {
+      // XFS allocates ahead of a write that extends a file, and would fill the slot's unused end.
+      if (file.size() < start + slotBytes) {
+        file.setSize(start + slotBytes);
+      }
+    }
+    if (!first.isSmall() && first.length() == slotBytes) {
+      file.detach(start, slotBytes);
+    } else {
+      file.punch(start, slotBytes);
+    }
   }
 
   /** Gives a slot's space back to the file system. */
   void punch(int slot) throws IOException {
-    openForWriting(slot).punch(slotPosition(slot), slotBytes);
+    DiskFile file = files.get(segment(slot));
+    if (file != null) {
+      file.punch(slotPosition(slot), slotBytes);
+      file.punch(headerPosition(Place.large(slot, 0)), headerBytes);
+    }
   }
 
   void sync(int segment) throws IOException {

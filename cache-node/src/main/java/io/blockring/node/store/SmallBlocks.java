@@ -23,6 +23,7 @@ final class SmallBlocks {
   private static final int NEXT_MASK = (1 << NEXT_BITS) - 1;
   private static final int PACKED = 1 << 31;
   private static final long COMMITTED = Long.MIN_VALUE;
+  private static final long COPY = 1L << 62;
 
   /** Entries must be fewer. */
   static final int COUNT_LIMIT = NEXT_MASK;
@@ -35,7 +36,7 @@ final class SmallBlocks {
 
   private final List<long[]> fingerprints = new ArrayList<>();
 
-  /** Committed bit, slot, offset in units, length. */
+  /** Committed bit, copy bit, slot, offset in units, length. */
   private final List<long[]> places = new ArrayList<>();
 
   private final List<int[]> nexts = new ArrayList<>();
@@ -83,7 +84,7 @@ final class SmallBlocks {
   }
 
   Place place(int entry) {
-    long packed = packed(entry) & ~COMMITTED;
+    long packed = packed(entry) & ~(COMMITTED | COPY);
     int offset = (int) (packed >>> LENGTH_BITS) & ((1 << OFFSET_BITS) - 1);
     int link = link(entry);
     int above = (link & ~PACKED) >>> NEXT_BITS << LENGTH_BITS;
@@ -101,6 +102,14 @@ final class SmallBlocks {
 
   void commit(int entry) {
     setPacked(entry, packed(entry) | COMMITTED);
+  }
+
+  boolean isCopy(int entry) {
+    return (packed(entry) & COPY) != 0;
+  }
+
+  void setCopy(int entry, boolean isCopy) {
+    setPacked(entry, packed(entry) & ~COPY | (isCopy ? COPY : 0));
   }
 
   /** The next block of the same region. */

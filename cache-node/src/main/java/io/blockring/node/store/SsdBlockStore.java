@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SsdBlockStore implements BlockStore {
   private final int slotBytes;
+  private final boolean keepsCopies;
   private final List<DiskBay> bays;
   private final PacedThread watch;
 
@@ -32,6 +33,7 @@ public final class SsdBlockStore implements BlockStore {
       all.add(new DiskBay(disk, settings, "disk-" + all.size(), nanoTime, this::findDisks));
     }
     this.slotBytes = settings.slotBytes();
+    this.keepsCopies = settings.localCopies() > 0;
     this.bays = List.copyOf(all);
     this.watch =
         new PacedThread(
@@ -114,8 +116,31 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   @Override
-  public BlockStore.@Nullable Reservation reserve(
+  public @Nullable Reservation reserve(
       BlockKey key, MountId mount, long placementHash, int length) {
+    return reserve(key, mount, placementHash, length, false);
+  }
+
+  @Override
+  public @Nullable Reservation reserveCopy(
+      BlockKey key, MountId mount, long placementHash, int length) {
+    return keepsCopies ? reserve(key, mount, placementHash, length, true) : null;
+  }
+
+  @Override
+  public boolean keepsCopies() {
+    return keepsCopies;
+  }
+
+  @Override
+  public boolean isCopy(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    return disks.stream()
+        .anyMatch(disk -> disk.health.isReadable() && disk.table.isCopy(fingerprint));
+  }
+
+  private @Nullable Reservation reserve(
+      BlockKey key, MountId mount, long placementHash, int length, boolean isCopy) {
     if (length <= 0 || length > slotBytes) {
       throw new IllegalArgumentException(
           "block " + key + " has " + length + " bytes, must have 1 to " + slotBytes);
@@ -124,12 +149,10 @@ public final class SsdBlockStore implements BlockStore {
       return null;
     }
     long fingerprint = FingerprintMap.of(key);
-    Optional<Disk> chosen =
-        disks.stream()
-            .filter(disk -> disk.health.isWritable())
-            .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)));
-    return chosen
-        .map(disk -> disk.reserve(key, mount, placementHash, fingerprint, length))
+    return disks.stream()
+        .filter(disk -> disk.health.isWritable())
+        .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)))
+        .map(disk -> disk.reserve(key, mount, placementHash, length, isCopy))
         .orElse(null);
   }
 
@@ -160,9 +183,9 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   @Override
-  public void setSpare(BlockKey key, boolean isSpare) {
+  public void setCopy(BlockKey key, boolean isCopy) {
     long fingerprint = FingerprintMap.of(key);
-    disks.forEach(disk -> disk.table.setSpare(fingerprint, isSpare));
+    disks.forEach(disk -> disk.table.setCopy(fingerprint, isCopy));
   }
 
   @Override
@@ -178,6 +201,21 @@ public final class SsdBlockStore implements BlockStore {
       }
     }
     return KeepCounts.ofAbsent();
+  }
+
+  @Override
+  public boolean isPinned(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    return disks.stream()
+        .anyMatch(disk -> disk.health.isReadable() && disk.pins.isPinned(fingerprint));
+  }
+
+  @Override
+  public long roomFor(Set<MountId> mounts, boolean isPinned) {
+    return disks.stream()
+        .filter(disk -> disk.health.isWritable())
+        .mapToLong(disk -> disk.table.roomFor(mounts, isPinned))
+        .sum();
   }
 
   @Override

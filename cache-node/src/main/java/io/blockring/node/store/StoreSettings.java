@@ -10,8 +10,8 @@ import java.util.Map;
  * What the store was given.
  *
  * @param disks where blocks are kept; at least one, no path twice
- * @param slotBytes the largest block that can be kept, and the unit of space: a power of two from 2
- *     MiB to 16 MiB. Changing it empties the store
+ * @param slotBytes the largest block that can be kept: a power of two from 2 MiB to 16 MiB.
+ *     Changing it empties the store
  * @param readThreads per disk
  * @param writeThreads per disk
  * @param queueBound reads, and writes, that may wait per disk; more are refused
@@ -23,6 +23,7 @@ import java.util.Map;
  *     it is {@link #readPatience}
  * @param retryAfter how long a disk in trouble is left alone between two trials
  * @param scrubPeriod in which every block is read and proved once
+ * @param localCopies the share of a full disk that local copies may keep, 0 to 1
  * @param mounts how blocks of these mounts are kept; of others as {@link MountKeeping#DEFAULT}
  */
 public record StoreSettings(
@@ -37,7 +38,10 @@ public record StoreSettings(
     Duration readDeadline,
     Duration retryAfter,
     Duration scrubPeriod,
+    double localCopies,
     Map<MountId, MountKeeping> mounts) {
+
+  static final int SLOT_BYTES = 4 << 20;
 
   private static final int MIN_SLOT_BYTES = 2 << 20;
   private static final int MAX_SLOT_BYTES = 16 << 20;
@@ -77,14 +81,15 @@ public record StoreSettings(
    * work; disks in trouble are tried every 2 s; a scrub takes two weeks.
    */
   public static StoreSettings of(List<DiskSettings> disks) {
-    return of(disks, 4, 2);
+    return of(disks, 4, 2, 0.25);
   }
 
-  /** The same with n threads per disk that read, and n that write. */
-  public static StoreSettings of(List<DiskSettings> disks, int readThreads, int writeThreads) {
+  /** The same with other numbers of threads per disk, and another share for local copies. */
+  public static StoreSettings of(
+      List<DiskSettings> disks, int readThreads, int writeThreads, double localCopies) {
     return new StoreSettings(
         disks,
-        4 << 20,
+        SLOT_BYTES,
         readThreads,
         writeThreads,
         256,
@@ -94,6 +99,7 @@ public record StoreSettings(
         Duration.ofSeconds(2),
         Duration.ofSeconds(2),
         Duration.ofDays(14),
+        localCopies,
         Map.of());
   }
 
@@ -119,6 +125,7 @@ public record StoreSettings(
         readDeadline,
         retryAfter,
         scrubPeriod,
+        localCopies,
         other);
   }
 

@@ -1,13 +1,18 @@
 package io.blockring.node.store;
 
+import io.blockring.node.store.Disk.Capacity;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * The store at one moment. Counters only grow while the process lives.
  *
- * @param bytes of all blocks, without what headers and half-filled slots take of the budget
- * @param pinnedBytes of slots that nothing is evicted from
+ * @param bytes of all blocks as readers see them, local copies included
+ * @param capacityBytes the room for blocks: the budget less the index, and less what the file
+ *     systems cannot give
+ * @param usedBytes the room that blocks take on the SSDs
+ * @param copyBytes the part of that room that holds only local copies
+ * @param pinnedBytes the room that pinned blocks take
  * @param packedBytes what was written of compressed blocks
  * @param packedFromBytes the same blocks before
  * @param expiredBlocks dropped because they were older than their mounts allow
@@ -29,6 +34,10 @@ public record StoreStatistics(
     long packedFromBytes,
     long scrubbedBytes,
     long activeLeases,
+    long capacityBytes,
+    long usedBytes,
+    long copyBytes,
+    long copyBlocks,
     List<Disk> disks) {
 
   /**
@@ -36,7 +45,8 @@ public record StoreStatistics(
    *
    * @param trouble what is wrong with it, for people; empty when nothing is
    * @param freeBytes of its file system
-   * @param freeFloorBytes what shall stay free there
+   * @param freeFloorBytes what should stay free there
+   * @param isFull whether the file system is at that floor or out of space; the disk still serves
    * @param queuedTasks reads and writes that wait for a thread
    * @param shedTasks reads and writes that were refused because a queue was full
    */
@@ -48,22 +58,38 @@ public record StoreStatistics(
       long budgetBytes,
       long freeBytes,
       long freeFloorBytes,
+      boolean isFull,
       int queuedTasks,
       long shedTasks) {
 
     public boolean isHealthy() {
       return state == DiskState.HEALTHY;
     }
+  }
 
-    /** Whether others took what shall stay free; the store gives blocks up until it is again. */
-    public boolean isLow() {
-      return isHealthy() && freeBytes < freeFloorBytes;
+  /** The room that new blocks can take before anything is evicted. */
+  public long leftBytes() {
+    return capacityBytes - usedBytes;
+  }
+
+  /** The room of owned blocks, pinned ones included. */
+  public long ownedBytes() {
+    return usedBytes - copyBytes;
+  }
+
+  /** How much of {@link #capacityBytes} an uncompressed block of this length needs at most. */
+  public static long roomOf(int length) {
+    if (!Place.isSmall(length, StoreSettings.SLOT_BYTES)) {
+      return SlotFiles.room(length, StoreSettings.SLOT_BYTES);
     }
+    int record = Place.recordBytes(length, length);
+    // With its part of the region's last page.
+    return Math.max(Capacity.LEAST_ROOM, record + record / 512);
   }
 
   /** Of a store without blocks. */
   public static StoreStatistics empty(List<Disk> disks) {
-    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, disks);
+    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, disks);
   }
 
   /** What has been counted, without what is there. */
@@ -82,6 +108,10 @@ public record StoreStatistics(
         packedBytes,
         packedFromBytes,
         scrubbedBytes,
+        0,
+        0,
+        0,
+        0,
         0,
         List.of());
   }
@@ -105,6 +135,10 @@ public record StoreStatistics(
         packedFromBytes + other.packedFromBytes,
         scrubbedBytes + other.scrubbedBytes,
         activeLeases + other.activeLeases,
+        capacityBytes + other.capacityBytes,
+        usedBytes + other.usedBytes,
+        copyBytes + other.copyBytes,
+        copyBlocks + other.copyBlocks,
         all);
   }
 

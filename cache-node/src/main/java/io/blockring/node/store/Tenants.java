@@ -51,14 +51,17 @@ final class Tenants {
   }
 
   private final int slots;
+  private final long slotRoom;
   private final LongSupplier seconds;
   private volatile Rules rules;
 
   /**
-   * @param slots of the disk
+   * @param slots how many full slots the disk has room for
+   * @param slotRoom the bytes that a full slot takes
    * @param seconds since 1970, never less than before while the process lives
    */
-  Tenants(Map<MountId, MountKeeping> mounts, int slots, LongSupplier seconds) {
+  Tenants(Map<MountId, MountKeeping> mounts, int slots, long slotRoom, LongSupplier seconds) {
+    this.slotRoom = slotRoom;
     this.slots = slots;
     this.seconds = seconds;
     this.rules = rules(mounts, Map.of());
@@ -81,7 +84,7 @@ final class Tenants {
         new Rules(new HashMap<>(before), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     now.add(Share.UNLIMITED, OTHERS_TAG, Duration.ZERO);
     now.add(
-        new Share(0, pinnable, rank(MountKeeping.Priority.HIGH) + 1, false),
+        new Share(0, pinnable * slotRoom, rank(MountKeeping.Priority.HIGH) + 1, false),
         PINNED_TAG,
         Duration.ZERO);
     List<MountId> inOrder = new ArrayList<>(before.keySet());
@@ -96,7 +99,8 @@ final class Tenants {
       now.numbers().put(mount, now.shares().size());
       int ceiling = Math.max(FEWEST_SLOTS, (int) Math.ceil(keeping.ceiling() * slots));
       now.add(
-          new Share(floor(keeping, slots), ceiling, rank(keeping.priority()), true),
+          new Share(
+              floor(keeping, slots) * slotRoom, ceiling * slotRoom, rank(keeping.priority()), true),
           tag(mount),
           keeping.ttl());
     }
@@ -108,11 +112,6 @@ final class Tenants {
               + (Eviction.MOST_SHARES - FIRST_MOUNT));
     }
     return now;
-  }
-
-  /** Nobody has settings. */
-  static Tenants none(int slots) {
-    return new Tenants(Map.of(), slots, () -> 0);
   }
 
   List<Share> shares() {

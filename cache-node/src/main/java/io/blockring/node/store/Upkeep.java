@@ -3,6 +3,7 @@ package io.blockring.node.store;
 import io.blockring.node.store.disk.DeviceCalls;
 import io.blockring.node.store.disk.KernelException;
 import java.io.IOException;
+import java.nio.file.FileStore;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +27,16 @@ final class Upkeep {
   /** The whole disk is looked through in so many rounds. */
   private static final int ROUNDS_PER_LOOK = 16;
 
-  /** The flush that runs, if one does. */
+  /** More slots than one new block evicts, as a rule. */
+  private static final int HANDED_BACK_AT_ONCE = 8;
+
+  /** Blocks leave this much of a full file system to the index. */
+  private static final long INDEX_MARGIN_BYTES = 1 << 20;
+
+  /** The disk is reported as full for this long after a write found no space. */
+  private static final long FULL_NANOS = 5_000_000_000L;
+
+  /** The round that runs, if one does. */
   final DeviceCalls flushes = new DeviceCalls();
 
   final PacedThread thread;
@@ -35,8 +45,16 @@ final class Upkeep {
   private final LongSupplier nanoTime;
   private long noRewriteBeforeNanos;
 
-  /** Said once, not every round. */
-  private boolean hasMetTheEnd;
+  private final FileStore fileStore;
+  final long floorBytes;
+
+  /** Of the file system, at the last look. */
+  volatile long freeBytes;
+
+  private volatile long fullUntilNanos;
+
+  /** Held while space is given back, so that no writer allocates it before it is free. */
+  private final Object handBackLock = new Object();
 
   /** Where the look for expired blocks goes on. */
   private int nextSlot;
@@ -45,12 +63,17 @@ final class Upkeep {
    * @param nanoTime a monotonic clock
    * @param name of the thread
    */
-  Upkeep(Disk disk, LongSupplier nanoTime, String name) {
+  Upkeep(Disk disk, FileStore fileStore, long floorBytes, LongSupplier nanoTime, String name)
+      throws IOException {
+    this.fileStore = fileStore;
+    this.floorBytes = floorBytes;
+    this.fullUntilNanos = nanoTime.getAsLong();
     this.disk = disk;
     this.table = disk.table;
     this.nanoTime = nanoTime;
     this.noRewriteBeforeNanos = nanoTime.getAsLong();
     this.thread = new PacedThread(name, disk.settings.flushInterval(), this::tend);
+    lookAtSpace();
   }
 
   /** The caller holds the table's monitor. */
@@ -68,31 +91,56 @@ final class Upkeep {
     if (!disk.health.isWritable()) {
       return;
     }
-    try {
-      disk.space.look();
-      flush();
-      handBack();
-      expire();
-      rewrite();
-      hasMetTheEnd = false;
-    } catch (IOException e) {
-      if (e instanceof KernelException kernel && kernel.isOutOfSpace()) {
-        metTheEnd(e);
-      } else {
-        disk.health.writes.failed(e);
-      }
-    }
-  }
-
-  private void flush() throws IOException {
     flushes.begins();
     try {
+      shrink();
+      flushes.begins();
       if (disk.commits.flush()) {
         disk.health.writes.succeeded();
+      }
+      expire();
+      rewrite();
+    } catch (IOException e) {
+      writeFailed(e);
+      if (KernelException.isOutOfSpace(e)) {
+        makeRoomForIndex();
       }
     } finally {
       flushes.ends();
     }
+  }
+
+  private void makeRoomForIndex() {
+    try {
+      if (!handBack() && table.shrink()) {
+        table.limitGrowth(0);
+        handBack();
+      }
+    } catch (IOException e) {
+      writeFailed(e);
+    }
+  }
+
+  /** A full file system is no fault of the device: the store goes on with the space it has. */
+  void writeFailed(IOException cause) {
+    if (!KernelException.isOutOfSpace(cause)) {
+      disk.health.writes.failed(cause);
+      return;
+    }
+    if (!isFull()) {
+      LOG.warn("{}; new blocks replace old ones until there is space", cause.getMessage());
+    }
+    fullUntilNanos = nanoTime.getAsLong() + FULL_NANOS;
+    table.limitGrowth(0);
+  }
+
+  boolean isFull() {
+    return table.isOutOfSpace() || nanoTime.getAsLong() - fullUntilNanos < 0;
+  }
+
+  private void lookAtSpace() throws IOException {
+    freeBytes = fileStore.getUsableSpace();
+    table.limitGrowth(freeBytes - floorBytes - INDEX_MARGIN_BYTES);
   }
 
   private void rewrite() throws IOException {
@@ -100,16 +148,37 @@ final class Upkeep {
         disk.log.isIncomplete() || disk.capacity.isWorthRewriting(disk.log.bytes(), table.blocks());
     if (isDue && nanoTime.getAsLong() - noRewriteBeforeNanos >= 0) {
       noRewriteBeforeNanos = nanoTime.getAsLong() + REWRITE_PAUSE_NANOS;
-      disk.log.rewrite(table::copyCommitted);
+      disk.log.rewrite(
+          (slot, enough, target) -> {
+            flushes.begins(); // A long rewrite does not hang.
+            return table.copyCommitted(slot, enough, target);
+          });
       noRewriteBeforeNanos = nanoTime.getAsLong();
     }
   }
 
-  /** Shrinks while others leave less free than the floor. */
-  private void handBack() throws IOException {
+  /** Evicts while less than the floor is free, or the store is above a lowered budget. */
+  private void shrink() throws IOException {
     long end = nanoTime.getAsLong() + HANDING_BACK_NANOS;
-    while (disk.space.missingBytes() > 0 && nanoTime.getAsLong() - end < 0 && handBackOne()) {
-      disk.space.look();
+    do {
+      lookAtSpace();
+      boolean isTooLarge = freeBytes < floorBytes || table.usedBytes() > disk.capacity.bytes();
+      if (!handBack() && !(isTooLarge && table.shrink() && handBack())) {
+        return;
+      }
+    } while (nanoTime.getAsLong() - end < 0);
+  }
+
+  /**
+   * Gives back the space of evicted slots that the store may not keep; false when there is none.
+   */
+  boolean handBack() throws IOException {
+    synchronized (handBackLock) {
+      int slots = 0;
+      while (slots < HANDED_BACK_AT_ONCE && handBackOne()) {
+        slots++;
+      }
+      return slots > 0;
     }
   }
 
@@ -138,23 +207,9 @@ final class Upkeep {
     try {
       disk.log.write();
     } catch (KernelException e) {
-      if (!e.isOutOfSpace()) {
+      if (!KernelException.isOutOfSpace(e)) {
         throw e;
       }
-    }
-  }
-
-  /** No room even for the index: a slot's worth is given up for it. */
-  private void metTheEnd(IOException cause) {
-    if (!hasMetTheEnd) {
-      hasMetTheEnd = true;
-      LOG.warn("{}; slots are given up until the index has room", cause.getMessage());
-    }
-    disk.space.ranOut();
-    try {
-      handBackOne();
-    } catch (IOException e) {
-      disk.health.writes.failed(e);
     }
   }
 

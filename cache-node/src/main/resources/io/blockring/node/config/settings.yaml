@@ -131,6 +131,10 @@ store:
       # Bytes of the file system left free for others. When others take them, the store shrinks.
       freeSpaceFloor: 1GiB
 
+  # Share of the disks, or bytes, for copies of blocks that this node's readers got from other
+  # members. Copies may fill free space; on a full disk those above the share go first. 0% keeps none.
+  localCopies: 25%
+
 # Blocks in the node's memory.
 memory:
   # Bytes of other members' blocks kept in memory, or a share of limits.memory: 25%. 0 keeps none.

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** A store in memory; can be told to refuse, to keep nothing, or to take its time. */
 public final class FakeStore implements BlockStore {
   private final Map<BlockKey, byte[]> blocks = new ConcurrentHashMap<>();
-  public final Set<BlockKey> spare = ConcurrentHashMap.newKeySet();
+  public final Set<BlockKey> copies = ConcurrentHashMap.newKeySet();
   public final AtomicInteger openReservations = new AtomicInteger();
   public final AtomicInteger commits = new AtomicInteger();
   public volatile boolean isRefusing;
@@ -50,6 +50,26 @@ public final class FakeStore implements BlockStore {
   @Override
   public @Nullable Reservation reserve(
       BlockKey key, MountId mount, long placementHash, int length) {
+    return reserve(key, false);
+  }
+
+  @Override
+  public @Nullable Reservation reserveCopy(
+      BlockKey key, MountId mount, long placementHash, int length) {
+    return reserve(key, true);
+  }
+
+  @Override
+  public boolean keepsCopies() {
+    return true;
+  }
+
+  @Override
+  public boolean isCopy(BlockKey key) {
+    return contains(key) && copies.contains(key);
+  }
+
+  private @Nullable Reservation reserve(BlockKey key, boolean isCopy) {
     if (isRefusing || isBehind) {
       return null;
     }
@@ -65,6 +85,7 @@ public final class FakeStore implements BlockStore {
               if (isKept) {
                 byte[] copy = new byte[block.remaining()];
                 block.get(block.position(), copy);
+                setCopy(key, isCopy);
                 blocks.put(key, copy);
               }
               return isKept;
@@ -97,11 +118,11 @@ public final class FakeStore implements BlockStore {
   }
 
   @Override
-  public void setSpare(BlockKey key, boolean isSpare) {
-    if (isSpare) {
-      spare.add(key);
+  public void setCopy(BlockKey key, boolean isCopy) {
+    if (isCopy) {
+      copies.add(key);
     } else {
-      spare.remove(key);
+      copies.remove(key);
     }
   }
 
@@ -111,6 +132,16 @@ public final class FakeStore implements BlockStore {
     return block == null
         ? new KeepCounts(0, 0, 1, 0, "")
         : new KeepCounts(1, block.length, 0, 0, "");
+  }
+
+  @Override
+  public boolean isPinned(BlockKey key) {
+    return false;
+  }
+
+  @Override
+  public long roomFor(Set<MountId> mounts, boolean isPinned) {
+    return isRefusing ? 0 : 1L << 40;
   }
 
   @Override
@@ -125,7 +156,8 @@ public final class FakeStore implements BlockStore {
 
   @Override
   public StoreStatistics statistics() {
-    return new StoreStatistics(blocks.size(), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, List.of());
+    return new StoreStatistics(
+        blocks.size(), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, List.of());
   }
 
   @Override

@@ -267,9 +267,13 @@ class MetricsTest {
         12,
         13,
         14,
+        15,
+        16,
+        17,
+        18,
         List.of(
-            new StoreStatistics.Disk("/disk0", DiskState.HEALTHY, "", 1, 2, 3, 0, 4, 5),
-            new StoreStatistics.Disk("/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, 4, 5)));
+            new StoreStatistics.Disk("/disk0", DiskState.HEALTHY, "", 1, 2, 3, 0, false, 4, 5),
+            new StoreStatistics.Disk("/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, false, 4, 5)));
   }
 
   private static List<RequestLimit.Statistics> adminRequests() {

@@ -125,10 +125,10 @@ class SpreadCopiesTest {
     AtomicBoolean isMissed = new AtomicBoolean(true);
     SpreadCopies copies = new SpreadCopies(store, block -> isMissed.get(), now::get);
     copies.taken(COPY);
-    assertThat(store.spare).isEmpty();
+    assertThat(store.copies).isEmpty();
     isMissed.set(false);
     copies.taken(COPY);
-    assertThat(store.spare).containsExactly(COPY.key());
+    assertThat(store.copies).containsExactly(COPY.key());
   }
 
   private void assertStays(SpreadCopies copies) {

@@ -6,17 +6,25 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class BlockTableTest {
   private static final int SLOT_BYTES = 4 << 20;
 
-  private final List<IndexRecord> removals = new ArrayList<>();
-
   private BlockTable table(int slots) {
-    return new BlockTable(slots, SLOT_BYTES, 1 << 24, Tenants.none(slots), removals::add);
+    return table(slots, 1 << 24);
+  }
+
+  private BlockTable table(int slots, int maxBlocks) {
+    long room = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
+    return new BlockTable(
+        slots * room,
+        SLOT_BYTES,
+        maxBlocks,
+        0.25,
+        new Tenants(Map.of(), slots, room, () -> 0),
+        record -> {});
   }
 
   /** Reads a block: a hit, or a miss that brings it in if it is admitted. */
@@ -27,9 +35,9 @@ class BlockTableTest {
       table.release(found);
       return true;
     }
-    Place taken = table.take(Tenants.OTHERS, length, true);
+    Place taken = table.take(Tenants.OTHERS, false, length, length);
     if (taken != null) {
-      table.publish(fingerprint, taken, Tenants.OTHERS);
+      table.publish(fingerprint, taken, Tenants.OTHERS, false);
     }
     return false;
   }
@@ -102,15 +110,12 @@ class BlockTableTest {
       if (place != null && random.nextInt(4) == 0) {
         assertThat(table.remove(fingerprint, place)).isTrue();
       } else if (place == null) {
-        Place taken =
-            table.take(
-                Tenants.OTHERS,
-                1 + random.nextInt(random.nextInt(8) == 0 ? SLOT_BYTES : 50_000),
-                true);
+        int length = 1 + random.nextInt(random.nextInt(8) == 0 ? SLOT_BYTES : 50_000);
+        Place taken = table.take(Tenants.OTHERS, false, length, length);
         if (taken != null && random.nextInt(10) == 0) {
-          table.abandon(taken);
+          table.abandon(taken, false);
         } else if (taken != null) {
-          table.publish(fingerprint, taken, Tenants.OTHERS);
+          table.publish(fingerprint, taken, Tenants.OTHERS, false);
         }
       }
     }
@@ -126,7 +131,7 @@ class BlockTableTest {
       }
     }
     assertThat(table.blocks()).isEqualTo(blocks);
-    assertThat(table.bytes()).isEqualTo(bytes);
+    assertThat(table.bytes).isEqualTo(bytes);
     assertThat(table.leases()).isZero();
     bySlot.values().forEach(BlockTableTest::assertDisjoint);
   }
@@ -155,7 +160,8 @@ class BlockTableTest {
     restored.restored();
 
     assertThat(restored.blocks()).isEqualTo(table.blocks()).isEqualTo(copied.size());
-    assertThat(restored.bytes()).isEqualTo(table.bytes());
+    assertThat(restored.usedBytes()).isEqualTo(table.usedBytes());
+    assertThat(restored.bytes).isEqualTo(table.bytes);
     for (int i = 0; i < 900; i++) {
       assertThat(restored.find(FingerprintMap.mix(i))).isEqualTo(table.find(FingerprintMap.mix(i)));
     }
@@ -164,13 +170,13 @@ class BlockTableTest {
   @Test
   void impossible_records_are_passed_over() {
     BlockTable table = table(4);
-    table.restore(IndexRecord.added(1, Place.large(4, 100)));
-    table.restore(IndexRecord.added(1, Place.large(-1, 100)));
-    table.restore(IndexRecord.added(1, Place.large(0, SLOT_BYTES + 1)));
-    table.restore(IndexRecord.added(1, Place.small(0, 63, 100)));
-    table.restore(IndexRecord.added(1, Place.small(0, SLOT_BYTES - 64, 100)));
-    table.restore(IndexRecord.added(1, Place.small(0, 0, 2 << 20)));
-    table.restore(IndexRecord.added(1, Place.small(0, Integer.MIN_VALUE, 100)));
+    table.restore(TestBlocks.added(1, Place.large(SlotTable.mostSlots(4), 100)));
+    table.restore(TestBlocks.added(1, Place.large(-1, 100)));
+    table.restore(TestBlocks.added(1, Place.large(0, SLOT_BYTES + 1)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, 63, 100)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, SLOT_BYTES - 64, 100)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, 0, 2 << 20)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, Integer.MIN_VALUE, 100)));
     table.restored();
     assertThat(table.blocks()).isZero();
     assertThat(table.highWater()).isZero();
@@ -178,7 +184,7 @@ class BlockTableTest {
 
   @Test
   void limit_of_blocks_is_kept_by_evicting() {
-    BlockTable table = new BlockTable(8, SLOT_BYTES, 1000, Tenants.none(8), removals::add);
+    BlockTable table = table(8, 1000);
     for (int i = 0; i < 20_000; i++) {
       isHit(table, i, 10_000);
       assertThat(table.blocks()).isLessThanOrEqualTo(1000);
@@ -204,12 +210,6 @@ class BlockTableTest {
     assertThat(small.blocks()).isGreaterThan(blocks * 98 / 100);
     assertThat(perLarge).isLessThan(32);
     assertThat(perSmall).isLessThan(32);
-  }
-
-  private static Place put(BlockTable table, long number, int length) {
-    Place taken = Objects.requireNonNull(table.take(Tenants.OTHERS, length, true));
-    table.publish(FingerprintMap.mix(number), taken, Tenants.OTHERS);
-    return taken;
   }
 
   private static void assertDisjoint(List<Place> places) {

@@ -7,15 +7,11 @@ import io.blockring.node.store.BlockStore.DropReason;
 import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.node.store.BlockWalk.BlockHome;
 import io.blockring.node.store.BlockWalk.KeptBlock;
-import io.blockring.node.store.Disk.ScratchBuffers;
-import io.blockring.node.store.Place.Encoding;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,7 +38,11 @@ class BlockWalkTest {
 
   private static KeptBlock kept(BlockKey key, int length) {
     return new KeptBlock(
-        key, length, BlockHome.of(TestBlocks.mount(key), TestBlocks.placementHash(key)), false);
+        key,
+        length,
+        BlockHome.of(TestBlocks.mount(key), TestBlocks.placementHash(key)),
+        false,
+        false);
   }
 
   @Test
@@ -93,7 +93,7 @@ class BlockWalkTest {
           .extracting(KeptBlock::key)
           .containsExactlyInAnyOrder(TestBlocks.key(5), TestBlocks.packedKey(50));
       assertThat(walked.subList(0, 2)).allMatch(KeptBlock::isPinned);
-      assertThat(walked.subList(0, 2)).allMatch(block -> block.home().isKnown());
+      assertThat(walked.subList(0, 2)).allMatch(block -> block.home().mount() != 0);
       assertThat(walked.subList(2, walked.size())).noneMatch(KeptBlock::isPinned);
       assertThat(walked.subList(2, 4))
           .extracting(KeptBlock::key)
@@ -115,19 +115,5 @@ class BlockWalkTest {
       assertThat(walk.next()).isNull();
       assertThat(store.statistics().activeLeases()).isZero();
     }
-  }
-
-  @Test
-  void a_header_written_before_homes_were_is_right_and_says_that_it_knows_none() {
-    BlockKey key = TestBlocks.key(1);
-    ByteBuffer block = TestBlocks.bytes(key, SMALL);
-    ByteBuffer header = ByteBuffer.allocateDirect(ScratchBuffers.BYTES);
-    BlockHeader.encode(key, BlockHome.UNKNOWN, block, Encoding.PLAIN, SMALL, header);
-    assertThat(header.getLong(40)).isZero();
-    assertThat(header.getLong(48)).isZero();
-    assertThat(BlockHeader.flaw(header, key, Place.small(0, 0, SMALL), TestBlocks.SLOT_BYTES))
-        .isNull();
-    assertThat(BlockHeader.home(header).isKnown()).isFalse();
-    assertThat(Objects.requireNonNull(BlockHeader.key(header))).isEqualTo(key);
   }
 }

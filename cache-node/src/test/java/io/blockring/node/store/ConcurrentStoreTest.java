@@ -82,6 +82,7 @@ class ConcurrentStoreTest {
       Reservation second = reserve(disk, other, 1000);
       assertThat(second.commit(TestBlocks.bytes(other, 1000))).isCompletedWithValue(false);
       StoreStatistics statistics = disk.statistics();
+      assertThat(disk.reserve(other, TestBlocks.MOUNT, 0, 1000, true)).as("a copy").isNull();
       mayGoOn.countDown();
 
       assertThat(statistics.refusedBlocks()).isEqualTo(1);
@@ -109,8 +110,7 @@ class ConcurrentStoreTest {
   }
 
   private static Reservation reserve(Disk disk, BlockKey key, int length) {
-    return Objects.requireNonNull(
-        disk.reserve(key, TestBlocks.MOUNT, 0, FingerprintMap.of(key), length));
+    return Objects.requireNonNull(disk.reserve(key, TestBlocks.MOUNT, 0, length, false));
   }
 
   private StoreSettings flushingEvery(Duration interval) {
@@ -126,6 +126,7 @@ class ConcurrentStoreTest {
         Duration.ofSeconds(60),
         Duration.ofSeconds(10),
         Duration.ofDays(1000),
+        0.25,
         Map.of());
   }
 

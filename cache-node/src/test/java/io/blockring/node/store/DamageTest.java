@@ -7,6 +7,7 @@ import io.blockring.node.store.IndexLog.IndexPage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -106,13 +107,16 @@ class DamageTest {
   }
 
   @Test
-  void other_format_or_slot_size_starts_empty_and_leaves_other_files_alone() throws IOException {
+  void disk_of_an_old_format_starts_empty_and_leaves_other_files_alone() throws IOException {
     Path mine = Files.writeString(directory.resolve("notes.txt"), "mine");
     try (SsdBlockStore store = open()) {
       TestBlocks.put(store, TestBlocks.key(1), 1000);
     }
     Path format = directory.resolve("format");
-    Files.writeString(format, Files.readString(format).replace("format 1", "format 9"));
+    String old =
+        Files.readString(format).replace("format 2", "format 1").replaceFirst("crc32c .*\n", "");
+    int crc = BlockHeader.crc(StandardCharsets.ISO_8859_1.encode(old), old.length());
+    Files.writeString(format, old + "crc32c %08x\n".formatted(crc));
     try (SsdBlockStore store = open()) {
       assertThat(store.statistics().blocks()).isZero();
       assertThat(TestBlocks.put(store, TestBlocks.key(1), 1000)).isTrue();

@@ -112,7 +112,9 @@ class DiskPinsTest {
       KeepCounts refused = keep(store, KeepAction.PIN, TestBlocks.key(PINNABLE));
       assertThat(refused.refused()).isEqualTo(1);
       assertThat(refused.reason())
-          .contains(directory.toString(), PINNABLE + " of the " + PINNABLE + " slots");
+          .contains(
+              directory.toString(),
+              "of at most " + PINNABLE * SlotFiles.room(SLOT, SLOT) + " bytes are pinned");
       assertThat(store.contains(TestBlocks.key(PINNABLE))).isTrue();
       readMuchElse(store);
       assertThat(store.contains(TestBlocks.key(PINNABLE))).isFalse();

@@ -72,6 +72,7 @@ class FaultyDiskIT {
             Duration.ofSeconds(2),
             Duration.ofMillis(200),
             Duration.ofDays(1000),
+            0.25,
             slow.mounts()));
   }
 

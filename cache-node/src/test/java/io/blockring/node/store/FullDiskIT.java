@@ -84,6 +84,7 @@ class FullDiskIT {
       assertThat(store.statistics().refusedBlocks()).isEqualTo(1);
       assertThat(TestBlocks.read(store, TestBlocks.key(0))).isEqualTo(bytes(0));
 
+      assertThat(store.statistics().disks()).allMatch(disk -> disk.isFull() && disk.isHealthy());
       Files.delete(others);
       store.flush();
       assertThat(TestBlocks.put(store, TestBlocks.key(2), TestBlocks.SLOT_BYTES)).isTrue();

@@ -22,7 +22,7 @@ class ProvedHeadersTest {
     assertThat(content(KEY, PLACE)).isEqualTo(5);
     assertThat(headers.get(key(2), PLACE)).isNull();
     assertThat(headers.get(KEY, Place.large(8, 4096))).isNull();
-    assertThat(headers.get(KEY, Place.packed(7, 0, 4096))).isNull();
+    assertThat(headers.get(KEY, TestBlocks.packed(7, 0, 4096))).isNull();
   }
 
   @Test

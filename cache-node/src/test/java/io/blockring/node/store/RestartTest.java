@@ -55,7 +55,8 @@ class RestartTest {
       for (int i = 0; i < BLOCKS; i++) {
         int offset = i % IN_REGION * Place.recordBytes(LENGTH, LENGTH);
         log.add(
-            IndexRecord.added(FingerprintMap.mix(i), Place.small(i / IN_REGION, offset, LENGTH)));
+            TestBlocks.added(
+                FingerprintMap.mix(i), TestBlocks.small(i / IN_REGION, offset, LENGTH)));
         if (i % 100_000 == 0) {
           log.write();
         }

@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** sendfile queues references to pages: what they show must not change when a slot is reused. */
 @Timeout(120)
@@ -55,9 +57,10 @@ class SlotReuseTest {
     }
   }
 
-  @Test
-  void stalled_reader_gets_the_old_small_block_after_its_region_was_reclaimed() throws Exception {
-    int length = TestBlocks.SMALL_LIMIT - 8;
+  @ParameterizedTest
+  @ValueSource(ints = {TestBlocks.SMALL_LIMIT - 8, BLOCK_BYTES / 2 + 8})
+  void stalled_reader_gets_the_old_short_block_after_its_slot_was_reclaimed(int length)
+      throws Exception {
     BlockKey old = TestBlocks.key(1);
     try (SsdBlockStore store =
             SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, 4)));

@@ -73,6 +73,7 @@ class SlowDiskIT {
             Duration.ofSeconds(2),
             Duration.ofMillis(200),
             Duration.ofDays(1000),
+            0.25,
             some.mounts()));
   }
 

@@ -52,8 +52,7 @@ class SlowDiskTest {
     opened = Disk.open(TestBlocks.disk(path, 4), settings(DEADLINE), "disk-test", now::get);
     Reservation reservation =
         Objects.requireNonNull(
-            disk()
-                .reserve(KEY, TestBlocks.MOUNT, 0, FingerprintMap.of(KEY), TestBlocks.SLOT_BYTES));
+            disk().reserve(KEY, TestBlocks.MOUNT, 0, TestBlocks.SLOT_BYTES, false));
     try (reservation) {
       ByteBuffer bytes = TestBlocks.bytes(KEY, TestBlocks.SLOT_BYTES);
       assertThat(reservation.commit(bytes).get(60, TimeUnit.SECONDS)).isTrue();
@@ -80,6 +79,7 @@ class SlowDiskTest {
         readDeadline,
         Duration.ofHours(1),
         Duration.ofDays(1000),
+        0.25,
         some.mounts());
   }
 
@@ -199,7 +199,7 @@ class SlowDiskTest {
     // To stop a load halfway: it finds no header here, and waits for the table to drop the block.
     BlockKey key = TestBlocks.packedKey(1);
     long fingerprint = FingerprintMap.of(key);
-    Place place = Place.packed(0, 0, 1000);
+    Place place = TestBlocks.packed(0, 0, 1000);
     for (int i = 0; i < 3; i++) {
       assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
       synchronized (disk().table) {

@@ -9,7 +9,6 @@ import io.blockring.node.store.BlockStore.DropReason;
 import io.blockring.node.store.BlockStore.Reservation;
 import io.blockring.node.store.StoreSettings.Budget;
 import io.blockring.node.store.StoreSettings.DiskSettings;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -140,24 +139,6 @@ class SsdBlockStoreTest {
   }
 
   @Test
-  void never_more_than_the_budget_is_on_the_disk() throws Exception {
-    DiskSettings disk = TestBlocks.disk(directory, 8);
-    long budget = ((Budget.Bytes) disk.budget()).bytes();
-    try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(disk))) {
-      for (int i = 0; i < 300; i++) {
-        TestBlocks.put(store, TestBlocks.key(i), i % 3 == 0 ? 2 << 20 : 30_000 + i);
-        if (i % 50 == 0) {
-          store.flush();
-          assertThat(allocatedBytes()).isLessThanOrEqualTo(budget);
-        }
-      }
-      assertThat(store.statistics().evictedBlocks()).isPositive();
-      assertThat(store.statistics().bytes()).isLessThan(budget);
-    }
-    assertThat(allocatedBytes()).isLessThanOrEqualTo(budget);
-  }
-
-  @Test
   void smaller_budget_after_a_restart_gives_space_back() throws Exception {
     try (SsdBlockStore store = open(16)) {
       for (int i = 0; i < 16; i++) {
@@ -165,28 +146,11 @@ class SsdBlockStoreTest {
       }
     }
     DiskSettings smaller = TestBlocks.disk(directory, 6);
-    try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(smaller))) {
-      assertThat(store.statistics().blocks()).isEqualTo(6);
-      assertThat(allocatedBytes()).isLessThanOrEqualTo(((Budget.Bytes) smaller.budget()).bytes());
-    }
-  }
-
-  @Test
-  void ten_thousand_small_objects_take_little_more_than_their_bytes() throws Exception {
-    int objects = 10_000;
-    int length = 10_000;
-    DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(256 << 20), 0);
-    try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(disk))) {
-      for (int i = 0; i < objects; i++) {
-        assertThat(TestBlocks.put(store, TestBlocks.key(i), length)).isTrue();
-      }
+    try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(smaller), () -> 0)) {
       store.flush();
-      assertThat(store.statistics().blocks()).isEqualTo(objects);
-      assertThat(allocatedBytes()).isLessThan((long) (1.15 * objects * length));
-      for (int i = 0; i < objects; i += 97) {
-        assertThat(TestBlocks.read(store, TestBlocks.key(i)))
-            .isEqualTo(TestBlocks.bytes(TestBlocks.key(i), length));
-      }
+      assertThat(store.statistics().blocks()).isEqualTo(6);
+      assertThat(TestBlocks.allocatedBytes(directory))
+          .isLessThanOrEqualTo(((Budget.Bytes) smaller.budget()).bytes());
     }
   }
 
@@ -299,13 +263,6 @@ class SsdBlockStoreTest {
       try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {
         assertThat(lease.channel().isOpen()).isTrue();
       }
-    }
-  }
-
-  private long allocatedBytes() throws Exception {
-    Process du = new ProcessBuilder("du", "-s", "-B1", directory.toString()).start();
-    try (BufferedReader lines = du.inputReader()) {
-      return Long.parseLong(lines.readLine().replaceFirst("\\s.*", ""));
     }
   }
 

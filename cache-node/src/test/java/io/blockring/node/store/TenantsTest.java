@@ -12,8 +12,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,15 +25,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TenantsTest {
   private static final int SLOTS = 1000;
   private static final int SLOT_BYTES = 4 << 20;
+  private static final long ROOM = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
   private static final MountId OWN = MountId.of("own", "", SLOT_BYTES, "etag");
   private static final MountId OTHER = MountId.of("other", "", SLOT_BYTES, "etag");
   private static final int FOREIGN = 1_000_000;
 
   private final AtomicLong seconds = new AtomicLong(1_800_000_000);
-  private final List<IndexRecord> removals = new ArrayList<>();
+
+  private final List<IndexRecord> log = new ArrayList<>();
 
   private record Disk(BlockTable table, Tenants tenants) {
     boolean isHit(MountId mount, long number, int length) {
+      return isHit(mount, false, number, length);
+    }
+
+    /** Reads n full blocks; how many were hits. */
+    int hits(MountId mount, boolean isCopy, int first, int count) {
+      return (int)
+          IntStream.range(first, first + count)
+              .filter(i -> isHit(mount, isCopy, i, SLOT_BYTES))
+              .count();
+    }
+
+    boolean isHit(MountId mount, boolean isCopy, long number, int length) {
       long fingerprint = FingerprintMap.mix(number);
       Place found = table.lease(fingerprint);
       if (found != null) {
@@ -38,22 +55,23 @@ class TenantsTest {
         return true;
       }
       int share = tenants.shareOf(mount);
-      Place taken = table.take(share, length, true);
+      Place taken = table.take(share, isCopy, length, length);
       if (taken != null) {
-        table.publish(fingerprint, taken, share);
+        table.publish(fingerprint, taken, share, isCopy);
         assertThat(table.commit(fingerprint, taken)).isTrue();
       }
       return false;
     }
 
     int slotsOf(MountId mount) {
-      return table.slotsOf(tenants.shareOf(mount));
+      return (int) Math.ceilDiv(table.bytesOf(tenants.shareOf(mount)), ROOM);
     }
   }
 
   private Disk disk(Map<MountId, MountKeeping> mounts) {
-    Tenants tenants = new Tenants(mounts, SLOTS, seconds::get);
-    return new Disk(new BlockTable(SLOTS, SLOT_BYTES, 1 << 24, tenants, removals::add), tenants);
+    Tenants tenants = new Tenants(mounts, SLOTS, ROOM, seconds::get);
+    return new Disk(
+        new BlockTable(SLOTS * ROOM, SLOT_BYTES, 1 << 24, 0.25, tenants, log::add), tenants);
   }
 
   private static MountKeeping keeping(double floor, double ceiling) {
@@ -215,7 +233,7 @@ class TenantsTest {
     for (Disk one : List.of(disk, restarted)) {
       expire(one);
       assertThat(one.table.blocks()).isEqualTo(101);
-      assertThat(one.table.expiredBlocks()).isEqualTo(100);
+      assertThat(one.table.expiredBlocks).isEqualTo(100);
       assertThat(one.isHit(OWN, 100, length)).as("filled later").isTrue();
       assertThat(one.isHit(OTHER, FOREIGN, length)).as("has no ttl").isTrue();
     }
@@ -229,34 +247,105 @@ class TenantsTest {
     seconds.addAndGet(Duration.ofHours(20).toSeconds());
     expire(disk);
     assertThat(disk.table.find(FingerprintMap.mix(1))).isNull();
-    Place other = Objects.requireNonNull(disk.table.take(Tenants.OTHERS, SLOT_BYTES, true));
+    Place other =
+        Objects.requireNonNull(disk.table.take(Tenants.OTHERS, false, SLOT_BYTES, SLOT_BYTES));
     assertThat(other.slot()).isNotEqualTo(leased.slot());
     disk.table.release(leased);
     assertThat(disk.table.leases()).isZero();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void spare_blocks_go_first_until_they_are_used(boolean isOther) {
-    MountId spare = isOther ? OTHER : OWN;
-    Disk disk = disk(Map.of(OWN, keeping(0, 1)));
-    for (int i = 0; i < SLOTS / 2; i++) {
-      disk.isHit(OWN, i, SLOT_BYTES);
+  @Test
+  void copies_are_hit_at_the_second_read_on_a_disk_full_of_often_used_blocks() {
+    Disk disk = disk(Map.of());
+    for (int lap = 0; lap < 5; lap++) {
+      disk.hits(OWN, false, 0, 2 * SLOTS);
     }
-    for (int i = 0; i < SLOTS / 2; i++) {
-      disk.isHit(spare, FOREIGN + i, SLOT_BYTES);
-      assertThat(disk.isHit(spare, FOREIGN + i, SLOT_BYTES)).isTrue();
-      disk.table.setSpare(FingerprintMap.mix(FOREIGN + i), true);
+    // A file of which this node owns every third block.
+    for (int i = 0; i < 100; i++) {
+      disk.hits(OWN, true, FOREIGN + 2 * i, 2);
+      disk.hits(OWN, false, 2 * FOREIGN + i, 1);
     }
-    assertThat(disk.isHit(spare, FOREIGN, SLOT_BYTES)).as("used again").isTrue();
-    disk.table.setSpare(FingerprintMap.mix(FOREIGN + 1), false);
-    for (int i = 0; i < SLOTS / 2 - 2; i++) {
-      disk.isHit(OWN, SLOTS + i, SLOT_BYTES);
+    assertThat(disk.hits(OWN, true, FOREIGN, 200)).isEqualTo(200);
+  }
+
+  @Test
+  void copies_fill_free_space_and_go_first_above_their_share() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, 300);
+    disk.hits(OWN, true, FOREIGN, 5 * SLOTS);
+    assertThat(disk.table.copyBlocks).isEqualTo(700);
+    disk.hits(OWN, false, 300, 450);
+    assertThat(disk.hits(OWN, false, 0, 750)).isEqualTo(750);
+  }
+
+  @Test
+  void copies_take_no_more_than_their_share_from_owned_blocks() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    disk.hits(OWN, true, FOREIGN, 5 * SLOTS);
+    assertThat(disk.table.copyBlocks).isEqualTo(SLOTS / 4);
+  }
+
+  @Test
+  void copies_within_their_share_stay_while_they_are_used_and_no_longer() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    disk.hits(OWN, true, FOREIGN, 200);
+    for (int round = 0; round < 4; round++) {
+      disk.hits(OWN, false, SLOTS + 300 * round, 300);
+      assertThat(disk.hits(OWN, true, FOREIGN, 100)).isEqualTo(100);
     }
-    for (int i = 0; i < SLOTS / 2; i++) {
-      assertThat(disk.isHit(OWN, i, SLOT_BYTES)).as("block %d", i).isTrue();
-      boolean isThere = disk.table.find(FingerprintMap.mix(FOREIGN + i)) != null;
-      assertThat(isThere).as("spare block %d", i).isEqualTo(i < 2);
+    assertThat(disk.table.copyBlocks).isEqualTo(100);
+  }
+
+  @Test
+  void a_block_that_became_a_copy_goes_first_unless_it_is_read_or_owned_again() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    for (int i = 900; i < SLOTS; i++) {
+      disk.table.setCopy(FingerprintMap.mix(i), true);
+    }
+    disk.hits(OWN, true, 900, 1);
+    disk.table.setCopy(FingerprintMap.mix(901), false);
+    disk.hits(OWN, false, FOREIGN, 98);
+    assertThat(disk.hits(OWN, false, 0, 902)).isEqualTo(902);
+  }
+
+  @Test
+  void copies_keep_to_the_ceiling_and_the_ttl_of_their_mount() {
+    Disk disk =
+        disk(
+            Map.of(
+                OWN,
+                new MountKeeping(Compression.NONE, 0, 0.2, Duration.ofHours(16), Priority.NORMAL)));
+    disk.hits(OWN, false, 0, 200);
+    disk.hits(OWN, true, FOREIGN, SLOTS);
+    assertThat(disk.table.blocks()).isEqualTo(200);
+    assertThat(disk.table.copyBlocks).isEqualTo(50);
+    seconds.addAndGet(Duration.ofHours(18).toSeconds());
+    expire(disk);
+    assertThat(disk.table.blocks()).isZero();
+  }
+
+  @Test
+  void the_room_forecast_for_a_mount_is_what_the_mount_gets() {
+    for (Map<MountId, MountKeeping> mounts :
+        List.of(
+            Map.of(OTHER, keeping(0.3, 1)),
+            Map.of(OTHER, keeping(Priority.HIGH)),
+            Map.of(OWN, keeping(0, 0.2)),
+            Map.of(OTHER, keeping(Priority.LOW)),
+            Map.<MountId, MountKeeping>of())) {
+      Disk disk = disk(mounts);
+      disk.hits(OTHER, false, FOREIGN, 600);
+      disk.hits(OTHER, true, 2 * FOREIGN, 400);
+      int forecast = (int) (disk.table.roomFor(Set.of(OWN), false) / ROOM);
+      for (int lap = 0; lap < 4; lap++) {
+        disk.hits(OWN, false, 0, forecast);
+      }
+      assertThat(disk.hits(OWN, false, 0, forecast)).as("%s", mounts).isEqualTo(forecast);
+      disk.hits(OWN, false, forecast, 10);
+      assertThat(disk.slotsOf(OWN)).isEqualTo(forecast);
     }
   }
 
@@ -274,20 +363,37 @@ class TenantsTest {
     SplittableRandom random = new SplittableRandom(17);
     for (int i = 0; i < 60_000; i++) {
       int number = random.nextInt(9000);
-      disk.isHit(mounts.get(number % 3), number, number % 2 == 0 ? SLOT_BYTES : 300_000);
+      disk.isHit(
+          mounts.get(number % 3),
+          random.nextBoolean(),
+          number,
+          number % 4 == 0 ? SLOT_BYTES : 1 + number * 200);
+      disk.table.setCopy(FingerprintMap.mix(random.nextInt(9000)), random.nextBoolean());
       if (random.nextInt(100) == 0) {
         seconds.addAndGet(random.nextInt(10));
         expire(disk);
       }
     }
+    Disk replayed = disk(Map.of());
+    log.forEach(replayed.table::restore);
+    replayed.table.restored();
+    for (Disk one : List.of(disk, replayed)) {
+      assertThat(
+              LongStream.range(0, 9000).map(FingerprintMap::mix).filter(one.table::isCopy).count())
+          .isEqualTo(one.table.copyBlocks)
+          .isEqualTo(disk.table.copyBlocks);
+    }
+    assertThat(replayed.table.usedBytes()).isEqualTo(disk.table.usedBytes());
+    assertThat(replayed.table.copyBytes()).isEqualTo(disk.table.copyBytes());
     int found = 0;
     for (int number = 0; number < 9000; number++) {
       found += disk.table.find(FingerprintMap.mix(number)) == null ? 0 : 1;
     }
     assertThat(found).isEqualTo(disk.table.blocks());
     assertThat(disk.slotsOf(OWN)).isLessThanOrEqualTo(SLOTS * 4 / 10);
-    assertThat(disk.slotsOf(OWN) + disk.slotsOf(OTHER) + disk.slotsOf(third))
-        .isLessThanOrEqualTo(SLOTS);
+    assertThat(mounts.stream().map(disk.tenants::shareOf).mapToLong(disk.table::bytesOf).sum())
+        .isEqualTo(disk.table.usedBytes())
+        .isLessThanOrEqualTo(SLOTS * ROOM);
   }
 
   private Disk restarted(Disk before, Map<MountId, MountKeeping> mounts) {

@@ -6,11 +6,11 @@ import io.blockring.client.namespace.MountId;
 import io.blockring.node.store.BlockStore.Reservation;
 import io.blockring.node.store.StoreSettings.Budget;
 import io.blockring.node.store.StoreSettings.DiskSettings;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -126,9 +126,13 @@ final class TestBlocks {
 
   /** Flushes only when asked to. */
   static StoreSettings settings(DiskSettings... disks) {
+    return settings(SLOT_BYTES, 0.25, disks);
+  }
+
+  static StoreSettings settings(int slotBytes, double localCopies, DiskSettings... disks) {
     return new StoreSettings(
         List.of(disks),
-        SLOT_BYTES,
+        slotBytes,
         2,
         2,
         64,
@@ -138,14 +142,27 @@ final class TestBlocks {
         Duration.ofSeconds(10),
         Duration.ofSeconds(10),
         Duration.ofDays(1000),
+        localCopies,
         MOUNTS);
   }
 
-  static List<BlockKey> keys(int count) {
-    List<BlockKey> keys = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      keys.add(key(i));
+  static Place small(int slot, int offset, int length) {
+    return new Place(slot, offset, length, true, Place.Encoding.PLAIN);
+  }
+
+  static Place packed(int slot, int offset, int length) {
+    return new Place(slot, offset, length, true, Place.Encoding.LZ4);
+  }
+
+  static IndexRecord added(long fingerprint, Place place) {
+    return IndexRecord.added(fingerprint, place, 0, false, 0, 0);
+  }
+
+  /** What the file system has allocated for a directory. */
+  static long allocatedBytes(Path directory) throws IOException {
+    Process du = new ProcessBuilder("du", "-s", "-B1", directory.toString()).start();
+    try (BufferedReader lines = du.inputReader()) {
+      return Long.parseLong(lines.readLine().replaceFirst("\\s.*", ""));
     }
-    return keys;
   }
 }

@@ -6,7 +6,6 @@ import io.blockring.node.store.IndexLog.IndexPage;
 import io.blockring.node.store.StoreSettings.DiskSettings;
 import io.blockring.node.store.disk.Directory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttributeView;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class UpkeepTest {
   private static final long FLOOR = 1000;
   private static final int SLOTS = 8;
-  private static final int LENGTH = TestBlocks.SMALL_LIMIT;
+  private static final int LENGTH = TestBlocks.SLOT_BYTES;
 
   @TempDir Path path;
 
@@ -39,7 +38,7 @@ class UpkeepTest {
             TestBlocks.settings(settings),
             Directory.take(path),
             fileStore,
-            System::nanoTime,
+            () -> 0,
             "disk-test");
   }
 
@@ -59,14 +58,12 @@ class UpkeepTest {
 
   private void put(int number) throws IOException {
     long fingerprint = FingerprintMap.mix(number);
-    Place place = disk.table.take(Tenants.OTHERS, LENGTH, true);
+    Place place = disk.table.take(Tenants.OTHERS, false, LENGTH, LENGTH);
     if (place == null) {
       throw new AssertionError("no room for block " + number);
     }
-    disk.files.detach(place.slot());
-    ByteBuffer bytes = TestBlocks.bytes(TestBlocks.key(number), LENGTH);
-    disk.files.openForWriting(place.slot()).write(bytes, disk.files.dataPosition(place));
-    disk.table.publish(fingerprint, place, Tenants.OTHERS);
+    disk.files.detach(place);
+    disk.table.publish(fingerprint, place, Tenants.OTHERS, false);
     disk.commits.written(fingerprint, place);
   }
 
@@ -85,7 +82,28 @@ class UpkeepTest {
       put(i);
     }
     assertThat(disk.table.blocks()).isEqualTo(SLOTS);
-    assertThat(disk.table.evictedBlocks()).isEqualTo(3);
+    assertThat(disk.table.evictedBlocks).isEqualTo(3);
+  }
+
+  @Test
+  void file_system_at_its_floor_is_reported_as_full_and_keeps_its_blocks() throws IOException {
+    put(1);
+    put(2);
+    fileStore.usableBytes = FLOOR;
+    disk.upkeep.tend();
+    put(3);
+    assertThat(disk.table.blocks()).isEqualTo(2);
+    assertThat(disk.statistics().leftBytes()).isZero();
+    assertThat(disk.statistics().disks()).allMatch(one -> one.isFull() && one.isHealthy());
+
+    fileStore.usableBytes = 1L << 40;
+    disk.upkeep.tend();
+    for (int i = 0; i < SLOTS; i++) {
+      put(10 + i);
+    }
+    assertThat(disk.statistics().disks())
+        .as("a used-up budget is normal")
+        .noneMatch(StoreStatistics.Disk::isFull);
   }
 
   @Test
@@ -125,7 +143,7 @@ class UpkeepTest {
           Place gone = disk.table.find(FingerprintMap.mix(1));
           if (gone != null) {
             disk.table.remove(FingerprintMap.mix(1), gone);
-            disk.log.add(IndexRecord.added(late, Place.large(gone.slot(), 1_000_000)));
+            disk.log.add(TestBlocks.added(late, Place.large(gone.slot(), 1_000_000)));
           }
           return next;
         });

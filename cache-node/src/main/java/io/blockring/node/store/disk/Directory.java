@@ -119,7 +119,7 @@ public final class Directory implements AutoCloseable {
             e);
       }
       // A full disk is no reason not to start: what is there can be served and reused.
-      if (!e.isOutOfSpace()) {
+      if (!KernelException.isOutOfSpace(e)) {
         throw e;
       }
     } finally {

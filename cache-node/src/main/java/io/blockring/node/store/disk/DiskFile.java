@@ -211,6 +211,11 @@ public final class DiskFile implements AutoCloseable {
     }
   }
 
+  /** Cuts the file off, or extends it by a hole. */
+  public void setSize(long size) throws IOException {
+    check(Kernel.ftruncate(fd, size), "ftruncate", path);
+  }
+
   /** Flushes bytes and what is needed to find them again; not times. */
   public void sync() throws IOException {
     check(Kernel.fdatasync(fd), "fdatasync", path);

@@ -75,6 +75,8 @@ final class Kernel {
           ERRNO);
   private static final MethodHandle FDATASYNC =
       bind("fdatasync", FunctionDescriptor.of(JAVA_INT, JAVA_INT), ERRNO);
+  private static final MethodHandle FTRUNCATE =
+      bind("ftruncate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG), ERRNO);
   private static final MethodHandle FALLOCATE =
       bind(
           "fallocate",
@@ -148,6 +150,10 @@ final class Kernel {
 
   static int fdatasync(int fd) {
     return (int) result(state -> (int) FDATASYNC.invokeExact(state, fd));
+  }
+
+  static int ftruncate(int fd, long size) {
+    return (int) result(state -> (int) FTRUNCATE.invokeExact(state, fd, size));
   }
 
   static int fallocate(int fd, int mode, long position, long length) {

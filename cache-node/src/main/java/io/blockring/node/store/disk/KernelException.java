@@ -10,7 +10,6 @@ public final class KernelException extends IOException {
   static final int ENOENT = 2;
   static final int EINTR = 4;
   static final int EIO = 5;
-  static final int EAGAIN = 11;
   static final int ENOSPC = 28;
   static final int EROFS = 30;
   static final int ENOSYS = 38;
@@ -31,8 +30,9 @@ public final class KernelException extends IOException {
   }
 
   /** Whether the file system or a quota is full: others' space, not a fault of the device. */
-  public boolean isOutOfSpace() {
-    return errno == ENOSPC || errno == EDQUOT;
+  public static boolean isOutOfSpace(IOException e) {
+    return e instanceof KernelException kernel
+        && (kernel.errno == ENOSPC || kernel.errno == EDQUOT);
   }
 
   /** Whether there is no such file. */

@@ -1,23 +1,22 @@
 package io.blockring.node.store.eviction;
 
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the entry to empty. Entries belong to shares, each with an order as {@link
- * SegmentedOrder} says, by the policy that {@link PolicyChoice} finds best for what is being read:
- * training epochs, scans, roll-outs and skewed reads want different ones. Of the shares that may
- * give an entry, it is taken from the one whose next victim was used least often. Not thread-safe.
+ * Chooses the entry to evict. Entries belong to shares. A share keeps its owned entries in a {@link
+ * SegmentedOrder}, under the policy that {@link PolicyChoice} finds best for the current reads, and
+ * its local copies in LRU order. See docs/design/on-disk-format.md. Not thread-safe.
  *
- * <p>Memory: 10 bytes an entry of all shares together, and 0.7 MiB a share.
+ * <p>Memory: 10.4 bytes an entry of all shares together, and 0.7 MiB a share.
  */
 public final class Eviction {
   /** No entry. */
   public static final int NONE = Links.NONE;
 
-  /** There may be so many shares. */
   public static final int MOST_SHARES = Links.SHARE_LIMIT;
 
   /** Marks are from 0 to one below this. */
@@ -27,132 +26,187 @@ public final class Eviction {
   private static final int ENTRIES_PER_RECENT = 16;
 
   /**
-   * What some blocks may have of a store, in entries.
+   * The limits of a group of blocks.
    *
-   * @param floor so many are taken away by nobody else
-   * @param ceiling beyond so many, its own make room for its own
+   * @param floor bytes of owned entries that no other share takes away
+   * @param ceiling bytes above which the share evicts its own entries
    * @param rank shares of the lowest rank give entries first, and none takes one of a higher rank
-   * @param isEvictable whether its entries ever make room for others, or for its own
    */
-  public record Share(int floor, int ceiling, int rank, boolean isEvictable) {
-    /** Of whatever has no limits of its own. */
-    public static final Share UNLIMITED = new Share(0, Integer.MAX_VALUE, 0, true);
+  public record Share(long floor, long ceiling, int rank, boolean isEvictable) {
+    public static final Share UNLIMITED = new Share(0, Long.MAX_VALUE, 0, true);
   }
 
   /** The entries of one share. */
-  private record Order(SegmentedOrder entries, PolicyChoice choice) {}
+  private final class Order {
+    final SegmentedOrder owned = new SegmentedOrder(links, fingerprints, counts);
+    final SegmentedOrder copies = new SegmentedOrder(links, fingerprints, counts);
+    @Nullable PolicyChoice choice;
+    long bytes;
+    long copyBytes;
+  }
 
   private List<Share> shares;
+  private final double copyFraction;
+  private final long entryBytes;
   private final Links links;
   private final UseCounts counts;
   private final IntToLongFunction fingerprints;
+  private final Order[] orders = new Order[MOST_SHARES];
 
-  /**
-   * The last used fingerprints, each where its hash says: a block that is read in a thousand small
-   * ranges was used once.
-   */
+  /** The last used fingerprints, by hash: a block read in a thousand small ranges was used once. */
   private final long[] recent;
 
-  /** Each made when its share has its first entry. */
-  private final @Nullable Order[] orders;
+  private final int firstEntries;
+
+  /** The number of entries that the use counts and the policy choices are sized for. */
+  private int plannedEntries;
+
+  private long evictableBytes;
+  private long copyBytes;
+  private final BitSet copies = new BitSet();
+
+  /** The copies that were used in this period, and in the period before. */
+  private BitSet usedNow = new BitSet();
+
+  private BitSet usedBefore = new BitSet();
+  private long periodBytes;
 
   /**
    * For entries 0 to {@code entries} - 1.
    *
-   * @param fingerprints names what an entry holds now; asked only for entries that were entered
+   * @param entryBytes the size of a full entry
+   * @param copyFraction of all evictable bytes; copies above it are evicted first
+   * @param fingerprints names what an entry holds now; asked only for entries that were added
    */
-  public Eviction(int entries, List<Share> shares, IntToLongFunction fingerprints) {
-    if (shares.isEmpty() || shares.size() > MOST_SHARES) {
-      throw new IllegalArgumentException(shares.size() + " shares, must be 1 to " + MOST_SHARES);
-    }
-    this.shares = List.copyOf(shares);
+  public Eviction(
+      int entries,
+      long entryBytes,
+      List<Share> shares,
+      double copyFraction,
+      IntToLongFunction fingerprints) {
+    this.shares = shares;
+    this.copyFraction = copyFraction;
+    this.entryBytes = entryBytes;
+    this.firstEntries = entries;
+    this.plannedEntries = entries;
     this.links = new Links(entries);
     this.counts = new UseCounts(entries);
     this.fingerprints = fingerprints;
     this.recent = new long[Math.clamp(entries / ENTRIES_PER_RECENT, 1, MOST_RECENT)];
-    this.orders = new Order[MOST_SHARES];
+    for (int share = 0; share < orders.length; share++) {
+      orders[share] = new Order();
+    }
+  }
+
+  /** Allows more entries in the same bytes, because the entries are not full. */
+  public void growTo(int entries) {
+    links.growTo(entries);
+    if (entries > plannedEntries + plannedEntries / 2) {
+      plannedEntries = entries;
+      counts.resize(entries);
+      for (Order order : orders) {
+        order.choice = null;
+      }
+    }
   }
 
   /**
-   * Other limits from now on. A share beyond its ceiling shrinks to it when it takes entries.
-   *
-   * @param now as many as before or more: each share keeps its number
+   * Sets new limits. Each share keeps its number, and shrinks to its ceiling as it takes entries.
    */
   public void limit(List<Share> now) {
-    if (now.size() < shares.size() || now.size() > MOST_SHARES) {
-      throw new IllegalArgumentException(
-          now.size() + " shares, must be " + shares.size() + " to " + MOST_SHARES);
-    }
-    shares = List.copyOf(now);
+    shares = now;
   }
 
-  /** The entry has been filled for this share, because someone wanted it. */
-  public void enter(int entry, int share) {
-    restore(entry, share);
-    long fingerprint = fingerprints.applyAsLong(entry);
-    if (isNextUse(fingerprint)) {
-      learn(order(share), fingerprint);
-    }
-  }
-
-  /** The entry holds for this share what it held before a restart, or for another share. */
-  public void restore(int entry, int share) {
+  /** Adds an entry without counting a use. */
+  public void add(int entry, int share, boolean isCopy, long bytes) {
     links.setShare(entry, share);
-    order(share).entries.add(entry);
+    copies.set(entry, isCopy);
+    usedNow.set(entry, isCopy);
+    list(entry).add(entry);
+    charge(entry, bytes);
   }
 
-  /** What the entry holds is being used. */
-  public void use(int entry) {
-    long fingerprint = fingerprints.applyAsLong(entry);
-    if (isNextUse(fingerprint)) {
-      Order order = order(links.share(entry));
-      learn(order, fingerprint);
-      order.entries.use(entry);
+  public void remove(int entry, long bytes) {
+    list(entry).remove(entry);
+    charge(entry, -bytes);
+  }
+
+  /** The entry's size changes by this many bytes. */
+  public void charge(int entry, long bytes) {
+    Order order = orders[share(entry)];
+    order.bytes += bytes;
+    evictableBytes += shares.get(share(entry)).isEvictable() ? bytes : 0;
+    if (isCopy(entry)) {
+      order.copyBytes += bytes;
+      copyBytes += bytes;
     }
-  }
-
-  /** Whether this is no part of a use that was counted already. */
-  private boolean isNextUse(long fingerprint) {
-    int place = (int) (((fingerprint >>> Integer.SIZE) * recent.length) >>> Integer.SIZE);
-    boolean isNext = recent[place] != fingerprint;
-    recent[place] = fingerprint;
-    return isNext;
-  }
-
-  private void learn(Order order, long fingerprint) {
-    counts.add(fingerprint);
-    order.entries.follow(order.choice.after(fingerprint));
   }
 
   /**
-   * Whether the entry goes before all others of its share, and of shares that are no better placed.
-   * A use makes it one of them again.
+   * Counts new bytes, by which copies age. Two periods are as long as an unused owned entry lasts
+   * under LRU.
    */
-  public void setSpare(int entry, boolean isSpare) {
-    SegmentedOrder entries = order(links.share(entry)).entries;
-    if (isSpare) {
-      entries.spare(entry);
-    } else if (entries.isSpare(entry)) {
-      entries.use(entry);
+  public void admitted(long bytes) {
+    periodBytes += bytes;
+    if (periodBytes > evictableBytes * Math.max(copyFraction, 1 - copyFraction) / 2) {
+      periodBytes = 0;
+      usedBefore = usedNow;
+      usedNow = new BitSet();
     }
   }
 
-  /** How often what the entry holds was used lately, its coming in among them; an estimate. */
+  /** Makes a copy the first to go, until it is used. */
+  public void setUnused(int entry) {
+    usedNow.clear(entry);
+    usedBefore.clear(entry);
+    list(entry).remove(entry);
+    list(entry).addUnused(entry);
+  }
+
+  /** Counts a use of what the entry holds. */
+  public void use(int entry) {
+    Order order = orders[share(entry)];
+    if (isCopy(entry)) {
+      usedNow.set(entry);
+      order.copies.remove(entry);
+      order.copies.add(entry);
+      return;
+    }
+    long fingerprint = fingerprints.applyAsLong(entry);
+    int place = (int) (((fingerprint >>> Integer.SIZE) * recent.length) >>> Integer.SIZE);
+    if (recent[place] != fingerprint) {
+      recent[place] = fingerprint;
+      counts.add(fingerprint);
+      if (order.choice == null) {
+        order.choice = new PolicyChoice(likelyEntries(shares.get(share(entry))), counts);
+      }
+      order.owned.follow(order.choice.after(fingerprint));
+      order.owned.use(entry);
+    }
+  }
+
+  private int likelyEntries(Share share) {
+    long full =
+        Math.clamp(
+            (share.floor() > 0 ? share.floor() : share.ceiling()) / entryBytes, 1, firstEntries);
+    return (int) (full * plannedEntries / firstEntries);
+  }
+
+  /** An estimate of how often the entry was used recently. */
   public int uses(int entry) {
     return counts.of(fingerprints.applyAsLong(entry));
   }
 
-  /** The entry is being emptied, for whatever reason. */
-  public void leave(int entry) {
-    order(links.share(entry)).entries.remove(entry);
-  }
-
-  /** Whose the entry is, or was last. */
+  /** The share that the entry belongs to, or belonged to last. */
   public int share(int entry) {
     return links.share(entry);
   }
 
-  /** A number that the owner keeps with an entry. */
+  public boolean isCopy(int entry) {
+    return copies.get(entry);
+  }
+
+  /** A number that the caller keeps with an entry. */
   public int mark(int entry) {
     return links.mark(entry);
   }
@@ -161,82 +215,117 @@ public final class Eviction {
     links.setMark(entry, mark);
   }
 
-  /** Entries of a share. */
-  public int size(int share) {
-    Order order = orders[share];
-    return order == null ? 0 : order.entries.size();
+  /** The size of a share, its copies included. */
+  public long bytes(int share) {
+    return orders[share].bytes;
   }
 
-  /** Whether a share must give an entry to get one, free ones or not. */
-  public boolean isAtCeiling(int share) {
-    return size(share) >= shares.get(share).ceiling();
+  public long copyBytes() {
+    return copyBytes;
+  }
+
+  /** The bytes of other shares that ranks and floors protect from these shares. */
+  public long protectedFrom(List<Integer> takers) {
+    int rank = takers.stream().mapToInt(share -> shares.get(share).rank()).min().orElse(0);
+    long sum = 0;
+    for (int share = 0; share < shares.size(); share++) {
+      long owned = takers.contains(share) ? 0 : bytes(share) - orders[share].copyBytes;
+      sum += shares.get(share).rank() > rank ? owned : Math.min(owned, shares.get(share).floor());
+    }
+    return sum;
+  }
+
+  public boolean exceedsCeiling(int share, long moreBytes) {
+    return bytes(share) + moreBytes > shares.get(share).ceiling();
   }
 
   /**
-   * The entry to empty for this share, of those that may be.
+   * The entry to evict for new bytes of a share.
    *
-   * @return {@link #NONE} when none was found within a bounded search
+   * @return {@link #NONE} when a bounded search found none
    */
-  public int victim(int share, IntPredicate mayGo) {
-    if (isAtCeiling(share)) {
-      return shares.get(share).isEvictable() ? victimOf(share, mayGo) : NONE;
+  public int victim(int share, boolean isCopy, long bytes, IntPredicate mayGo) {
+    long newCopyBytes = isCopy ? bytes : 0;
+    if (exceedsCeiling(share, bytes)) {
+      boolean isAbove = orders[share].copyBytes + newCopyBytes > copyFraction * bytes(share);
+      return victimAmong(one -> one == share, one -> true, isAbove, mayGo);
     }
-    int rank = Integer.MIN_VALUE;
-    while (true) {
-      rank = nextRank(rank, shares.get(share).rank());
-      if (rank == Integer.MAX_VALUE) {
-        return NONE;
-      }
-      int victim = leastUsed(share, rank, mayGo);
-      if (victim != NONE) {
-        return victim;
-      }
+    boolean isAbove = copyBytes + newCopyBytes > copyFraction * evictableBytes;
+    int victim = oldestCopy(one -> true, mayGo);
+    if (victim != NONE && !isAbove && idlePeriods(victim) < 2) {
+      victim = NONE;
     }
+    int lowest = shares.stream().mapToInt(Share::rank).min().orElseThrow();
+    for (int next = lowest; victim == NONE && next <= shares.get(share).rank(); next++) {
+      int rank = next;
+      victim =
+          victimAmong(
+              one -> shares.get(one).rank() == rank,
+              one -> (one == share && !isCopy) || isAboveFloor(one),
+              false,
+              mayGo);
+    }
+    return victim;
   }
 
-  /** The entry to empty when the store itself must shrink: floors are respected if they can be. */
+  /** The entry to evict when the store itself must shrink: copies first, floors last. */
   public int anyVictim(IntPredicate mayGo) {
-    for (int share = 0; share < shares.size(); share++) {
-      int victim = mayGive(share, NONE) ? victimOf(share, mayGo) : NONE;
-      if (victim != NONE) {
-        return victim;
-      }
-    }
-    for (int share = 0; share < shares.size(); share++) {
-      int victim = shares.get(share).isEvictable() ? victimOf(share, mayGo) : NONE;
-      if (victim != NONE) {
-        return victim;
-      }
-    }
-    return NONE;
+    int victim = victimAmong(one -> true, this::isAboveFloor, true, mayGo);
+    return victim == NONE ? leastUsedOwned(one -> true, mayGo) : victim;
   }
 
   /** Bytes of memory taken by what grows with the number of entries. */
   public long memoryBytes() {
-    return links.memoryBytes() + counts.memoryBytes();
+    return links.memoryBytes()
+        + counts.memoryBytes()
+        + (copies.size() + usedNow.size() + usedBefore.size()) / Byte.SIZE;
   }
 
-  /** The lowest rank above one and up to another; {@code MAX_VALUE} when there is none. */
-  private int nextRank(int above, int most) {
-    int next = Integer.MAX_VALUE;
-    for (Share share : shares) {
-      if (share.rank() > above && share.rank() <= most) {
-        next = Math.min(next, share.rank());
+  /** Copies compete by their last use: by use counts, every new copy would evict the one before. */
+  private int victimAmong(
+      IntPredicate isAsked, IntPredicate givesOwned, boolean areCopiesFirst, IntPredicate mayGo) {
+    int copy = oldestCopy(isAsked, mayGo);
+    if (copy != NONE && (areCopiesFirst || idlePeriods(copy) == 2)) {
+      return copy;
+    }
+    int owned = leastUsedOwned(isAsked.and(givesOwned), mayGo);
+    return owned == NONE ? copy : owned;
+  }
+
+  private int oldestCopy(IntPredicate isAsked, IntPredicate mayGo) {
+    int oldest = NONE;
+    for (int share = 0; share < shares.size(); share++) {
+      int copy = isAsked.test(share) ? orders[share].copies.victim(mayGo) : NONE;
+      if (copy != NONE && (oldest == NONE || isOlder(copy, oldest))) {
+        oldest = copy;
       }
     }
-    return next;
+    return oldest;
   }
 
-  private int leastUsed(int forShare, int rank, IntPredicate mayGo) {
+  private boolean isOlder(int copy, int other) {
+    return idlePeriods(copy) == idlePeriods(other)
+        ? orders[share(copy)].copyBytes > orders[share(other)].copyBytes
+        : idlePeriods(copy) > idlePeriods(other);
+  }
+
+  private int idlePeriods(int copy) {
+    if (usedNow.get(copy)) {
+      return 0;
+    }
+    return usedBefore.get(copy) ? 1 : 2;
+  }
+
+  private int leastUsedOwned(IntPredicate isAsked, IntPredicate mayGo) {
     int least = NONE;
     int leastUses = Integer.MAX_VALUE;
     for (int share = 0; share < shares.size(); share++) {
-      if (shares.get(share).rank() != rank || !mayGive(share, forShare)) {
+      if (!shares.get(share).isEvictable() || !isAsked.test(share)) {
         continue;
       }
-      int victim = victimOf(share, mayGo);
-      int uses = victim == NONE ? Integer.MAX_VALUE : usesThatCount(victim);
-      boolean isLarger = least != NONE && size(share) > size(links.share(least));
+      int victim = orders[share].owned.victim(mayGo);
+      int uses = victim == NONE ? Integer.MAX_VALUE : uses(victim);
+      boolean isLarger = least != NONE && bytes(share) > bytes(share(least));
       if (uses < leastUses || (uses == leastUses && isLarger)) {
         least = victim;
         leastUses = uses;
@@ -245,31 +334,11 @@ public final class Eviction {
     return least;
   }
 
-  private int usesThatCount(int entry) {
-    return order(links.share(entry)).entries.isSpare(entry) ? -1 : uses(entry);
+  private boolean isAboveFloor(int share) {
+    return bytes(share) - orders[share].copyBytes > shares.get(share).floor();
   }
 
-  private boolean mayGive(int share, int forShare) {
-    return shares.get(share).isEvictable()
-        && (share == forShare || size(share) > shares.get(share).floor());
-  }
-
-  private int victimOf(int share, IntPredicate mayGo) {
-    Order order = orders[share];
-    return order == null ? NONE : order.entries.victim(mayGo);
-  }
-
-  private Order order(int share) {
-    Order order = orders[share];
-    if (order == null) {
-      Share limits = shares.get(share);
-      int wanted = limits.floor() > 0 ? limits.floor() : limits.ceiling();
-      int likely = Math.clamp(wanted, 1, links.count());
-      order =
-          new Order(
-              new SegmentedOrder(links, fingerprints, counts), new PolicyChoice(likely, counts));
-      orders[share] = order;
-    }
-    return order;
+  private SegmentedOrder list(int entry) {
+    return isCopy(entry) ? orders[share(entry)].copies : orders[share(entry)].owned;
   }
 }

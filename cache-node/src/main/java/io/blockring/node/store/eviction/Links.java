@@ -24,18 +24,21 @@ final class Links {
   private static final int MARK_SHIFT = 27;
 
   /** Towards the more lately used. Above it the list's number + 1, 0: in no list; then the mark. */
-  private final int[] newer;
+  private int[] newer = {};
 
   /** Above it the share. */
-  private final int[] older;
+  private int[] older = {};
 
   Links(int entries) {
+    growTo(entries);
+  }
+
+  void growTo(int entries) {
     if (entries > ENTRY_LIMIT) {
       throw new IllegalArgumentException(entries + " entries, at most " + ENTRY_LIMIT);
     }
-    newer = new int[entries];
-    older = new int[entries];
-    Arrays.fill(newer, ENTRY_MASK);
+    newer = Arrays.copyOf(newer, entries);
+    older = Arrays.copyOf(older, entries);
   }
 
   int count() {

@@ -5,12 +5,11 @@ import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
 /**
- * Entries in three lists, each in order of use: newcomers in the <em>window</em>, whoever left it
- * on <em>probation</em>, whoever was used there <em>protected</em>. Who leaves a full window must
- * have been used more often than whom it would replace. After W-TinyLFU (Einziger, Friedman and
- * Manes, "TinyLFU: A Highly Efficient Cache Admission Policy", ACM ToS 2017); the policy may change
- * at any time, and the lists follow in small steps. <em>Spare</em> ones stand in a fourth list and
- * go before all others.
+ * Entries in three lists, each in order of use. A new entry starts in the <em>window</em>, moves on
+ * to <em>probation</em>, and is <em>protected</em> once it is used there. An entry that leaves a
+ * full window stays only if it was used more often than the entry it would replace. After W-TinyLFU
+ * (Einziger, Friedman and Manes, "TinyLFU: A Highly Efficient Cache Admission Policy", ACM ToS
+ * 2017); the policy may change at any time, and the lists follow in small steps.
  */
 final class SegmentedOrder {
   static final int NONE = Links.NONE;
@@ -18,8 +17,7 @@ final class SegmentedOrder {
   private static final int WINDOW = 0;
   private static final int PROBATION = 1;
   private static final int PROTECTED = 2;
-  private static final int SPARE = 3;
-  private static final int LISTS = 4;
+  private static final int LISTS = 3;
 
   /** Entries moved from list to list in one call: bounds how long a change of policy can hold. */
   private static final int MOST_MOVES = 64;
@@ -39,8 +37,8 @@ final class SegmentedOrder {
   private final UseCounts counts;
 
   private final Links links;
-  private final int[] newest = {NONE, NONE, NONE, NONE};
-  private final int[] oldest = {NONE, NONE, NONE, NONE};
+  private final int[] newest = {NONE, NONE, NONE};
+  private final int[] oldest = {NONE, NONE, NONE};
   private final int[] sizes = new int[LISTS];
   private Policy policy = Policy.ALL.getFirst();
   private int random = 0x2545_F491;
@@ -62,7 +60,7 @@ final class SegmentedOrder {
   }
 
   int size() {
-    return sizes[WINDOW] + sizes[PROBATION] + sizes[PROTECTED] + sizes[SPARE];
+    return sizes[WINDOW] + sizes[PROBATION] + sizes[PROTECTED];
   }
 
   /** An entry that is in no list becomes the newest of the window. */
@@ -74,18 +72,13 @@ final class SegmentedOrder {
   void use(int entry) {
     int list = links.list(entry);
     remove(entry);
-    push(list == WINDOW || list == SPARE ? WINDOW : PROTECTED, entry);
+    push(list == WINDOW ? WINDOW : PROTECTED, entry);
     settle();
   }
 
-  boolean isSpare(int entry) {
-    return links.list(entry) == SPARE;
-  }
-
-  /** An entry that is in a list goes before all that are not spare, until it is used. */
-  void spare(int entry) {
-    remove(entry);
-    push(SPARE, entry);
+  /** An entry that is in no list goes on probation: under LRU it leaves before the window. */
+  void addUnused(int entry) {
+    push(PROBATION, entry);
   }
 
   void remove(int entry) {
@@ -108,10 +101,6 @@ final class SegmentedOrder {
 
   /** The entry to do without, still in its list; {@link #NONE} when none of those seen may go. */
   int victim(IntPredicate mayGo) {
-    int spare = oldest(SPARE, mayGo);
-    if (spare != NONE) {
-      return spare;
-    }
     boolean isWindowFull = sizes[WINDOW] >= policy.window(size());
     int candidate = isWindowFull ? oldest(WINDOW, mayGo) : NONE;
     int resident = oldest(PROBATION, mayGo);

@@ -26,15 +26,22 @@ final class UseCounts {
   /** Each counter's bits but its lowest: what is left of a word after a shift by one. */
   private static final long HALVES = 0x7777_7777_7777_7777L;
 
-  private final long[] words;
-  private final long usesPerLap;
+  private long[] words = {};
+  private long usesPerLap;
   private long uses;
   private int hand;
 
   UseCounts(int entries) {
+    resize(entries);
+  }
+
+  /** Forgets all counts. */
+  void resize(int entries) {
+    uses = 0;
+    hand = 0;
     long counters = Math.max(FEWEST_COUNTERS, (long) COUNTERS_PER_ENTRY * entries);
-    this.words = new long[(int) (counters / COUNTERS_IN_WORD)];
-    this.usesPerLap = (long) USES_PER_AGEING * Math.max(entries, FEWEST_ENTRIES);
+    words = new long[(int) (counters / COUNTERS_IN_WORD)];
+    usesPerLap = (long) USES_PER_AGEING * Math.max(entries, FEWEST_ENTRIES);
   }
 
   /** At most {@link #MOST}; never less than the truth since the last ageing. */

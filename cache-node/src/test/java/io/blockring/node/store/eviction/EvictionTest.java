@@ -15,7 +15,7 @@ class EvictionTest {
   private final long[] held = new long[ENTRIES];
   private final Map<Long, Integer> entries = new HashMap<>();
   private final Eviction eviction =
-      new Eviction(ENTRIES, List.of(Eviction.Share.UNLIMITED), entry -> held[entry]);
+      new Eviction(ENTRIES, 1, List.of(Eviction.Share.UNLIMITED), 0, entry -> held[entry]);
 
   private static long fingerprint(long block) {
     return block * 0x9E3779B97F4A7C15L;
@@ -30,13 +30,14 @@ class EvictionTest {
     }
     int entry = entries.size();
     if (entry == ENTRIES) {
-      entry = eviction.victim(0, any -> true);
-      eviction.leave(entry);
+      entry = eviction.victim(0, false, 1, any -> true);
+      eviction.remove(entry, 1);
       entries.remove(held[entry]);
     }
     held[entry] = fingerprint;
     entries.put(fingerprint, entry);
-    eviction.enter(entry, 0);
+    eviction.add(entry, 0, false, 1);
+    eviction.use(entry);
     return false;
   }
 

@@ -63,9 +63,6 @@ class SegmentedOrderTest {
       }
       if (held.add(entry)) {
         order.add(entry);
-      } else if (random.nextInt(10) == 0) {
-        order.spare(entry);
-        assertThat(order.isSpare(order.victim(any -> true))).isTrue();
       } else if (random.nextInt(3) == 0) {
         order.remove(entry);
         held.remove(entry);
