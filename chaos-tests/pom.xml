@@ -23,26 +23,14 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- One process has the shared stage; junit-platform.properties gives it two threads. -->
+          <forkCount>1</forkCount>
+          <argLine>${test.jvm.flags} -Xmx2g -XX:MaxDirectMemorySize=2g -XX:ReservedCodeCacheSize=128m</argLine>
           <environmentVariables>
             <!-- The console is tested in the system's Chromium; nothing is downloaded. -->
             <PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD>1</PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD>
           </environmentVariables>
         </configuration>
-        <executions>
-          <execution>
-            <id>default</id>
-            <configuration>
-              <excludedGroups>side-by-side</excludedGroups>
-              <forkCount>1</forkCount>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- They wait more than they work, and none asks how soon a read ends. -->
-            <id>side-by-side</id>
-            <goals><goal>integration-test</goal></goals>
-            <configuration><groups>side-by-side</groups></configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A bucket whose answers break off is asked again for the rest; while it answers nothing at all, a
  * read that needs it gets a clear error, and hits notice nothing.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class BrokenBucketIT {
   private static final Duration PROGRESS = Duration.ofSeconds(20);
 

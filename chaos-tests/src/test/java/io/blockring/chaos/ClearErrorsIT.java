@@ -22,13 +22,11 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each thing that goes wrong is told with a message that names it and its numbers. */
-@Tag(Stage.SIDE_BY_SIDE)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClearErrorsIT {
   private static final SampleFile FILE = SampleFile.ofBytes("file.bin", 5_000_000, 3);

@@ -32,7 +32,6 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Of the shipped files the copies differ in targets, in the intervals (1 s instead of 15) and in
  * how long alerts wait (1 s). That they wait is shown by {@code promtool test rules}.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 class DashboardsIT {
   private static final double SCALE = 0.05;
   private static final Duration WITHIN = Duration.ofSeconds(60);

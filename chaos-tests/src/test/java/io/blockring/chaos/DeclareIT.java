@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * A mount that is declared is read through every node within seconds, changes and goes without a
  * restart, and is there again after one.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 class DeclareIT {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP = Duration.ofSeconds(60);

@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * A node joins empty and another is drained and stopped, both while readers read: nobody sees an
  * error, and not a byte that some node has is read from the bucket again.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 class DrainAndJoinIT {
   private static final Duration SOON = Duration.ofSeconds(90);
   private static final Duration ANSWER = Duration.ofSeconds(60);

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Each round reads a mount of its own, with blocks of another size, so that all of it is cold.
  * The last round kills all nodes at once.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 class FillsKilledIT {
   private static final double SCALE = 0.025;
   private static final List<String> BLOCKS = List.of("1MiB", "4MiB");

@@ -11,13 +11,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A bit that turns over on a node's disk, under the running node or while it is down, never reaches
  * a reader: the block is counted, dropped and fetched again.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class FlippedBitsIT {
   private static final int EVERY_BYTES = 512 * 1024;
   private static final Duration STOP = Duration.ofSeconds(60);

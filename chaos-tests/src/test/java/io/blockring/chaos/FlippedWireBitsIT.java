@@ -6,13 +6,12 @@ import io.blockring.demo.LocalNode;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Bits that turn over between an owner and whoever reads from it are found by the reader, which
  * asks again or elsewhere: no wrong byte, no error.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class FlippedWireBitsIT {
   private static final String NAME = "FlippedWireBits";
   private static final String INJECTED =

@@ -10,14 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A full disk costs no reader a byte or an error: what cannot be kept is read through, and told.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 class FullDiskIT {
   private static final double SCALE = 0.2;
   private static final int THREADS = 6;

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.demo.LocalNode;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * An owner killed in the middle of its fills costs nobody an error: readers go on with the next
  * owner, and those of the killed node's own S3 endpoint with their second one.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class KilledPeerIT {
   private static final String INJECTED = "node-3 (half of all blocks): kill -9, then started again";
 

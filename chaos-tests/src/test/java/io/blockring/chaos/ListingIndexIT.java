@@ -35,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
  * A bucket is listed once, by one node; then every node answers listings while the bucket is down.
  * What an event names is known within seconds, also by a node that was away.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 @Timeout(600)
 class ListingIndexIT {
   private static final Duration READY = Duration.ofSeconds(120);

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * comes over the link once, be it for readers or for the replicator; and nothing that cannot be
  * asked is called missing.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MirrorIT {
   private static final Duration WITHIN = Duration.ofSeconds(60);

@@ -27,7 +27,6 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Files of a cluster as a directory: programs that know nothing of it read right bytes, change
  * nothing, and read on when the node they came by dies.
  */
-@Tag(Stage.SIDE_BY_SIDE)
 class MountIT {
   private static final SampleFiles SAMPLES = new SampleFiles(5, 0.02);
   private static final SampleFile BIG = SampleFile.ofBytes("big.bin", (72L << 20) + 4_321, 6);

@@ -17,7 +17,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.exception.SdkServiceException;
@@ -28,7 +27,7 @@ import software.amazon.awssdk.services.s3.S3Client;
  * error, never a mix; and no node shows a version that was replaced longer ago than the mount's
  * freshness.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class OverwriteIT {
   private static final int VERSIONS = 10;
   private static final int THREADS_EACH = 3;

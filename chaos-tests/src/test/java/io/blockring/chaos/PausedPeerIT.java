@@ -14,13 +14,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * An owner that stops for seconds, with all its connections open, costs nobody an error; only who
  * reads through that very node waits until it goes on.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class PausedPeerIT {
   private static final String INJECTED = "node-3 (half of all blocks): SIGSTOP, then SIGCONT";
   private static final int READERS = 64;

@@ -34,7 +34,6 @@ import java.util.Random;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +45,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Nobody gets a byte or changes a thing without credentials, and everybody else does as before. */
-@Tag(Stage.SIDE_BY_SIDE)
 @Timeout(240)
 class SecurityIT {
   private static final Duration SOON = Duration.ofSeconds(90);

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.demo.LocalNode;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * An owner whose block and control ports take connections and never answer costs readers time, but
  * no error and no wrong byte.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class SilentPeerIT {
   private static final String NAME = "SilentPeer";
   private static final String INJECTED =

@@ -6,13 +6,12 @@ import io.blockring.demo.OriginRequest;
 import io.blockring.demo.OriginRequest.Operation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A slow bucket is waited for, not asked again: one request for each block, two for one whose first
  * reader began in its middle, no error, and what the SSDs have is read as if nothing were.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class SlowBucketIT {
   private static final String NAME = "SlowBucket";
   private static final String INJECTED = "bucket: latency 150±100 ms, 2 MB/s a connection";

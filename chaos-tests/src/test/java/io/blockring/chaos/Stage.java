@@ -37,9 +37,6 @@ import org.jspecify.annotations.Nullable;
  * connect to it: a fault between two nodes alone is not possible.
  */
 final class Stage implements AutoCloseable {
-  /** Tag of tests that may run while another one does, see the build. */
-  static final String SIDE_BY_SIDE = "side-by-side";
-
   static final String MOUNT = "models";
   static final String BUCKET = "acme-models";
 

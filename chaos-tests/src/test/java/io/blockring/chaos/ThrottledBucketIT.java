@@ -6,13 +6,12 @@ import io.blockring.demo.OriginFault;
 import java.time.Duration;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A bucket that answers 503 to three requests of ten is asked again, later: hits notice nothing, no
  * byte comes twice, and of the cold reads that have no retries of their own a few are told clearly.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class ThrottledBucketIT {
   private static final double SHARE = 0.3;
 

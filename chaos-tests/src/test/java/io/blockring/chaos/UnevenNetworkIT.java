@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.demo.LocalNode;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A bad network between the nodes makes reads slower, never wrong, and no read fails: latency on
  * every link, an owner behind one megabit, streams in crumbs that are closed late.
  */
-@ExtendWith(SharedStage.class)
+@OnSharedStage
 class UnevenNetworkIT {
   private static final Duration PROGRESS = Duration.ofSeconds(20);
 

@@ -2,6 +2,7 @@ package io.blockring.demo;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
@@ -40,10 +41,16 @@ final class Cells {
     }
     long state = key + (at >>> 3) * STEP;
     int words = out.remaining() >>> 3;
-    for (int i = 0; i < words; i++) {
-      out.putLong(mix(state));
-      state += STEP;
+    // Through an array: with only the first compiler, a put for each word is slow.
+    long[] batch = new long[Math.min(words, 512)];
+    for (LongBuffer longs = out.asLongBuffer(); longs.hasRemaining(); ) {
+      for (int i = 0; i < batch.length; i++) {
+        batch[i] = mix(state);
+        state += STEP;
+      }
+      longs.put(batch, 0, Math.min(batch.length, longs.remaining()));
     }
+    out.position(out.position() + (words << 3));
     at += (long) words << 3;
     while (out.hasRemaining()) {
       out.put(byteAt(key, at++));

@@ -111,7 +111,7 @@ public final class SampleFile {
    */
   public int firstDifference(long offset, ByteBuffer bytes) {
     Objects.checkFromIndexSize(offset, bytes.remaining(), size());
-    ByteBuffer expected = ByteBuffer.allocate(Math.min(bytes.remaining(), 64 * 1024));
+    ByteBuffer expected = ByteBuffer.allocate(Math.min(bytes.remaining(), 16 * 1024));
     for (int done = 0; done < bytes.remaining(); done += expected.limit()) {
       expected.clear().limit(Math.min(expected.capacity(), bytes.remaining() - done));
       read(offset + done, expected);
