@@ -15,6 +15,9 @@ import javax.crypto.spec.SecretKeySpec;
 
 /** The secret that senders of bucket notifications prove themselves with. */
 public final class EventSecret {
+  /** Marks a proof that is the secret itself. */
+  public static final String PLAIN = "secret=";
+
   private static final String SCHEME = "sha256=";
   private static final int LEAST_LENGTH = 16;
 
@@ -52,10 +55,16 @@ public final class EventSecret {
   /**
    * Whether a body was signed with the secret.
    *
-   * @param signature {@code sha256=} and the HMAC-SHA256 of the body in hex
+   * @param signature {@code sha256=} and the HMAC-SHA256 of the body in hex, or {@link #PLAIN} and
+   *     the secret
    */
   public boolean isSigned(byte[] body, String signature) {
     String key = secret.get();
+    if (!key.isEmpty() && signature.startsWith(PLAIN)) {
+      return MessageDigest.isEqual(
+          signature.getBytes(StandardCharsets.UTF_8),
+          (PLAIN + key).getBytes(StandardCharsets.UTF_8));
+    }
     if (key.isEmpty() || !signature.startsWith(SCHEME)) {
       return false;
     }

@@ -2,10 +2,13 @@ package io.blockring.node.http.admin;
 
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
+import io.blockring.node.security.EventSecret;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.HostAndPort;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdminAccess {
   private static final String BEARER = "bearer ";
+  private static final String BASIC = "basic ";
 
   /** The routes for a key with paths. Their answers show only what the paths allow. */
   private static final Set<String> FOR_LIMITED =
@@ -56,7 +60,7 @@ public final class AdminAccess {
   /** Returns the caller's key; throws when the request is not allowed. */
   ApiKey admit(HttpServerRequest request, Route route) throws OperationException {
     requireSameOrigin(request);
-    if (isOpen(route.template()) || isSigned(request, route)) {
+    if (isOpen(route.template()) || eventProof(request, route) != null) {
       return ApiKey.ANYONE;
     }
     ApiKeys now = keys.get();
@@ -70,11 +74,31 @@ public final class AdminAccess {
   }
 
   /**
-   * A sender of events may have a secret in place of a key: the handler proves it with the body.
+   * What a sender of events shows in place of a key; the handler checks it. SNS, EventBridge and
+   * Pub/Sub cannot sign with a secret, so they send it as a password or in the address.
+   *
+   * @return as {@link EventSecret#isSigned} takes it; null when there is none
    */
-  private static boolean isSigned(HttpServerRequest request, Route route) {
-    return route.template().equals(ListingApi.EVENTS)
-        && request.getHeader(AdminExchange.SIGNATURE_HEADER) != null;
+  static @Nullable String eventProof(HttpServerRequest request, Route route) {
+    if (!route.template().equals(ListingApi.EVENTS)) {
+      return null;
+    }
+    String secret = request.getParam("token");
+    String authorization = String.valueOf(request.getHeader("authorization"));
+    if (secret == null && authorization.toLowerCase(Locale.ROOT).startsWith(BASIC)) {
+      secret = password(authorization.substring(BASIC.length()).strip());
+    }
+    String signature = request.getHeader(AdminExchange.SIGNATURE_HEADER);
+    return signature != null || secret == null ? signature : EventSecret.PLAIN + secret;
+  }
+
+  private static String password(String base64) {
+    try {
+      String pair = new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
+      return pair.substring(pair.indexOf(':') + 1);
+    } catch (IllegalArgumentException e) {
+      return ""; // No secret is empty.
+    }
   }
 
   /** Static files hold nothing of the cluster; what they show they ask for with a token. */

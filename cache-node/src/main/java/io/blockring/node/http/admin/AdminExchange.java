@@ -110,11 +110,17 @@ final class AdminExchange {
   private void checkBodyIsJson(Route route) throws OperationException {
     String type = request.getHeader("content-type");
     boolean hasBody = route.method().equals("POST") || route.method().equals("PUT");
-    if (hasBody && (type == null || !type.startsWith("application/json"))) {
+    if (hasBody && !isFromSns() && (type == null || !type.startsWith("application/json"))) {
       throw new OperationException(
           OperationException.Kind.NOT_JSON,
           "content-type is '" + type + "', but must be application/json");
     }
+  }
+
+  /** SNS sends its JSON as text/plain. A page of another site cannot set this header either. */
+  private boolean isFromSns() {
+    return ListingApi.EVENTS.equals(request.path())
+        && request.getHeader("x-amz-sns-message-type") != null;
   }
 
   private Map<String, String> query(Route route) throws OperationException {
@@ -202,7 +208,7 @@ final class AdminExchange {
             found.query,
             body.getBytes(),
             request.getHeader("range"),
-            request.getHeader(SIGNATURE_HEADER),
+            AdminAccess.eventProof(request, found.route),
             traceId,
             deadlineNanos,
             asker);
@@ -265,6 +271,9 @@ final class AdminExchange {
     switch (reply) {
       case Reply.Json json -> {
         put(json.headers());
+        if (json.status() == 401 && isFromSns()) { // SNS sends its password only when challenged.
+          response.putHeader("www-authenticate", "Basic realm=\"blockring\"");
+        }
         response
             .setStatusCode(json.status())
             .putHeader("content-type", "application/json")

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param query decoded, each name once
  * @param body empty when there is none
  * @param range the header, null when there is none
- * @param signature of the body, by a sender of events; null when there is none
+ * @param signature what a sender of events shows in place of a key; null when there is none
  * @param asker a key that may use the route; the handler checks the paths
  */
 public record Call(

@@ -6,6 +6,8 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.node.security.ApiKey;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.NamePage;
+import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,9 @@ public final class ListingApi {
   private static final int MOST_LISTED = 10_000;
 
   private static final int PAGE = 1_000;
+
+  /** SNS waits 15 s for the answer to its message. */
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(10);
 
   private final ListingOperations listings;
   private final Namespace namespace;
@@ -50,7 +55,7 @@ public final class ListingApi {
         Route.of("POST", "imports", this::startImport),
         Route.of("GET", "imports/{id}", this::importOf),
         Route.of("DELETE", "imports/{id}", call -> listings.cancelImport(call.variable("id"))),
-        Route.of("POST", "events", this::events));
+        Route.of("POST", "events", this::events, "token"));
   }
 
   private NamePage list(Call call) throws OperationException, ReadException {
@@ -189,19 +194,25 @@ public final class ListingApi {
         OperationException.Kind.NOT_FOUND, "no mount's last import is '" + id + "'");
   }
 
-  private Map<String, Integer> events(Call call) throws OperationException {
+  private Map<String, Integer> events(Call call) throws OperationException, InterruptedException {
     String signature = call.signature();
     if (signature != null && !listings.isSigned(call.body(), signature)) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
-          "the signature is not that of this body with the secret of security.eventsSecretFile");
+          "the signature, password or token does not match security.eventsSecretFile");
     }
     if (signature == null && call.asker().equals(ApiKey.ANYONE) && listings.mustBeSigned()) {
       throw new OperationException(
           OperationException.Kind.UNAUTHORIZED,
-          "send " + AdminExchange.SIGNATURE_HEADER + ": sha256=HMAC of the body in hex");
+          "send "
+              + AdminExchange.SIGNATURE_HEADER
+              + ": sha256=HMAC of the body in hex, or the secret as the password or as ?token=");
     }
     BucketEvents events = BucketEvents.parse(call.body());
+    URI confirmation = events.confirmation();
+    if (confirmation != null) {
+      BucketEvents.confirm(confirmation, CONFIRMATION_TIMEOUT);
+    }
     listings.changed(events.changed());
     return Map.of("taken", events.changed().size(), "ignored", events.ignored());
   }

@@ -244,6 +244,26 @@ class AdminServerTest {
         .containsExactly("changed [ChangedObject[bucket=b, key=a/b c%2F]]");
   }
 
+  @Test
+  void senders_that_cannot_sign_show_the_secret_as_a_password_or_in_the_address() throws Exception {
+    node.listings.mustBeSigned = true;
+    String event = "{\"Event\": \"s3:TestEvent\"}";
+    var sns =
+        request("/api/v1/events")
+            .header("content-type", "text/plain; charset=UTF-8")
+            .POST(HttpRequest.BodyPublishers.ofString(event));
+    error(send(sns), 415, "not_json");
+    sns.header("x-amz-sns-message-type", "Notification");
+    assertThat(send(sns).headers().allValues("www-authenticate"))
+        .containsExactly("Basic realm=\"blockring\"");
+    error(send(sns.setHeader("authorization", "Basic !")), 403, "forbidden");
+    sns.setHeader("authorization", "Basic c25zOmdlaGVpbQ=="); // sns:geheim
+    assertThat(send(sns).statusCode()).isEqualTo(200);
+    error(post("/api/v1/events?token=wrong", event), 403, "forbidden");
+    assertThat(post("/api/v1/events?token=geheim", event).statusCode()).isEqualTo(200);
+    error(post("/api/v1/events?token=geheim", "{}"), 400, "bad_input");
+  }
+
   private HttpResponse<String> signed(String event, String signature) throws Exception {
     return send(
         request("/api/v1/events")

@@ -3,6 +3,7 @@ package io.blockring.node.http.admin;
 import io.blockring.client.Namespace;
 import io.blockring.client.origin.ListPage;
 import io.blockring.node.http.admin.BucketEvents.ChangedObject;
+import io.blockring.node.security.EventSecret;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.RefusedKey;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ final class FakeListings implements ListingOperations {
 
   @Override
   public boolean isSigned(byte[] body, String signature) {
-    return signature.equals(SIGNATURE);
+    return signature.equals(SIGNATURE) || signature.equals(EventSecret.PLAIN + "geheim");
   }
 
   @Override
