@@ -9,12 +9,21 @@ import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginCredentials;
 import io.blockring.client.origin.OriginSettings;
 import io.blockring.client.read.OriginException;
+import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.LocalCluster;
+import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
 import io.blockring.warmup.listing.ListingImport;
 import io.blockring.warmup.listing.ListingIndex;
 import io.blockring.wire.v1.Import;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,12 +60,14 @@ public final class ImportBenchmark {
                     arguments[2]))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    try (Origin origin = open(server.inputReader().readLine())) {
+    String port = server.inputReader().readLine();
+    try (Origin origin = open(port)) {
       pages(origin, names, 0, names.count() / 10); // both sides begin with warm code
       double bare = pages(origin, names, 0, names.count());
       System.out.printf(
           Locale.ROOT, "a bare client: %,.0f keys/s, %.1f CPU-s so far%n", bare, cpuSeconds());
       imports(origin, names, Path.of(arguments[0]), bare);
+      nodeMemory(Path.of(arguments[0], "node"), port, names);
     } finally {
       server.destroy();
     }
@@ -137,6 +148,48 @@ public final class ImportBenchmark {
         cpuSeconds());
     require(counts.getAdded() == added, added + " objects are new");
     return counts.getListed() / seconds;
+  }
+
+  /** Compares one node before and after an import, each time just after the same listings. */
+  private static void nodeMemory(Path folder, String port, ImageNames names) throws Exception {
+    MountPlan mount =
+        MountPlan.bucket("s3://bench", URI.create("http://127.0.0.1:" + port))
+            .with("origin.credentials.anonymous", "true");
+    try (LocalCluster cluster =
+            LocalCluster.start(folder, ClusterPlan.ofWeights(1024).withMount("bench", mount));
+        HttpClient http = HttpClient.newHttpClient()) {
+      cluster.awaitReady(Duration.ofMinutes(2));
+      LocalNode node = cluster.node(1);
+      long before = rssAfterListings(http, node, names);
+      var imports = HttpRequest.newBuilder(node.adminEndpoint().resolve("/api/v1/imports"));
+      var start = imports.copy().header("content-type", "application/json");
+      String state = send(http, start.POST(BodyPublishers.ofString("{\"path\": \"/bench\"}")));
+      while (state.contains("\"listing\"")) {
+        Thread.sleep(500);
+        state = send(http, imports);
+      }
+      require(state.contains("\"done\""), "the import is done: " + state);
+      double mebibytes = (rssAfterListings(http, node, names) - before) / (double) (1 << 20);
+      Goal.atMost(
+          "MiB of RSS that a node gains with an index of " + names.count() + " names",
+          mebibytes,
+          50);
+    }
+  }
+
+  private static long rssAfterListings(HttpClient http, LocalNode node, ImageNames names)
+      throws Exception {
+    for (int i = 0; i < 50; i++) {
+      String directory = ImageNames.directory(i * (names.count() / ImageNames.PER_DIRECTORY) / 50);
+      URI page = node.adminEndpoint().resolve("/api/v1/list?from=index&path=/bench/" + directory);
+      require(send(http, HttpRequest.newBuilder(page)).contains(".jpg"), "the directory has names");
+    }
+    return node.rssBytes();
+  }
+
+  private static String send(HttpClient http, HttpRequest.Builder request) throws Exception {
+    return http.send(request.timeout(Duration.ofMinutes(1)).build(), BodyHandlers.ofString())
+        .body();
   }
 
   private static long liveHeapBytes() {

@@ -74,6 +74,11 @@ public final class ListingIndexes implements AutoCloseable {
   private final long startedEpochMillis = System.currentTimeMillis();
   private volatile int missing;
 
+  /**
+   * Files that imports have just written and hashed; each is opened once without a second check.
+   */
+  private final Set<String> justHashed = ConcurrentHashMap.newKeySet();
+
   /** An index that is here. */
   private record Open(IndexRecord record, ListingIndex index) {}
 
@@ -229,6 +234,7 @@ public final class ListingIndexes implements AutoCloseable {
     String sha256 = sha256(written);
     long fileBytes = Files.size(written);
     Files.move(written, folder.resolve(sha256), StandardCopyOption.ATOMIC_MOVE);
+    justHashed.add(sha256);
     return record.toBuilder().setSha256(sha256).setFileBytes(fileBytes).build();
   }
 
@@ -309,7 +315,8 @@ public final class ListingIndexes implements AutoCloseable {
     String sha256 = record.getSha256();
     Path file = folder.resolve(sha256);
     boolean isOpen = now != null && now.record().getSha256().equals(sha256);
-    if (!isOpen && !(Files.exists(file) && sha256(file).equals(sha256))) {
+    boolean isHashed = justHashed.remove(sha256);
+    if (!isOpen && !(Files.exists(file) && (isHashed || sha256(file).equals(sha256)))) {
       copy(mount, record, file);
     }
     synchronized (this) {
