@@ -75,7 +75,7 @@ function entryRow(entry, warm) {
     show(stat) {
       if (!stat.identity) {
         bar.update(0, 'never stored');
-        text(place, 'the bucket gives it no strong identity');
+        text(place, 'the bucket gives it no identity');
         return;
       }
       const tone = stat.unanswered.length ? 'warn' : null;

@@ -4,12 +4,15 @@ import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.read.ReadScope;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One version of one object, as its resolver named it.
  *
- * @param version null when the origin gives no strong identity: reads then go through to the
+ * @param version null when the origin gives no identity, or none yet: reads then go through to the
  *     origin, uncached
  * @param size bytes of the whole object
  * @param lastModifiedEpochMillis 0 when unknown
@@ -27,6 +30,8 @@ public record OpenObject(
     String contentType,
     String versionId) {
 
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
   /** The version that an origin described. */
   public static OpenObject of(Namespace.Mount mount, ObjectName name, ObjectMetadata metadata) {
     Identity identity = metadata.identity();
@@ -39,5 +44,23 @@ public record OpenObject(
         metadata.etag(),
         metadata.contentType(),
         identity != null && identity.kind() == Identity.Kind.VERSION_ID ? identity.value() : "");
+  }
+
+  /**
+   * Pauses if this object has no identity but is young enough to get one soon. For callers that
+   * cannot read through.
+   *
+   * @return whether to open the object again
+   */
+  public boolean pauseForIdentity(ReadScope scope) {
+    long ageMillis = Math.abs(System.currentTimeMillis() - lastModifiedEpochMillis);
+    // Twice the time, because the bucket's clock decides and ours may differ.
+    if (version != null
+        || ageMillis > 2 * Identity.SETTLED.toMillis()
+        || scope.remainingMillis() < 2 * PAUSE.toMillis()) {
+      return false;
+    }
+    LockSupport.parkNanos(PAUSE.toNanos());
+    return !Thread.currentThread().isInterrupted();
   }
 }

@@ -19,6 +19,8 @@ public final class ReadException extends Exception {
     CHANGED,
     /** The bucket refuses our credentials. */
     DENIED,
+    /** The object is in an archive, and has to be restored in the bucket first. */
+    ARCHIVED,
     /** The bucket asks for less; nobody has the block. Come back after {@link #retryAfter}. */
     THROTTLED,
     /** This cluster has too much in flight. Come back after {@link #retryAfter}. */

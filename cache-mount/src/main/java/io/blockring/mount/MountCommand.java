@@ -4,6 +4,7 @@ import io.blockring.client.Namespace;
 import io.blockring.client.ReadException;
 import io.blockring.client.object.CacheClient;
 import io.blockring.client.object.CacheClientSettings;
+import io.blockring.client.origin.ListPage;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -135,7 +136,10 @@ final class MountCommand implements Callable<Integer> {
     }
     try {
       if (!options.prefix().isEmpty()
-          && cluster.list(mount, options.prefix(), "", "", 1, scope()).entries().isEmpty()) {
+          && cluster
+              .list(mount, options.prefix(), ListPage.ANY_NAME, "", 1, scope())
+              .entries()
+              .isEmpty()) {
         throw new MountFailure(
             MountFailure.NOT_FOUND,
             "/" + options.mount() + "/" + options.prefix() + ": no such directory");

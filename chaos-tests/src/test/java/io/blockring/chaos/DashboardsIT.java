@@ -115,6 +115,7 @@ class DashboardsIT {
         .with("source.url", models.origin() + "/sd")
         .with("source.endpoint", Objects.requireNonNull(models.settings().get("origin.endpoint")))
         .with("source.pathStyle", "true")
+        .with("source.hedgeAfter", "10m")
         .with("mirror.replicate", "false");
   }
 

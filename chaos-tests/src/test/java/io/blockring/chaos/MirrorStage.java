@@ -86,6 +86,7 @@ final class MirrorStage implements AutoCloseable {
         .with("source.url", "s3://" + Stage.MOUNT)
         .with("source.endpoint", link.endpoint().toString())
         .with("source.pathStyle", "true")
+        .with("source.hedgeAfter", "10m")
         .with("source.credentials.anonymous", "true")
         .with("mirror.interval", "1s")
         .with("mirror.sourcePatience", "1s")

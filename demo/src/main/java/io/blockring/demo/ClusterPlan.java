@@ -39,10 +39,14 @@ public record ClusterPlan(
       settings = Map.copyOf(settings);
     }
 
-    /** A bucket behind an endpoint that wants its name in the path. */
+    /**
+     * A bucket behind an endpoint that wants its name in the path. No request is hedged: runs count
+     * the bucket's requests, and a busy machine must not add any.
+     */
     public static MountPlan bucket(String origin, URI endpoint) {
       return new MountPlan(
-          origin, Map.of("origin.endpoint", endpoint.toString(), "origin.pathStyle", "true"));
+              origin, Map.of("origin.endpoint", endpoint.toString(), "origin.pathStyle", "true"))
+          .with("origin.hedgeAfter", "10m");
     }
 
     public MountPlan with(String key, String value) {

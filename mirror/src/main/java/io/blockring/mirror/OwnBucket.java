@@ -128,7 +128,7 @@ public final class OwnBucket implements BlockSource {
         missing.put(version, true);
         yield new Answer.Absent(reason);
       }
-      case DENIED, BROKEN -> {
+      case DENIED, ARCHIVED, BROKEN -> {
         missing.put(version, true);
         yield failed(reason, refusals.incrementAndGet() >= REFUSALS);
       }

@@ -146,7 +146,7 @@ public final class SourceRegion implements Origin {
     } catch (OriginException e) {
       switch (e.kind()) {
         // A refusal is an answer: nothing stands in for a source that says no.
-        case NOT_FOUND, CHANGED, NO_BUCKET, DENIED, BROKEN -> heard();
+        case NOT_FOUND, CHANGED, NO_BUCKET, DENIED, ARCHIVED, BROKEN -> heard();
         case THROTTLED, UNAVAILABLE -> {
           if (blame.isBuckets(e)) {
             breaker.failed(String.valueOf(e.getMessage()));

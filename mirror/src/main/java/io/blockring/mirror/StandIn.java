@@ -38,7 +38,7 @@ public final class StandIn {
   public boolean mayAnswer(OriginException.Kind failure) {
     return switch (failure) {
       case UNAVAILABLE, THROTTLED -> isWithinLimit();
-      case NOT_FOUND, NO_BUCKET, CHANGED, DENIED, BROKEN -> false;
+      case NOT_FOUND, NO_BUCKET, CHANGED, DENIED, ARCHIVED, BROKEN -> false;
     };
   }
 

@@ -79,7 +79,7 @@ final class BoundedCalls {
           }
           int attempts =
               switch (e.kind()) {
-                case NOT_FOUND, DENIED, CHANGED -> 1;
+                case NOT_FOUND, DENIED, ARCHIVED, CHANGED -> 1;
                 case THROTTLED, BUSY -> ATTEMPTS;
                 case UNAVAILABLE -> whenUnavailable;
               };

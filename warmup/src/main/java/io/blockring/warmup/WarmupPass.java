@@ -229,7 +229,9 @@ final class WarmupPass {
   }
 
   private static Outcome outcome(Exception e) {
-    return e instanceof ReadException read && read.kind() == ReadException.Kind.DENIED
+    return e instanceof ReadException read
+            && (read.kind() == ReadException.Kind.DENIED
+                || read.kind() == ReadException.Kind.ARCHIVED)
         ? Outcome.REFUSED
         : Outcome.FAILED;
   }
@@ -344,7 +346,7 @@ final class WarmupPass {
       return;
     }
     if (version == null) {
-      String reason = "has no strong identity: it is read through and never stored";
+      String reason = "has no identity: it is read through and never stored";
       end(listed, listed.entry().size(), new End(Outcome.REFUSED, reason));
     } else if (kind == Kind.UNPIN) {
       String trouble = isPinnedBeside.test(path) ? "" : unpin(version);

@@ -309,7 +309,7 @@ class WarmupRunTest {
     Warmup end = warm("/models/sd");
 
     assertThat(end.getState()).isEqualTo(State.INCOMPLETE);
-    assertThat(reason(end)).contains("no strong identity");
+    assertThat(reason(end)).contains("no identity");
     assertThat(end.getObjects()).isEqualTo(amount(4, 3, 2, 1));
   }
 

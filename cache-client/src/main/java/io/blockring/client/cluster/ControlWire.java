@@ -100,6 +100,7 @@ public final class ControlWire {
     OriginTrouble.Kind kind =
         switch (trouble.kind()) {
           case DENIED -> OriginTrouble.Kind.DENIED;
+          case ARCHIVED -> OriginTrouble.Kind.ARCHIVED;
           case THROTTLED -> OriginTrouble.Kind.THROTTLED;
           case BROKEN, NO_BUCKET, NOT_FOUND -> OriginTrouble.Kind.BROKEN;
           case UNAVAILABLE, CHANGED -> OriginTrouble.Kind.UNAVAILABLE;
@@ -115,6 +116,7 @@ public final class ControlWire {
     OriginException.Kind kind =
         switch (wire.getKind()) {
           case DENIED -> OriginException.Kind.DENIED;
+          case ARCHIVED -> OriginException.Kind.ARCHIVED;
           case THROTTLED -> OriginException.Kind.THROTTLED;
           case BROKEN -> OriginException.Kind.BROKEN;
           case UNAVAILABLE, UNRECOGNIZED -> OriginException.Kind.UNAVAILABLE;

@@ -1,17 +1,27 @@
 package io.blockring.client.namespace;
 
+import java.time.Duration;
+
 /**
- * What tells two contents of one key apart: the bucket's version id, else its strong ETag, else
- * (files) size and modification time. A key without one is read through and never stored.
+ * Distinguishes two contents of one key: the bucket's version id, else its strong ETag, else size
+ * and modification time. A key without one is read through and never stored.
  *
  * @param value as the origin gave it; an ETag keeps its quotes
  */
 public record Identity(Kind kind, String value) {
 
+  /**
+   * The age, by the bucket's clock, from which an object has a weak identity. Modification times
+   * have whole seconds, so a younger object can be overwritten without a sign.
+   */
+  public static final Duration SETTLED = Duration.ofSeconds(10);
+
   /** Where an identity comes from, strongest first. */
   public enum Kind {
     VERSION_ID('v'),
     ETAG('e'),
+    /** Size, modification time and the weak ETag, if any. A bucket cannot be asked for it. */
+    WEAK('w'),
     FILE('f');
 
     private final char letter;

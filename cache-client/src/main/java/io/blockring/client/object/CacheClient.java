@@ -142,7 +142,11 @@ public final class CacheClient implements Namespace, AutoCloseable {
   @Override
   public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
       throws ReadException {
-    return opens.open(mount, key, intent, false, scope);
+    OpenObject object;
+    do {
+      object = opens.open(mount, key, intent, false, scope);
+    } while (intent == Intent.READ && object.pauseForIdentity(scope));
+    return object;
   }
 
   @Override
@@ -211,7 +215,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
       throw new ReadException(
           ReadException.Kind.UNAVAILABLE,
           object.name()
-              + " has no strong identity, so it cannot be cached: read it at the S3 endpoint or the"
+              + " has no identity, so it cannot be cached: read it at the S3 endpoint or the"
               + " bucket");
     }
     return version;

@@ -249,6 +249,7 @@ public final class ObjectReads {
           new ReadException(
               switch (trouble.kind()) {
                 case DENIED -> ReadException.Kind.DENIED;
+                case ARCHIVED -> ReadException.Kind.ARCHIVED;
                 case THROTTLED -> ReadException.Kind.THROTTLED;
                 case NOT_FOUND, CHANGED -> ReadException.Kind.CHANGED;
                 case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;

@@ -153,6 +153,7 @@ public final class Opens {
         switch (e.kind()) {
           case NOT_FOUND, CHANGED -> ReadException.Kind.NOT_FOUND;
           case DENIED -> ReadException.Kind.DENIED;
+          case ARCHIVED -> ReadException.Kind.ARCHIVED;
           case THROTTLED -> ReadException.Kind.THROTTLED;
           case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;
         };

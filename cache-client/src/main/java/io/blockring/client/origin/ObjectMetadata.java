@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What an origin says about an object.
  *
- * @param identity null when the origin gives none that is strong: such an object is read through,
+ * @param identity null when the origin gives none, or none yet: such an object is read through,
  *     never stored
  * @param size bytes of the whole object
  * @param lastModifiedEpochMillis 0 when unknown

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How many requests one origin gets at once. Additive increase, multiplicative decrease: a
@@ -64,12 +65,26 @@ public final class OriginLimiter {
       if (waiting > 0 || !hasRoom()) {
         awaitRoom(deadlineNanos);
       }
-      inFlight++;
-      counters.inFlight.increment();
-      return new Permit(nextNumber++);
+      return grant();
     } finally {
       lock.unlock();
     }
+  }
+
+  /** A permit if one is free and no caller waits for it; else null. */
+  public @Nullable Permit tryAcquire() {
+    lock.lock();
+    try {
+      return waiting == 0 && hasRoom() ? grant() : null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Permit grant() {
+    inFlight++;
+    counters.inFlight.increment();
+    return new Permit(nextNumber++);
   }
 
   private void awaitRoom(long deadlineNanos) throws OriginException {

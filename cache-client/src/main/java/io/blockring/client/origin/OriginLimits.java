@@ -13,6 +13,8 @@ import java.time.Duration;
  * @param connectTimeout for a connection to stand, TLS not counted
  * @param firstByteTimeout from asking to the response's headers, for one attempt
  * @param stallTimeout the longest silence within a body
+ * @param hedgeAfter a request without an answer is sent again after this time, and once more after
+ *     twice this time; the first answer counts
  */
 public record OriginLimits(
     int maxConcurrentRequests,
@@ -20,15 +22,22 @@ public record OriginLimits(
     int maxAttempts,
     Duration connectTimeout,
     Duration firstByteTimeout,
-    Duration stallTimeout) {
+    Duration stallTimeout,
+    Duration hedgeAfter) {
 
   // Before DEFAULT, whose constructor needs it.
   private static final Duration LONGEST = Duration.ofMinutes(10);
 
-  /** What a mount gets when its settings say nothing. */
+  /** For an origin without settings. It hedges no request. */
   public static final OriginLimits DEFAULT =
       new OriginLimits(
-          64, 1024, 3, Duration.ofSeconds(2), Duration.ofSeconds(5), Duration.ofSeconds(10));
+          64,
+          1024,
+          3,
+          Duration.ofSeconds(2),
+          Duration.ofSeconds(5),
+          Duration.ofSeconds(10),
+          LONGEST);
 
   public OriginLimits {
     requireWithin("maxConcurrentRequests", maxConcurrentRequests, 1, 10_000);
@@ -37,11 +46,18 @@ public record OriginLimits(
     requireTimeout("connectTimeout", connectTimeout);
     requireTimeout("firstByteTimeout", firstByteTimeout);
     requireTimeout("stallTimeout", stallTimeout);
+    requireTimeout("hedgeAfter", hedgeAfter);
   }
 
   public OriginLimits withMaxConcurrentRequests(int requests) {
     return new OriginLimits(
-        requests, maxWaiting, maxAttempts, connectTimeout, firstByteTimeout, stallTimeout);
+        requests,
+        maxWaiting,
+        maxAttempts,
+        connectTimeout,
+        firstByteTimeout,
+        stallTimeout,
+        hedgeAfter);
   }
 
   public OriginLimits withMaxAttempts(int attempts) {
@@ -51,12 +67,24 @@ public record OriginLimits(
         attempts,
         connectTimeout,
         firstByteTimeout,
-        stallTimeout);
+        stallTimeout,
+        hedgeAfter);
   }
 
   public OriginLimits withTimeouts(Duration connect, Duration firstByte, Duration stall) {
     return new OriginLimits(
-        maxConcurrentRequests, maxWaiting, maxAttempts, connect, firstByte, stall);
+        maxConcurrentRequests, maxWaiting, maxAttempts, connect, firstByte, stall, hedgeAfter);
+  }
+
+  public OriginLimits withHedgeAfter(Duration delay) {
+    return new OriginLimits(
+        maxConcurrentRequests,
+        maxWaiting,
+        maxAttempts,
+        connectTimeout,
+        firstByteTimeout,
+        stallTimeout,
+        delay);
   }
 
   private static void requireWithin(String key, int value, int least, int most) {

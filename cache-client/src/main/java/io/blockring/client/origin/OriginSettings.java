@@ -42,7 +42,7 @@ public record OriginSettings(
   public static OriginSettings at(String location) {
     return new OriginSettings(
         OriginLocation.parse(location),
-        new Endpoint("", "", false, false),
+        new Endpoint("", "", false, false, false),
         IdentityMode.AUTO,
         new OriginCredentials.DefaultChain(),
         "",
@@ -50,7 +50,8 @@ public record OriginSettings(
   }
 
   public OriginSettings withEndpoint(String url, String region, boolean isPathStyle) {
-    Endpoint other = new Endpoint(url, region, isPathStyle, endpoint.isRequesterPays());
+    Endpoint other =
+        new Endpoint(url, region, isPathStyle, endpoint.isRequesterPays(), endpoint.isUnordered());
     return new OriginSettings(location, other, identityMode, credentials, assumeRoleArn, limits);
   }
 
@@ -84,8 +85,14 @@ public record OriginSettings(
    *     the environment, profile or instance says
    * @param isPathStyle the bucket is named in the path instead of the host
    * @param isRequesterPays every request agrees to be charged to the account that signs it
+   * @param isUnordered the bucket is known not to list in key order
    */
-  public record Endpoint(String url, String region, boolean isPathStyle, boolean isRequesterPays) {
+  public record Endpoint(
+      String url,
+      String region,
+      boolean isPathStyle,
+      boolean isRequesterPays,
+      boolean isUnordered) {
     public Endpoint {
       requireEndpoint(url);
       if (!region.matches("[A-Za-z0-9-]{0,64}")) {

@@ -1,6 +1,7 @@
 package io.blockring.client.origin;
 
 import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.namespace.Identity;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
@@ -53,9 +54,12 @@ public final class OriginSource implements BlockSource {
   public static Answer pour(Origin.Body body, int length, ByteSink sink, TierName tier)
       throws IOException {
     try {
+      // A body with a weak identity comes in one piece, after the bucket has confirmed it.
+      Identity identity = body.metadata().identity();
+      int step = identity != null && identity.kind() == Identity.Kind.WEAK ? length : STEP_BYTES;
       int left = length;
       while (left > 0) {
-        int count = body.read(sink.claim(Math.min(left, STEP_BYTES)));
+        int count = body.read(sink.claim(Math.min(left, step)));
         if (count < 0) {
           return new Answer.OriginTrouble(
               OriginException.Kind.UNAVAILABLE,
@@ -76,7 +80,7 @@ public final class OriginSource implements BlockSource {
     String reason = e.getMessage() == null ? e.kind().toString() : e.getMessage();
     return switch (e.kind()) {
       case NOT_FOUND, CHANGED -> new Answer.Changed(reason);
-      case NO_BUCKET, DENIED, THROTTLED, UNAVAILABLE, BROKEN ->
+      case NO_BUCKET, DENIED, ARCHIVED, THROTTLED, UNAVAILABLE, BROKEN ->
           new Answer.OriginTrouble(e.kind(), reason, e.retryAfter());
     };
   }

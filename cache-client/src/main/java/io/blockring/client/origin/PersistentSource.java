@@ -54,7 +54,7 @@ public final class PersistentSource implements BlockSource {
   private static boolean isWorthAnother(Answer.OriginTrouble trouble) {
     return switch (trouble.kind()) {
       case THROTTLED, UNAVAILABLE, BROKEN -> true;
-      case NOT_FOUND, NO_BUCKET, CHANGED, DENIED -> false;
+      case NOT_FOUND, NO_BUCKET, CHANGED, DENIED, ARCHIVED -> false;
     };
   }
 

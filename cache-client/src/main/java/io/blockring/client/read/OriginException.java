@@ -16,6 +16,8 @@ public final class OriginException extends Exception {
     CHANGED,
     /** Credentials are missing, wrong, expired or not allowed to do this. */
     DENIED,
+    /** The object is in an archive, and has to be restored in the bucket first. */
+    ARCHIVED,
     /** 503, 429: come back later. */
     THROTTLED,
     /** No connection, no answer in time, an answer that broke off, 5xx. */

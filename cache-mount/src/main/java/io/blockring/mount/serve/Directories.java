@@ -121,7 +121,8 @@ final class Directories {
       }
     }
     ListPage below =
-        ErrnoException.retrying(scope, () -> cluster.list(mount, key + "/", "", "", 1, scope));
+        ErrnoException.retrying(
+            scope, () -> cluster.list(mount, key + "/", ListPage.ANY_NAME, "", 1, scope));
     return below.entries().isEmpty() ? null : new Children.Child(name, null);
   }
 }

@@ -28,7 +28,7 @@ final class ErrnoException extends Exception {
         switch (e.kind()) {
           case NOT_FOUND -> Errno.ENOENT;
           case CHANGED -> Errno.ESTALE;
-          case DENIED -> Errno.EACCES;
+          case DENIED, ARCHIVED -> Errno.EACCES;
           case THROTTLED, BUSY, UNAVAILABLE -> Errno.EIO;
         };
     return new ErrnoException(errno, e);
@@ -65,7 +65,7 @@ final class ErrnoException extends Exception {
             switch (e.kind()) {
               case THROTTLED, BUSY -> true;
               case UNAVAILABLE -> ++unavailable < MOST_UNAVAILABLE;
-              case NOT_FOUND, CHANGED, DENIED -> false;
+              case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
             };
         long wait = Math.max(pause, Math.min(e.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS));
         if (!mayHelp || wait >= scope.remainingMillis() || !slept(wait)) {

@@ -25,7 +25,8 @@ public record Stamp(String etag, long size, long modifiedEpochSeconds, long modi
   }
 
   private static Stamp of(String etag, long size, long millis) {
-    return new Stamp(etag, size, etag.isEmpty() ? millis / 1_000 : 0, millis);
+    return new Stamp(
+        etag, size, etag.isEmpty() || etag.startsWith("W/") ? millis / 1_000 : 0, millis);
   }
 
   /** Whether both may be the same version. */

@@ -14,10 +14,13 @@ public record MountOrigin(
     String endpoint,
     String region,
     boolean pathStyle,
+    boolean requesterPays,
+    boolean unorderedListing,
     CredentialSettings credentials,
     int maxConcurrentRequests,
     Duration connectTimeout,
-    Duration requestTimeout) {
+    Duration requestTimeout,
+    Duration hedgeAfter) {
 
   public MountOrigin {
     if (url.isEmpty() && (pathStyle || !(endpoint + region).isEmpty())) {
@@ -27,7 +30,9 @@ public record MountOrigin(
       // Refuses what could not be opened, before anybody writes it down.
       OriginSettings.at(url.isEmpty() ? "s3://any" : url)
           .withEndpoint(endpoint, region, false)
-          .withLimits(limits(maxConcurrentRequests, connectTimeout, requestTimeout));
+          .withLimits(
+              limits(maxConcurrentRequests, connectTimeout, requestTimeout)
+                  .withHedgeAfter(hedgeAfter));
     } catch (IllegalArgumentException e) {
       String message = String.valueOf(e.getMessage());
       throw new IllegalArgumentException(
@@ -46,12 +51,13 @@ public record MountOrigin(
 
   /** How requests reach the place. */
   public OriginSettings.Endpoint access() {
-    return new OriginSettings.Endpoint(canonicalEndpoint(), region, pathStyle, false);
+    return new OriginSettings.Endpoint(
+        canonicalEndpoint(), region, pathStyle, requesterPays, unorderedListing);
   }
 
   /** Bounds of the requests to the place. */
   public OriginLimits limits() {
-    return limits(maxConcurrentRequests, connectTimeout, requestTimeout);
+    return limits(maxConcurrentRequests, connectTimeout, requestTimeout).withHedgeAfter(hedgeAfter);
   }
 
   /** Whether the mount has this place. */

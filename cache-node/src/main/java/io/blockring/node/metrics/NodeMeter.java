@@ -78,7 +78,8 @@ public enum NodeMeter {
       Type.COUNTER,
       "blockring_origin_requests",
       "Requests to a mount's bucket (source: origin, or source-region for the bucket behind it) by"
-          + " how they ended: ok, abandoned, not-found, no-bucket, changed, denied, throttled,"
+          + " how they ended: ok, abandoned, not-found, no-bucket, changed, denied,"
+          + " archived, throttled,"
           + " unavailable, broken.",
       "mount",
       "source",

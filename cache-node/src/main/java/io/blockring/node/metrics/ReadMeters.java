@@ -30,8 +30,7 @@ public final class ReadMeters {
     }
     metrics.counter(NodeMeter.DELIVERED_BYTES, () -> forReaders(reads.bytes(), TierName.values()));
     metrics.counter(
-        NodeMeter.READER_ORIGIN_BYTES,
-        () -> forReaders(fills.fetched(), TierName.ORIGIN, TierName.SOURCE_REGION));
+        NodeMeter.READER_ORIGIN_BYTES, () -> reads.originBytesForReaders(fills.fetched()));
     metrics.counter(NodeMeter.FILLS, fills.completed::sum, "completed");
     metrics.counter(NodeMeter.FILLS, fills.failed::sum, "failed");
     metrics.counter(NodeMeter.FILLS, fills.changed::sum, "changed");

@@ -36,7 +36,7 @@ final class OriginProbe {
     try (Origin origin = Origins.open(settings(url, fields), new OriginCounters())) {
       String check = "list";
       try {
-        ListPage page = origin.list("", "", null, NAMES, call.deadlineNanos());
+        ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, call.deadlineNanos());
         findings.addFindings(
             finding(check, Verdict.PASS, page.entries().size() + " names on the first page"));
         check = "read";
@@ -74,7 +74,7 @@ final class OriginProbe {
     ObjectMetadata object = origin.head(entry.name(), deadlineNanos);
     Identity identity = object.identity();
     if (identity == null) {
-      return "'%s' has no strong ETag: it can be read, and is not kept".formatted(entry.name());
+      return "'%s' has no identity now: it can be read, and is not kept".formatted(entry.name());
     }
     int length = (int) Math.min(RANGE_BYTES, object.size());
     ByteBuffer bytes = ByteBuffer.allocate(length);

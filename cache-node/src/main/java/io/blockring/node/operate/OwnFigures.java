@@ -71,9 +71,7 @@ public final class OwnFigures {
         .setPeerBytes(forReaders(TierName.PEER, bytes))
         .setOriginBytes(forReaders(TierName.ORIGIN, bytes))
         .setSourceRegionBytes(forReaders(TierName.SOURCE_REGION, bytes))
-        .setOriginBytesForReaders(
-            forReaders(TierName.ORIGIN, fills.fetched())
-                + forReaders(TierName.SOURCE_REGION, fills.fetched()))
+        .setOriginBytesForReaders(reads.originBytesForReaders(fills.fetched()))
         .setStoreBlocks(stored.blocks())
         .setStoreBytes(stored.bytes())
         .setStoreBudgetBytes(stored.budgetBytes())

@@ -99,7 +99,15 @@ public final class OwnerCalls implements WarmupCluster {
 
   @Override
   public OpenObject stat(String path, String listedEtag, ReadScope scope) throws ReadException {
-    MountPath at = MountPath.of(namespace, path);
+    OpenObject object;
+    do {
+      object = current(MountPath.of(namespace, path), listedEtag, scope);
+    } while (object.pauseForIdentity(scope));
+    return object;
+  }
+
+  private OpenObject current(MountPath at, String listedEtag, ReadScope scope)
+      throws ReadException {
     try {
       OpenObject known = namespace.open(at.mount(), at.key(), Namespace.Intent.STAT, scope);
       if (listedEtag.isEmpty() || listedEtag.equals(known.etag())) {

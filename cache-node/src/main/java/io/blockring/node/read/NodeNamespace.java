@@ -8,6 +8,7 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.object.ObjectReads;
 import io.blockring.client.object.Opens;
 import io.blockring.client.origin.ListPage;
+import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.origin.Origin;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
@@ -19,6 +20,7 @@ import io.blockring.node.resolve.Resolver;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +113,7 @@ public final class NodeNamespace implements Namespace {
       Version version = object.version();
       TierName tier =
           version == null
-              ? readThrough(object, offset, length, counted, scope)
+              ? readThrough(bound(object.mount()), object, offset, length, counted, scope, counters)
               : reads.stream(version, offset, length, counted, scope);
       counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
       return tier;
@@ -159,24 +161,39 @@ public final class NodeNamespace implements Namespace {
    * An object without identity: one request from its first byte, whatever the offset, because two
    * requests could answer from two versions.
    */
-  private TierName readThrough(
-      OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
+  static TierName readThrough(
+      MountTable.Bound mount,
+      OpenObject object,
+      long offset,
+      long length,
+      ByteSink sink,
+      ReadScope scope,
+      ReadCounters counters)
       throws ReadException, IOException {
     if (offset + length > Integer.MAX_VALUE) {
       throw new ReadException(
           ReadException.Kind.UNAVAILABLE,
           object.name()
-              + " has no strong identity, so it is read in one request of at most "
+              + " has no identity, so it is read in one request of at most "
               + Integer.MAX_VALUE
               + " bytes; byte "
               + (offset + length)
               + " lies beyond");
     }
-    TierName tier = bound(object.mount()).tier();
+    TierName tier = mount.tier();
+    // The request cannot be resumed, so it gets one more second for each MiB.
+    long deadlineNanos = scope.deadlineNanos() + TimeUnit.SECONDS.toNanos((offset + length) >> 20);
     try (Origin.Body body =
-        bound(object.mount())
-            .origin()
-            .getFirst(object.name().key(), (int) (offset + length), scope.deadlineNanos())) {
+        mount.origin().getFirst(object.name().key(), (int) (offset + length), deadlineNanos)) {
+      ObjectMetadata now = body.metadata();
+      if (now.identity() != null
+          || now.size() != object.size()
+          || now.lastModifiedEpochMillis() != object.lastModifiedEpochMillis()
+          || !now.etag().equals(object.etag())) {
+        throw new ReadException(
+            ReadException.Kind.CHANGED,
+            object.name() + " has changed or got an identity since it was opened");
+      }
       skip(body, offset);
       long left = length;
       while (left > 0) {
@@ -185,6 +202,7 @@ public final class NodeNamespace implements Namespace {
           throw new ReadException(
               ReadException.Kind.CHANGED, object.name() + " is shorter than it was when opened");
         }
+        counters.readThrough().add(tier, scope.trafficClass(), count);
         sink.commit(count, tier);
         left -= count;
       }

@@ -21,6 +21,7 @@ public final class ReadCounters {
 
   private final TierCounts reads = new TierCounts();
   private final TierCounts bytes = new TierCounts();
+  private final TierCounts readThrough = new TierCounts();
   private final LongAdder[] failures = new LongAdder[ReadException.Kind.values().length];
   private final List<Consumer<Duration>> latencies;
   private volatile @Nullable Failure lastFailure;
@@ -54,7 +55,9 @@ public final class ReadCounters {
       return;
     }
     failures[e.kind().ordinal()].increment();
-    if (e.kind() != ReadException.Kind.NOT_FOUND && e.kind() != ReadException.Kind.CHANGED) {
+    if (e.kind() != ReadException.Kind.NOT_FOUND
+        && e.kind() != ReadException.Kind.CHANGED
+        && e.kind() != ReadException.Kind.ARCHIVED) {
       lastFailure = new Failure(String.valueOf(e.getMessage()), System.nanoTime());
     }
   }
@@ -72,6 +75,22 @@ public final class ReadCounters {
   /** Bytes delivered, by the deepest tier of their read. */
   public TierCounts bytes() {
     return bytes;
+  }
+
+  /** Bytes of objects without an identity. They come from the bucket without a fill. */
+  TierCounts readThrough() {
+    return readThrough;
+  }
+
+  /** What buckets sent for the sake of readers: the misses of the hit rate. */
+  public long originBytesForReaders(TierCounts filled) {
+    long sum = 0;
+    for (TierName tier : List.of(TierName.ORIGIN, TierName.SOURCE_REGION)) {
+      for (TrafficClass reader : List.of(TrafficClass.READ, TrafficClass.READ_AHEAD)) {
+        sum += filled.sum(tier, reader) + readThrough.sum(tier, reader);
+      }
+    }
+    return sum;
   }
 
   /** Reads that ended with an error to the reader. */

@@ -228,6 +228,13 @@ mounts:
       # Put the bucket into the path, as most stores other than AWS want it.
       pathStyle: false
 
+      # Agree to pay for requests and bytes. A requester-pays bucket refuses every request without this.
+      requesterPays: false
+
+      # The store does not list in the order of UTF-8 bytes, so nodes sort its listings. Without this key a node starts
+      # to sort when it sees names out of order. Directory buckets of S3 Express need no key.
+      unorderedListing: false
+
       # How to sign requests: the keys of section credentials.
       credentials: *credentials
 
@@ -239,6 +246,10 @@ mounts:
 
       # One request, from start to its last byte.
       requestTimeout: 30s       # 1ms to 10m
+
+      # A request without an answer is sent again after this time, and once more after twice this time. The first answer
+      # counts. A body that stalls this long is resumed. Raise it for cold storage; requestTimeout or more turns it off.
+      hedgeAfter: 2s            # 1ms to 10m
 
     # The bucket of another region that this mount mirrors, with the keys of origin. Versions come from there, bytes from
     # the mount's own bucket where it has a copy of that version.
@@ -266,7 +277,8 @@ mounts:
       # mount's own bucket has copies of.
       staleFor: 24h
 
-    # What tells two contents of a key apart: auto (version id, else strong ETag), version-id or etag.
+    # What distinguishes two contents of a key: version-id, etag, or auto. Auto takes the version id, else the strong
+    # ETag, else weak ETag, size and modification time once the object is 10 s old.
     # Files always use size and modification time.
     identity: auto
 

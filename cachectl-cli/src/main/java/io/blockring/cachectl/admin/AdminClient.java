@@ -161,7 +161,7 @@ public final class AdminClient {
           case "not_found" -> ExitCode.NOT_FOUND;
           case "conflict" -> ExitCode.CONFLICT;
           case "changed" -> ExitCode.CHANGED;
-          case "denied", "unauthorized", "forbidden", "bad_host" -> ExitCode.DENIED;
+          case "denied", "archived", "unauthorized", "forbidden", "bad_host" -> ExitCode.DENIED;
           case "busy", "throttled", "too_many_logins" -> ExitCode.BUSY;
           case "unavailable", "deadline" -> ExitCode.UNAVAILABLE;
           case "internal" -> ExitCode.INTERNAL;

@@ -67,6 +67,9 @@ public final class ListingImport {
   private final Import.Builder counts = Import.newBuilder();
   private int idle;
 
+  /** In a bucket without key order, every further range would cost a scan of all names. */
+  private boolean isDivisible = true;
+
   /** Where ranges can be divided, as far as known. */
   private final Set<String> places = new TreeSet<>(KeyOrder.UTF_8);
 
@@ -76,7 +79,7 @@ public final class ListingImport {
     private volatile String end;
     private int pages;
     private int pagesAtNextDivision = 1;
-    private boolean isOver;
+    private volatile boolean isOver;
 
     Range(String after, String end) {
       this.last = after;
@@ -155,9 +158,8 @@ public final class ListingImport {
         for (int i = 0; i < REQUESTS_AT_ONCE; i++) {
           workers.submit(() -> work(index, threads));
         }
-        for (int i = 0; i < REQUESTS_AT_ONCE; i++) {
-          workers.take().get();
-        }
+        // A worker ends when all names are in the index. Others may still be looking for places.
+        workers.take().get();
       } catch (ExecutionException e) {
         throw e.getCause() instanceof IOException known
             ? known
@@ -184,8 +186,14 @@ public final class ListingImport {
                   .formatted(mostBytes));
         }
       }
+      finished(range);
     }
     return true;
+  }
+
+  private synchronized void finished(Range range) {
+    listed.remove(range);
+    notifyAll();
   }
 
   /** Waits for a range, or makes one from what another worker would list; null when all is done. */
@@ -219,7 +227,7 @@ public final class ListingImport {
 
   private @Nullable Range divisible() {
     return listed.stream()
-        .filter(range -> range.pages >= range.pagesAtNextDivision)
+        .filter(range -> isDivisible && !range.isOver && range.pages >= range.pagesAtNextDivision)
         .findFirst()
         .orElse(null);
   }
@@ -261,9 +269,7 @@ public final class ListingImport {
     counts.setListed(counts.getListed() + names.size());
     counts.setAdded(before == null ? counts.getListed() : 0);
     range.pages++;
-    if (range.isOver) {
-      listed.remove(range);
-    }
+    isDivisible &= !page.isSortedHere();
     notifyAll();
     return names;
   }
@@ -313,7 +319,7 @@ public final class ListingImport {
     int shared = 0;
     int changing = characters.length + 1;
     String next = "";
-    while (changing - shared > 1) {
+    while (changing - shared > 1 && !range.isOver) {
       int middle = (shared + changing) >>> 1;
       List<ListPage.Entry> behind =
           page("", "", new String(characters, 0, middle) + ListingIndex.LAST_CHARACTER, 1)

@@ -142,6 +142,7 @@ public final class ListingIndex implements AutoCloseable {
       out.writeLong(entry.size());
       out.writeUTF(entry.etag());
       out.writeLong(entry.lastModifiedEpochMillis());
+      out.writeUTF(entry.storageClass());
     }
     ByteBuffer plain = ByteBuffer.wrap(bytes.toByteArray());
     ByteBuffer packed = ByteBuffer.allocate(4 + Lz4.maxCompressedBytes(plain.remaining()));
@@ -164,7 +165,8 @@ public final class ListingIndex implements AutoCloseable {
       List<ListPage.Entry> row = new ArrayList<>(count);
       for (int i = 0; i < count; i++) {
         row.add(
-            new ListPage.Entry(in.readUTF(), false, in.readLong(), in.readUTF(), in.readLong()));
+            new ListPage.Entry(
+                in.readUTF(), false, in.readLong(), in.readUTF(), in.readLong(), in.readUTF()));
       }
       return row;
     } catch (IOException e) {

@@ -23,12 +23,15 @@ final class FakeBucket implements Origin {
 
   final ConcurrentNavigableMap<String, ListPage.Entry> objects =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
+  volatile boolean isSortedHere;
   volatile int mostKeys = 10;
   volatile Script script = (_, _) -> {};
 
   void put(String name, long size) {
     String etag = "\"%032x\"".formatted(31 * size + name.hashCode());
-    objects.put(name, new ListPage.Entry(name, false, size, etag, 1_000 * size));
+    objects.put(
+        name,
+        new ListPage.Entry(name, false, size, etag, 1_000 * size, size % 2 == 0 ? "" : "GLACIER"));
   }
 
   @Override
@@ -48,7 +51,7 @@ final class FakeBucket implements Origin {
           end < 0 ? entry : new ListPage.Entry(entry.name().substring(0, end + 1), true, 0, "", 0);
       if (KeyOrder.UTF_8.compare(listed.name(), last) > 0) {
         if (page.size() == most) {
-          return new ListPage(page, last);
+          return new ListPage(page, last, 0, isSortedHere);
         }
         page.add(listed);
         last = listed.name();

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -170,5 +171,18 @@ class ListingImportTest {
             () -> new ListingImport(bucket, directory.resolve("large"), 1_000, null).run())
         .isInstanceOf(IOException.class)
         .hasMessageContaining("more than the 1000 bytes that limits.listingIndex leaves it");
+  }
+
+  @Test
+  void lists_a_bucket_without_key_order_from_front_to_back() throws Exception {
+    for (int i = 0; i < 500; i++) {
+      bucket.put("d" + i % 10 + "/" + i, i);
+    }
+    List<String> starts = new CopyOnWriteArrayList<>();
+    bucket.script = (_, startAfter) -> starts.add(startAfter);
+    bucket.isSortedHere = true;
+    newImport(null).run();
+    assertComplete();
+    assertThat(starts).hasSize(50).isSorted();
   }
 }

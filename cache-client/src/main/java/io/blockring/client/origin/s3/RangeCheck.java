@@ -8,6 +8,7 @@ import io.blockring.client.read.OriginException.Kind;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
@@ -59,7 +60,11 @@ final class RangeCheck {
   Expected pinned(GetObjectResponse response, Identity identity, long size, long offset, int length)
       throws OriginException {
     requirePartial(response);
-    requireIdentity(response, identity);
+    if (identity.kind() == Identity.Kind.WEAK) {
+      requireWeak(response.sdkHttpResponse(), range(response).total(), identity);
+    } else {
+      requireIdentity(response, identity);
+    }
     requireRange(range(response), offset, length, size);
     return expected(response, size, length);
   }
@@ -87,6 +92,14 @@ final class RangeCheck {
     }
     requireRange(range, offset, length, wanted.size());
     return new Expected(wanted, length, isCounted(response, length));
+  }
+
+  /** Refuses the headers of a HEAD or GET unless they show this weak identity. */
+  void requireWeak(SdkHttpResponse response, long size, Identity asked) throws OriginException {
+    Identity given = S3Identities.weak(response, size);
+    if (!given.equals(asked)) {
+      throw new OriginException(Kind.CHANGED, "%s: was %s, is %s".formatted(what, asked, given));
+    }
   }
 
   private void requirePartial(GetObjectResponse response) throws OriginException {
@@ -134,13 +147,7 @@ final class RangeCheck {
   private Expected expected(GetObjectResponse response, long size, int length)
       throws OriginException {
     boolean isCounted = isCounted(response, length);
-    ObjectMetadata metadata =
-        identities.metadata(
-            response.versionId(),
-            S3Identities.quoted(response.eTag()),
-            size,
-            response.lastModified(),
-            response.contentType());
+    ObjectMetadata metadata = identities.metadata(response.sdkHttpResponse(), size);
     return new Expected(metadata, length, isCounted);
   }
 

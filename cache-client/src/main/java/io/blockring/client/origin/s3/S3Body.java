@@ -3,6 +3,7 @@ package io.blockring.client.origin.s3;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginCounters;
+import io.blockring.client.origin.OriginLimits;
 import io.blockring.client.origin.s3.S3Calls.OpenCall;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -10,8 +11,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -19,8 +21,9 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
  * A GET's bytes from the socket into the caller's buffer. One reader; the alarm is a second thread
- * that drops the connection at the deadline, which wakes the reader wherever it waits. A body that
- * was read to its end gives its connection back, any other closes it.
+ * that drops the connection at the deadline or when the body stalls, which wakes the reader
+ * wherever it waits. A body that was read to its end gives its connection back, any other closes
+ * it.
  */
 final class S3Body implements Origin.Body {
   private static final int LONGEST_READ = 64 * 1024;
@@ -30,11 +33,40 @@ final class S3Body implements Origin.Body {
   private final ResponseInputStream<GetObjectResponse> stream;
   private final RangeCheck.Expected expected;
   private final OriginCounters counters;
+  private final Alarms alarms;
   private final Future<?> alarm;
+  private final @Nullable Future<?> stallCheck;
+
+  /** Counts the starts and ends of reads, so it is odd while the reader waits for the socket. */
+  private final AtomicLong steps = new AtomicLong();
+
+  private long stepsAtLastCheck;
   private byte @Nullable [] scratch;
   private int delivered;
   private boolean isOver;
-  private volatile boolean isOverdue;
+  private volatile @Nullable String whyDropped;
+
+  /** The timer of all bodies of one bucket. */
+  static final class Alarms implements AutoCloseable {
+    private final ScheduledThreadPoolExecutor timer;
+    private final OriginLimits limits;
+
+    /** After a stalled body, new bodies get all their time: the bucket may just be slow. */
+    private volatile long patientUntilNanos = System.nanoTime();
+
+    Alarms(String bucket, OriginLimits limits) {
+      this.limits = limits;
+      this.timer =
+          new ScheduledThreadPoolExecutor(
+              1, Thread.ofPlatform().daemon().name("origin-alarms-" + bucket).factory());
+      timer.setRemoveOnCancelPolicy(true);
+    }
+
+    @Override
+    public void close() {
+      timer.shutdownNow();
+    }
+  }
 
   S3Body(
       String what,
@@ -42,19 +74,36 @@ final class S3Body implements Origin.Body {
       ResponseInputStream<GetObjectResponse> stream,
       RangeCheck.Expected expected,
       OriginCounters counters,
-      ScheduledExecutorService alarms,
+      Alarms alarms,
       long deadlineNanos) {
     this.what = what;
     this.call = call;
     this.stream = stream;
     this.expected = expected;
     this.counters = counters;
+    this.alarms = alarms;
+    long now = System.nanoTime();
     this.alarm =
-        alarms.schedule(
-            // Closing may block: not on the one thread that serves every alarm.
-            () -> Thread.ofVirtual().name("origin-alarm").start(this::onDeadline),
-            deadlineNanos - System.nanoTime(),
-            TimeUnit.NANOSECONDS);
+        alarms.timer.schedule(
+            () -> drop("the deadline passed"), deadlineNanos - now, TimeUnit.NANOSECONDS);
+    // Only a body with an identity can be resumed at its first missing byte.
+    boolean isWatched =
+        expected.metadata().identity() != null && now - alarms.patientUntilNanos >= 0;
+    long period = alarms.limits.hedgeAfter().toNanos();
+    this.stallCheck =
+        isWatched
+            ? alarms.timer.scheduleWithFixedDelay(
+                this::dropIfStalled, period, period, TimeUnit.NANOSECONDS)
+            : null;
+  }
+
+  private void dropIfStalled() {
+    long now = steps.get();
+    if (now % 2 == 1 && now == stepsAtLastCheck) {
+      alarms.patientUntilNanos = System.nanoTime() + alarms.limits.stallTimeout().toNanos();
+      drop("no byte came for " + alarms.limits.hedgeAfter().toMillis() + " ms");
+    }
+    stepsAtLastCheck = now;
   }
 
   @Override
@@ -80,7 +129,9 @@ final class S3Body implements Origin.Body {
       throw broken(new IOException("the body was closed"));
     }
     try {
+      steps.incrementAndGet();
       int count = transfer(target);
+      steps.incrementAndGet();
       if (count < 0) {
         throw new IOException("the body ended early");
       }
@@ -125,16 +176,15 @@ final class S3Body implements Origin.Body {
     } catch (IOException | SdkException e) {
       stream.abort(); // the bytes are all here; only the connection is lost
     }
-    isOver = true;
-    alarm.cancel(false);
+    stopAlarms();
     call.succeeded();
   }
 
   private OriginException broken(Exception cause) {
     fail(Kind.UNAVAILABLE);
     String why =
-        isOverdue
-            ? "the deadline passed"
+        whyDropped != null
+            ? whyDropped
             : cause.getClass().getSimpleName() + ": " + cause.getMessage();
     return new OriginException(
         Kind.UNAVAILABLE,
@@ -144,23 +194,30 @@ final class S3Body implements Origin.Body {
   }
 
   private void fail(Kind kind) {
-    isOver = true;
-    alarm.cancel(false);
+    stopAlarms();
     stream.abort();
     call.failed(kind);
   }
 
-  private void onDeadline() {
-    isOverdue = true;
-    stream.abort();
+  private void stopAlarms() {
+    isOver = true;
+    alarm.cancel(false);
+    if (stallCheck != null) {
+      stallCheck.cancel(false);
+    }
+  }
+
+  private void drop(String why) {
+    whyDropped = why;
+    // Closing may block: not on the one thread that serves every alarm.
+    Thread.ofVirtual().name("origin-alarm").start(stream::abort);
     call.failed(Kind.UNAVAILABLE);
   }
 
   @Override
   public void close() {
     if (!isOver) {
-      isOver = true;
-      alarm.cancel(false);
+      stopAlarms();
       stream.abort();
       call.abandoned();
     }

@@ -1,7 +1,6 @@
 package io.blockring.client.origin.s3;
 
 import io.blockring.client.origin.Backoff;
-import io.blockring.client.origin.DeadlineCall;
 import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginLimiter;
 import io.blockring.client.origin.OriginLimiter.Permit;
@@ -11,13 +10,16 @@ import io.blockring.client.origin.RetryBudget;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -25,7 +27,6 @@ import java.util.function.Consumer;
  * the deadline. The SDK's own retries are off, so what is counted here is what the bucket sees.
  */
 final class S3Calls {
-  private static final Executor CALLS = call -> Thread.ofVirtual().name("origin-call").start(call);
 
   private final OriginLimiter limiter;
   private final OriginLimits limits;
@@ -55,12 +56,19 @@ final class S3Calls {
   /** Returns the first answer; the caller ends the call. */
   <A> OpenCall<A> ask(Question<A> question, long deadlineNanos) throws OriginException {
     retries.asked();
+    boolean isClockCorrected = false;
     for (int failures = 0; ; ) {
       Permit permit = limiter.acquire(deadlineNanos);
       try {
-        return new OpenCall<>(attempt(question, permit, deadlineNanos), permit, counters);
+        int hedges = failures == 0 ? limits.maxAttempts() - 1 : 0;
+        return new Attempt<>(question).run(permit, hedges, deadlineNanos);
       } catch (OriginException e) {
-        counters.failed(e.kind()).increment();
+        if (!isClockCorrected && S3Errors.mayBeOfClock(e)) {
+          // The SDK has taken the bucket's time from the refusal, and signs with it from now on.
+          isClockCorrected = true;
+          counters.retries.increment();
+          continue;
+        }
         failures++;
         if (!mayHelpToAskAgain(e.kind()) || failures >= limits.maxAttempts()) {
           throw e;
@@ -75,28 +83,103 @@ final class S3Calls {
     }
   }
 
-  private <A> A attempt(Question<A> question, Permit permit, long deadlineNanos)
-      throws OriginException {
-    long now = System.nanoTime();
-    long untilNanos = now + Math.min(deadlineNanos - now, limits.firstByteTimeout().toNanos());
-    Runnable giveBack = () -> permit.release(Verdict.NEUTRAL);
-    try {
-      return DeadlineCall.run(CALLS, question.send(), question.discard(), giveBack, untilNanos);
-    } catch (TimeoutException e) {
-      // The permit stays with the abandoned call until that has let go of its connection.
-      throw new OriginException(
-          Kind.UNAVAILABLE,
-          "%s: no answer within %d ms".formatted(question.what(), millis(untilNanos - now)),
-          Duration.ZERO,
-          e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw OriginException.ofCaller(
-          Kind.UNAVAILABLE, question.what() + ": interrupted", Duration.ZERO, e);
-    } catch (ExecutionException e) {
-      OriginException known = S3Errors.translate(question, e);
-      permit.release(known.kind() == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
-      throw known;
+  /**
+   * One request and its hedges. Each runs on a thread of its own, so the caller is free at its
+   * deadline even if a name look-up or a handshake hangs. An earlier request keeps running beside
+   * its hedges, because the bucket may only be slow.
+   */
+  private final class Attempt<A> {
+    private final Question<A> question;
+    private final CompletableFuture<OpenCall<A>> first = new CompletableFuture<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private final AtomicInteger unanswered = new AtomicInteger();
+
+    Attempt(Question<A> question) {
+      this.question = question;
+    }
+
+    OpenCall<A> run(Permit permit, int hedges, long deadlineNanos) throws OriginException {
+      long start = System.nanoTime();
+      long end = start + Math.min(deadlineNanos - start, limits.firstByteTimeout().toNanos());
+      start(permit);
+      try {
+        long delay = limits.hedgeAfter().toNanos();
+        for (int i = 0; i < hedges && delay < end - System.nanoTime() && isSilentFor(delay); i++) {
+          hedge();
+          delay *= 2;
+        }
+        if (isSilentFor(end - System.nanoTime())) {
+          String why = "%s: no answer within %d ms".formatted(question.what(), millis(end - start));
+          giveUp(new OriginException(Kind.UNAVAILABLE, why, Duration.ZERO, new TimeoutException()));
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        String why = question.what() + ": interrupted";
+        giveUp(OriginException.ofCaller(Kind.UNAVAILABLE, why, Duration.ZERO, e));
+      }
+      // An interrupt closes the socket on which a virtual thread waits.
+      threads.forEach(Thread::interrupt);
+      if (first.isCompletedExceptionally()) {
+        throw (OriginException) first.exceptionNow();
+      }
+      return first.resultNow();
+    }
+
+    private boolean isSilentFor(long nanos) throws InterruptedException {
+      try {
+        first.get(nanos, TimeUnit.NANOSECONDS);
+        return false;
+      } catch (ExecutionException | TimeoutException e) {
+        return !first.isDone();
+      }
+    }
+
+    private void giveUp(OriginException why) {
+      int requests = unanswered.get();
+      if (first.completeExceptionally(why)) {
+        counters.failed(why.kind()).add(requests);
+      }
+    }
+
+    private void hedge() {
+      Permit permit = retries.mayRetry() ? limiter.tryAcquire() : null;
+      if (permit != null) {
+        counters.retries.increment();
+        start(permit);
+      }
+    }
+
+    private void start(Permit permit) {
+      unanswered.incrementAndGet();
+      threads.add(Thread.ofVirtual().name("origin-call").start(() -> send(permit)));
+    }
+
+    /** The permit stays with a request until the request has let go of its connection. */
+    private void send(Permit permit) {
+      try {
+        A answer = question.send().call();
+        if (first.complete(new OpenCall<>(answer, permit, counters))) {
+          return;
+        }
+        question.discard().accept(answer);
+      } catch (Throwable thrown) {
+        if (!first.isDone()) {
+          refused(S3Errors.translate(question, thrown), permit);
+          return;
+        }
+      }
+      if (!first.isCompletedExceptionally()) { // Else giveUp has counted this request.
+        counters.abandoned.increment();
+      }
+      permit.release(Verdict.NEUTRAL);
+    }
+
+    private void refused(OriginException refusal, Permit permit) {
+      counters.failed(refusal.kind()).increment();
+      permit.release(refusal.kind() == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
+      if (unanswered.decrementAndGet() == 0 || !mayHelpToAskAgain(refusal.kind())) {
+        giveUp(refusal);
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginCounters;
+import io.blockring.client.origin.OriginLimits;
 import io.blockring.client.origin.OriginLocation;
 import io.blockring.client.origin.OriginSettings;
 import io.blockring.client.read.OriginException;
@@ -48,7 +49,9 @@ public final class S3Copies implements Copies {
       OriginLocation source,
       String sourceEndpoint,
       OriginCounters counters) {
-    this.bucket = new S3Origin(location, settings, counters);
+    // An upload has no answer until its last byte is sent, so nothing is hedged here.
+    OriginLimits limits = settings.limits().withHedgeAfter(settings.limits().firstByteTimeout());
+    this.bucket = new S3Origin(location, settings.withLimits(limits), counters);
     this.s3 = bucket.client();
     this.name = location.bucket();
     this.prefix = location.prefix();

@@ -6,12 +6,14 @@ import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.retry.ClockSkew;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
 /** Turns what the SDK throws into what a caller can act on. The only place that does. */
@@ -99,6 +101,9 @@ final class S3Errors {
     if (THROTTLING.contains(code)) {
       return Kind.THROTTLED;
     }
+    if (code.equals("InvalidObjectState")) {
+      return Kind.ARCHIVED;
+    }
     if (DENIALS.contains(code)) {
       return Kind.DENIED;
     }
@@ -140,10 +145,30 @@ final class S3Errors {
     }
     return switch (code) {
       case "AccessDenied" ->
-          " (a missing key looks like this too where s3:ListBucket is not allowed)";
+          " (a missing key looks like this too where s3:ListBucket is not allowed;"
+              + " a requester-pays bucket needs the setting requesterPays)";
+      case "InvalidObjectState" -> " (the object is archived: restore it in the bucket)";
       case "RequestTimeTooSkewed" -> " (this machine's clock and the bucket's differ too much)";
       default -> "";
     };
+  }
+
+  /**
+   * Whether a wrong clock can explain a refusal. The refusal of a HEAD has only a date to go by.
+   */
+  static boolean mayBeOfClock(OriginException e) {
+    if (e.kind() != Kind.DENIED
+        || !(e.getCause() instanceof AwsServiceException refusal)
+        || refusal.awsErrorDetails() == null) {
+      return false;
+    }
+    try {
+      Instant theirs =
+          date(header(refusal.awsErrorDetails().sdkHttpResponse(), "Date")).toInstant();
+      return ClockSkew.isClockSkewed(Instant.now(), theirs);
+    } catch (DateTimeException noDate) {
+      return false;
+    }
   }
 
   /** Seconds, or a date that is counted from the response's own, as clocks may differ. */

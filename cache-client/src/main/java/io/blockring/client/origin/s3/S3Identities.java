@@ -3,43 +3,62 @@ package io.blockring.client.origin.s3;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.origin.ObjectMetadata;
-import java.time.Instant;
+import java.time.DateTimeException;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
+import software.amazon.awssdk.utils.DateUtils;
 
 /** Takes identities from the headers of responses, as a mount's identity mode demands. */
 record S3Identities(IdentityMode mode) {
 
-  /** Null when the headers name none that is strong enough. */
-  @Nullable Identity of(@Nullable String versionId, String etag) {
+  /** What the headers of a HEAD or GET say about an object of this size. */
+  ObjectMetadata metadata(SdkHttpResponse response, long size) {
+    long modified = epochMillis(response, "Last-Modified");
+    String versionId = header(response, "x-amz-version-id");
+    String etag = quoted(header(response, "ETag"));
     Identity byVersion =
         // "null" is the version of every write to a bucket whose versioning is off or suspended.
-        versionId == null || versionId.isEmpty() || versionId.equals("null")
+        versionId.isEmpty() || versionId.equals("null")
             ? null
             : new Identity(Identity.Kind.VERSION_ID, versionId);
     Identity byEtag =
         etag.isEmpty() || etag.startsWith("W/") ? null : new Identity(Identity.Kind.ETAG, etag);
-    return switch (mode) {
-      case AUTO -> byVersion != null ? byVersion : byEtag;
-      case VERSION_ID -> byVersion;
-      case ETAG -> byEtag;
-      case NONE -> null;
-    };
+    Identity identity =
+        switch (mode) {
+          case AUTO -> byVersion != null ? byVersion : byEtag;
+          case VERSION_ID -> byVersion;
+          case ETAG -> byEtag;
+          case NONE -> null;
+        };
+    if (identity == null
+        && mode == IdentityMode.AUTO
+        && modified > 0
+        && epochMillis(response, "Date") - modified >= Identity.SETTLED.toMillis()) {
+      identity = weak(response, size);
+    }
+    return new ObjectMetadata(identity, size, modified, etag, header(response, "Content-Type"));
   }
 
-  ObjectMetadata metadata(
-      @Nullable String versionId,
-      String etag,
-      long size,
-      @Nullable Instant lastModified,
-      @Nullable String contentType) {
-    return new ObjectMetadata(
-        of(versionId, etag),
-        size,
-        lastModified == null ? 0 : lastModified.toEpochMilli(),
-        etag,
-        contentType == null ? "" : contentType);
+  /** The weak identity in these headers, whatever the object's age. */
+  static Identity weak(SdkHttpResponse response, long size) {
+    long modified = epochMillis(response, "Last-Modified");
+    return new Identity(
+        Identity.Kind.WEAK, size + "-" + modified + "-" + quoted(header(response, "ETag")));
+  }
+
+  /** 0 when the header is missing or is no date. */
+  private static long epochMillis(SdkHttpResponse response, String name) {
+    try {
+      return DateUtils.parseRfc822Date(header(response, name)).toEpochMilli();
+    } catch (DateTimeException e) {
+      return 0;
+    }
+  }
+
+  private static String header(SdkHttpResponse response, String name) {
+    return response.firstMatchingHeader(name).orElse("");
   }
 
   /** The ETag in hex where it is an MD5 of the bytes; else empty. */
@@ -54,7 +73,7 @@ record S3Identities(IdentityMode mode) {
 
   /** An ETag with quotes, which some stores leave out; empty when there is none. */
   static String quoted(@Nullable String etag) {
-    if (etag == null || etag.isBlank()) {
+    if (etag == null || etag.isBlank() || etag.equals("\"\"")) {
       return "";
     }
     String bare = etag.strip();

@@ -20,7 +20,6 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
@@ -48,7 +47,8 @@ public final class S3Origin implements Origin {
   private final S3Calls calls;
   private final S3Identities identities;
   private final OriginCounters counters;
-  private final ScheduledThreadPoolExecutor alarms;
+  private final S3Body.Alarms alarms;
+  private final SortedListings listings;
   // Something was found there once: a 404 without a code is then about the key.
   private volatile boolean isBucketKnown;
 
@@ -68,10 +68,11 @@ public final class S3Origin implements Origin {
             settings.limits().maxWaiting(),
             counters);
     this.calls = new S3Calls(limiter, settings.limits(), counters, retries);
-    this.alarms =
-        new ScheduledThreadPoolExecutor(
-            1, Thread.ofPlatform().daemon().name("origin-alarms-" + bucket).factory());
-    alarms.setRemoveOnCancelPolicy(true);
+    this.alarms = new S3Body.Alarms(bucket, settings.limits());
+    this.listings =
+        new SortedListings(
+            settings.endpoint().isUnordered() || S3Listing.isDirectoryBucket(bucket),
+            SortedListings.WINDOW_NAMES);
   }
 
   @Override
@@ -84,12 +85,7 @@ public final class S3Origin implements Origin {
         throw new OriginException(Kind.BROKEN, what + ": the answer has no Content-Length");
       }
       isBucketKnown = true;
-      return identities.metadata(
-          head.versionId(),
-          S3Identities.quoted(head.eTag()),
-          size,
-          head.lastModified(),
-          head.contentType());
+      return identities.metadata(head.sdkHttpResponse(), size);
     } catch (OriginException e) {
       if (e.kind() == Kind.NOT_FOUND && !isBucketKnown) {
         requireBucket(deadlineNanos);
@@ -125,7 +121,9 @@ public final class S3Origin implements Origin {
     for (int attempt = 1; ; attempt++) {
       var call = get(what, request, false, deadlineNanos);
       if (call.answer().stream() != null) {
-        return body(what, call, deadlineNanos, response -> check(what).first(response, maxBytes));
+        Body body =
+            body(what, call, deadlineNanos, response -> check(what).first(response, maxBytes));
+        return confirmed(body, key, body.metadata().identity(), deadlineNanos);
       }
       call.succeeded();
       // Nothing to read in a range from 0: the object is empty. The answer has no identity.
@@ -153,14 +151,33 @@ public final class S3Origin implements Origin {
     switch (identity.kind()) {
       case VERSION_ID -> request.versionId(identity.value());
       case ETAG -> request.ifMatch(identity.value());
+      case WEAK -> {} // If-Match takes no weak ETag; the answer is compared instead.
       case FILE -> throw new IllegalArgumentException(identity + " is not of a bucket");
     }
     var call = get(what, request.build(), true, deadlineNanos);
-    return body(
-        what,
-        call,
-        deadlineNanos,
-        response -> check(what).pinned(response, identity, size, offset, length));
+    HeadersCheck pinned = response -> check(what).pinned(response, identity, size, offset, length);
+    return confirmed(body(what, call, deadlineNanos, pinned), key, identity, deadlineNanos);
+  }
+
+  private Body confirmed(Body body, String key, @Nullable Identity identity, long deadlineNanos) {
+    if (identity == null || identity.kind() != Identity.Kind.WEAK || body.length() == 0) {
+      return body;
+    }
+    return new ConfirmedBody(body, () -> requireUnchanged(key, identity, deadlineNanos));
+  }
+
+  private void requireUnchanged(String key, Identity identity, long deadlineNanos)
+      throws OriginException {
+    String what = "HEAD " + address(key) + " after its last byte";
+    Callable<HeadObjectResponse> send =
+        () -> s3.headObject(h -> h.bucket(bucket).key(prefix + key));
+    var call = calls.ask(new S3Calls.Question<>(what, send, _ -> {}, true), deadlineNanos);
+    call.succeeded();
+    check(what).requireWeak(call.answer().sdkHttpResponse(), size(call.answer()), identity);
+  }
+
+  private static long size(HeadObjectResponse head) {
+    return Objects.requireNonNullElse(head.contentLength(), -1L);
   }
 
   @Override
@@ -174,9 +191,11 @@ public final class S3Origin implements Origin {
     if (maxKeys < 1) {
       throw new IllegalArgumentException("maxKeys: " + maxKeys + " is less than 1");
     }
-    ListPage page =
-        new S3Listing(bucket, prefix, listPrefix, delimiter, startAfter, maxKeys)
-            .page((what, request) -> ask(what, deadlineNanos, () -> s3.listObjectsV2(request)));
+    S3Listing.Ask ask =
+        (what, request) -> ask(what, deadlineNanos, () -> s3.listObjectsV2(request));
+    String after = startAfter == null ? "" : startAfter;
+    S3Listing listing = new S3Listing(bucket, prefix, listPrefix, delimiter, after);
+    ListPage page = listings.page(listing, maxKeys, ask, deadlineNanos);
     isBucketKnown = true;
     return page;
   }
@@ -198,7 +217,7 @@ public final class S3Origin implements Origin {
     String versionId = identity.kind() == Identity.Kind.VERSION_ID ? identity.value() : null;
     var request = HeadObjectRequest.builder().versionId(versionId);
     HeadObjectResponse head = head(key, request.checksumMode(ChecksumMode.ENABLED), deadlineNanos);
-    return identity.equals(identities.of(head.versionId(), S3Identities.quoted(head.eTag())))
+    return identity.equals(identities.metadata(head.sdkHttpResponse(), size(head)).identity())
         ? ofWhole(head)
         : null;
   }
@@ -237,7 +256,7 @@ public final class S3Origin implements Origin {
 
   @Override
   public void close() {
-    alarms.shutdownNow();
+    alarms.close();
     connection.close();
   }
 

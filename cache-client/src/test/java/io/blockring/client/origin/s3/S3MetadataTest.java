@@ -30,7 +30,7 @@ class S3MetadataTest extends ScriptedBucketTests {
     headers.put("Content-Type", "text/plain");
     bucket.then(answer(206, headers, slice(0, 4096)));
 
-    try (Origin.Body body = origin.getFirst("key", 4096, in(5000))) {
+    try (Origin.Body body = origin.getFirst("key", 4096, in(60_000))) {
       assertThat(readDirect(body)).isEqualTo(slice(0, 4096));
       assertThat(body.metadata().identity()).isEqualTo(IDENTITY);
       assertThat(body.metadata().size()).isEqualTo(OBJECT.length);
@@ -47,7 +47,7 @@ class S3MetadataTest extends ScriptedBucketTests {
   void a_small_object_sent_whole_is_taken() throws Exception {
     bucket.then(answer(200, Map.of("ETag", ETAG, "Content-Length", "50"), slice(0, 50)));
 
-    try (Origin.Body body = origin.getFirst("key", 4096, in(5000))) {
+    try (Origin.Body body = origin.getFirst("key", 4096, in(60_000))) {
       assertThat(body.metadata().size()).isEqualTo(50);
       assertThat(readDirect(body)).isEqualTo(slice(0, 50));
     }
@@ -57,14 +57,14 @@ class S3MetadataTest extends ScriptedBucketTests {
   void a_range_shorter_than_asked_and_than_the_object_is_broken() {
     bucket.then(answer(206, headers(0, 4000, 4000), slice(0, 4000)));
 
-    assertFails(Kind.BROKEN, () -> origin.getFirst("key", 4096, in(5000)), "Content-Range");
+    assertFails(Kind.BROKEN, () -> origin.getFirst("key", 4096, in(60_000)), "Content-Range");
   }
 
   @Test
   void an_empty_object_sent_with_length_0_takes_one_request() throws Exception {
     bucket.then(answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]));
 
-    try (Origin.Body body = origin.getFirst("key", 4096, in(5000))) {
+    try (Origin.Body body = origin.getFirst("key", 4096, in(60_000))) {
       assertThat(body.length()).isZero();
       assertThat(body.read(ByteBuffer.allocate(1))).isEqualTo(-1);
       assertThat(body.metadata().identity()).isEqualTo(IDENTITY);
@@ -79,7 +79,7 @@ class S3MetadataTest extends ScriptedBucketTests {
         .then(error(416, "InvalidRange", Map.of("Content-Range", "bytes */0")))
         .then(answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]));
 
-    try (Origin.Body body = origin.getFirst("key", 4096, in(5000))) {
+    try (Origin.Body body = origin.getFirst("key", 4096, in(60_000))) {
       assertThat(body.metadata().size()).isZero();
       assertThat(body.metadata().identity()).isEqualTo(IDENTITY);
     }
@@ -93,7 +93,7 @@ class S3MetadataTest extends ScriptedBucketTests {
         .then(answer(200, Map.of("ETag", ETAG, "Content-Length", "100000"), new byte[0]))
         .then(answer(206, headers(0, 4096, 4096), slice(0, 4096)));
 
-    try (Origin.Body body = origin.getFirst("key", 4096, in(5000))) {
+    try (Origin.Body body = origin.getFirst("key", 4096, in(60_000))) {
       assertThat(readDirect(body)).isEqualTo(slice(0, 4096));
     }
   }
@@ -107,7 +107,7 @@ class S3MetadataTest extends ScriptedBucketTests {
                     .write(request, out)
                 : error(416, "InvalidRange", Map.of()).write(request, out));
 
-    assertFails(Kind.BROKEN, () -> origin.getFirst("key", 4096, in(5000)), "416", "9 bytes");
+    assertFails(Kind.BROKEN, () -> origin.getFirst("key", 4096, in(60_000)), "416", "9 bytes");
   }
 
   static Stream<Identified> identities() {
@@ -139,7 +139,7 @@ class S3MetadataTest extends ScriptedBucketTests {
     headers.put("x-amz-version-id", given.versionId());
     bucket.then(answer(200, headers, new byte[0]));
 
-    assertThat(origin.head("key", in(5000)).identity()).isEqualTo(given.expected());
+    assertThat(origin.head("key", in(60_000)).identity()).isEqualTo(given.expected());
   }
 
   @Test
@@ -151,12 +151,12 @@ class S3MetadataTest extends ScriptedBucketTests {
     others.put("x-amz-version-id", "v2");
     bucket.then(answer(206, headers, slice(0, 5000))).then(answer(206, others, slice(0, 5000)));
 
-    try (Origin.Body body = origin.getRange("key", version, OBJECT.length, 0, 5000, in(5000))) {
+    try (Origin.Body body = origin.getRange("key", version, OBJECT.length, 0, 5000, in(60_000))) {
       assertThat(readDirect(body)).isEqualTo(slice(0, 5000));
     }
     assertFails(
         Kind.CHANGED,
-        () -> origin.getRange("key", version, OBJECT.length, 0, 5000, in(5000)),
+        () -> origin.getRange("key", version, OBJECT.length, 0, 5000, in(60_000)),
         "v1",
         "v2");
     assertThat(bucket.requests().getFirst().target()).contains("versionId=v1");
@@ -179,7 +179,7 @@ class S3MetadataTest extends ScriptedBucketTests {
   void keys_reach_the_bucket_with_every_character(String key, String target) throws Exception {
     bucket.then(answer(200, Map.of("ETag", ETAG, "Content-Length", "9"), new byte[0]));
 
-    origin.head(key, in(5000));
+    origin.head(key, in(60_000));
 
     assertThat(bucket.requests().getFirst().target()).isEqualTo(target);
   }

@@ -261,18 +261,16 @@ class S3OriginIT {
   }
 
   @Test
-  void a_server_with_another_order_is_broken_instead_of_losing_names() throws Exception {
+  void a_server_with_another_order_is_listed_in_key_order() throws Exception {
     // This one sorts by UTF-16: a surrogate pair comes before U+FFFD.
     put("disorder/\uFFFD", new byte[1]);
     put("disorder/😀", new byte[1]);
     try (Origin disorder = Origins.open(at("s3://bucket/disorder"), counters)) {
-      assertFails(
-          Kind.BROKEN, () -> disorder.list("", "", null, 100, in(10_000)), "not in key order");
       ListPage first = disorder.list("", "", null, 1, in(10_000));
-      assertFails(
-          Kind.BROKEN,
-          () -> disorder.list("", "", first.nextStartAfter(), 1, in(10_000)),
-          "not in key order");
+      ListPage second = disorder.list("", "", first.nextStartAfter(), 1, in(10_000));
+      assertThat(first.entries()).extracting(ListPage.Entry::name).containsExactly("\uFFFD");
+      assertThat(second.entries()).extracting(ListPage.Entry::name).containsExactly("😀");
+      assertThat(second.isLast()).isTrue();
     }
   }
 

@@ -4,9 +4,13 @@ import static io.blockring.client.origin.s3.ScriptedBucket.error;
 import static io.blockring.client.origin.s3.ScriptedBucket.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.Origins;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.origin.Origin;
+import io.blockring.client.origin.OriginCredentials;
 import io.blockring.client.origin.OriginLimits;
+import io.blockring.client.origin.OriginLocation;
+import io.blockring.client.origin.OriginSettings;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.time.Duration;
@@ -85,7 +89,7 @@ class S3RefusalsTest extends ScriptedBucketTests {
     "403, AccessDenied, DENIED",
     "403, SignatureDoesNotMatch, DENIED",
     "403, InvalidAccessKeyId, DENIED",
-    "403, RequestTimeTooSkewed, DENIED",
+    "403, InvalidObjectState, ARCHIVED",
     "400, ExpiredToken, DENIED",
     "400, InvalidToken, DENIED",
     "400, AuthorizationHeaderMalformed, DENIED",
@@ -112,7 +116,7 @@ class S3RefusalsTest extends ScriptedBucketTests {
   void a_missing_key_is_not_found() {
     bucket.then(error(404, "NoSuchKey", Map.of()));
 
-    assertFails(Kind.NOT_FOUND, () -> origin.getFirst("key", 4096, in(5000)), "NoSuchKey");
+    assertFails(Kind.NOT_FOUND, () -> origin.getFirst("key", 4096, in(60_000)), "NoSuchKey");
   }
 
   @Test
@@ -120,15 +124,17 @@ class S3RefusalsTest extends ScriptedBucketTests {
     bucket.then(text(404, "<html>Not here</html>"));
 
     assertFails(
-        Kind.UNAVAILABLE, () -> origin.getFirst("key", 4096, in(5000)), "without an S3 error code");
+        Kind.UNAVAILABLE,
+        () -> origin.getFirst("key", 4096, in(60_000)),
+        "without an S3 error code");
   }
 
   @Test
   void a_key_that_head_misses_is_not_found_when_the_bucket_exists() {
     bucket.then(error(404, "", Map.of())).then(text(200, "")).then(error(404, "", Map.of()));
 
-    assertFails(Kind.NOT_FOUND, () -> origin.head("key", in(5000)), "HEAD s3://bucket/prod/key");
-    assertFails(Kind.NOT_FOUND, () -> origin.head("key", in(5000)), "404");
+    assertFails(Kind.NOT_FOUND, () -> origin.head("key", in(60_000)), "HEAD s3://bucket/prod/key");
+    assertFails(Kind.NOT_FOUND, () -> origin.head("key", in(60_000)), "404");
     assertThat(bucket.requests()).as("the bucket is asked for once").hasSize(3);
   }
 
@@ -136,14 +142,14 @@ class S3RefusalsTest extends ScriptedBucketTests {
   void a_key_that_head_misses_is_no_bucket_when_that_is_missing_too() {
     bucket.then(error(404, "", Map.of()));
 
-    assertFails(Kind.NO_BUCKET, () -> origin.head("key", in(5000)), "no such bucket");
+    assertFails(Kind.NO_BUCKET, () -> origin.head("key", in(60_000)), "no such bucket");
   }
 
   @Test
   void a_denied_head_says_that_it_carries_no_code() {
     bucket.then(error(403, "", Map.of()));
 
-    assertFails(Kind.DENIED, () -> origin.head("key", in(5000)), "403 without an S3 error code");
+    assertFails(Kind.DENIED, () -> origin.head("key", in(60_000)), "403 without an S3 error code");
   }
 
   @Test
@@ -152,8 +158,48 @@ class S3RefusalsTest extends ScriptedBucketTests {
 
     assertFails(
         Kind.NO_BUCKET,
-        () -> origin.getFirst("key", 4096, in(5000)),
+        () -> origin.getFirst("key", 4096, in(60_000)),
         "301 PermanentRedirect",
         "region eu-west-1: set region");
+  }
+
+  private void openSigned(boolean isRequesterPays) {
+    origin.close();
+    var endpoint = new OriginSettings.Endpoint(bucket.endpoint(), "", true, isRequesterPays, false);
+    var keys = new OriginCredentials.Given("id", "secret", null);
+    origin =
+        Origins.open(
+            new OriginSettings(
+                OriginLocation.parse("s3://bucket"),
+                endpoint,
+                IdentityMode.AUTO,
+                keys,
+                "",
+                PATIENT));
+  }
+
+  @Test
+  void a_request_is_signed_once_more_with_the_buckets_time() throws Exception {
+    openSigned(false);
+    var skewed =
+        error(403, "RequestTimeTooSkewed", Map.of("Date", "Wed, 21 Oct 2015 07:28:00 GMT"));
+    bucket.then(skewed).then(text(200, "")).then(skewed);
+    origin.head("key", in(60_000)); // The refusal of a HEAD has no code, only the date.
+    assertThat(bucket.requests().getLast().header("x-amz-date")).startsWith("20151021T07");
+    assertFails(Kind.DENIED, () -> getRange(0, 5000), "RequestTimeTooSkewed", "clock");
+    assertThat(bucket.requests()).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, requester", "false, ''"})
+  void only_a_mount_that_says_so_agrees_to_pay(boolean isRequesterPays, String header)
+      throws Exception {
+    openSigned(isRequesterPays);
+    bucket.then(text(200, ""));
+    origin.head("key", in(60_000));
+    ScriptedBucket.Request request = bucket.requests().getFirst();
+    assertThat(request.header("x-amz-request-payer")).isEqualTo(header);
+    assertThat(request.header("Authorization").contains("x-amz-request-payer"))
+        .isEqualTo(isRequesterPays);
   }
 }

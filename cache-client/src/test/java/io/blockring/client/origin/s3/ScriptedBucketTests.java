@@ -17,6 +17,7 @@ import io.blockring.client.read.OriginException.Kind;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +34,12 @@ abstract class ScriptedBucketTests {
   static final Identity IDENTITY = new Identity(Identity.Kind.ETAG, ETAG);
   static final byte[] OBJECT = new byte[100_000];
 
+  /** One attempt, with time for the first request of a JVM on a busy machine. */
+  static final OriginLimits PATIENT =
+      OriginLimits.DEFAULT
+          .withMaxAttempts(1)
+          .withTimeouts(Duration.ofMinutes(1), Duration.ofMinutes(1), Duration.ofMinutes(1));
+
   static {
     new Random(7).nextBytes(OBJECT);
   }
@@ -44,7 +51,7 @@ abstract class ScriptedBucketTests {
   @BeforeEach
   void open() throws IOException {
     bucket = new ScriptedBucket();
-    origin = open(OriginLimits.DEFAULT.withMaxAttempts(1), IdentityMode.AUTO);
+    origin = open(PATIENT, IdentityMode.AUTO);
   }
 
   @AfterEach

@@ -80,12 +80,14 @@ final class ObjectStream implements ByteSink {
     ByteRange.Part part = bytes.part();
     long start = part == null ? 0 : part.offset();
     long end = part == null ? object.size() : start + part.length();
+    // Without an identity, a second read could bring the bytes of another version.
+    boolean isResumable = object.version() != null;
     while (start + committed < end) {
       long before = committed;
       long offset = start + before;
       long deadlineNanos = System.nanoTime() + AdminLimits.MAX_STALL.toNanos();
       ReadScope scope = new ReadScope(call.traceId(), TrafficClass.READ, deadlineNanos);
-      long length = Math.min(WINDOW_BYTES, end - offset);
+      long length = isResumable ? Math.min(WINDOW_BYTES, end - offset) : end - offset;
       try {
         bytes.namespace().read(object, offset, length, this, scope);
         if (committed != before + length) {
@@ -93,7 +95,7 @@ final class ObjectStream implements ByteSink {
               "a read of " + length + " bytes ended well after " + (committed - before));
         }
       } catch (ReadException e) {
-        if (!e.isResumable(scope, committed - before)) {
+        if (!isResumable || !e.isResumable(scope, committed - before)) {
           throw e;
         }
       }

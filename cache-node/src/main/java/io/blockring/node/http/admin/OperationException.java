@@ -25,6 +25,7 @@ public final class OperationException extends Exception {
     UNAUTHORIZED(401),
     FORBIDDEN(403),
     DENIED(403),
+    ARCHIVED(403),
     NOT_FOUND(404),
     METHOD_NOT_ALLOWED(405),
     CONFLICT(409),

@@ -86,7 +86,8 @@ final class ListObjects {
     if (!entry.etag().isEmpty()) {
       xml.element("ETag", entry.etag());
     }
-    xml.element("Size", entry.size()).element("StorageClass", "STANDARD").close();
+    String storageClass = entry.storageClass().isEmpty() ? "STANDARD" : entry.storageClass();
+    xml.element("Size", entry.size()).element("StorageClass", storageClass).close();
   }
 
   private void name(String element, String name) throws S3Exception {

@@ -110,9 +110,11 @@ final class ObjectAnswers {
 
   private void send(OpenObject object, long offset, long length, S3Reply reply)
       throws ReadException, IOException {
+    // Without an identity, a second read could bring the bytes of another version.
+    boolean isResumable = object.version() != null;
     while (reply.committed() < length) {
       long before = reply.committed();
-      long wanted = Math.min(READ_WINDOW_BYTES, length - before);
+      long wanted = isResumable ? Math.min(READ_WINDOW_BYTES, length - before) : length;
       ReadScope scope = newScope(reply);
       try {
         namespace.read(object, offset + before, wanted, reply, scope);
@@ -121,7 +123,7 @@ final class ObjectAnswers {
               "a read of " + wanted + " bytes ended well after " + (reply.committed() - before));
         }
       } catch (ReadException e) {
-        if (!e.isResumable(scope, reply.committed() - before)) {
+        if (!isResumable || !e.isResumable(scope, reply.committed() - before)) {
           throw e;
         }
       }

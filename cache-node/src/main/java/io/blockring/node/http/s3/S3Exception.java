@@ -41,6 +41,7 @@ final class S3Exception extends Exception {
                   .detail("BucketName", request.bucket())
               : new S3Exception(S3Code.NO_SUCH_KEY, message).detail("Key", request.key());
       case DENIED -> new S3Exception(S3Code.ACCESS_DENIED, message);
+      case ARCHIVED -> new S3Exception(S3Code.INVALID_OBJECT_STATE, message);
       case THROTTLED, BUSY -> new S3Exception(S3Code.SLOW_DOWN, message).retryAfter(e.retryAfter());
       case CHANGED, UNAVAILABLE ->
           new S3Exception(S3Code.SERVICE_UNAVAILABLE, message).retryAfter(e.retryAfter());

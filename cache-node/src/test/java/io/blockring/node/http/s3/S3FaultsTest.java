@@ -71,6 +71,7 @@ class S3FaultsTest {
   void each_kind_of_failed_read_has_its_code() throws IOException {
     namespace.put("models", "k", 10);
     assertAnswered(Kind.DENIED, Duration.ZERO, 403, "AccessDenied", "");
+    assertAnswered(Kind.ARCHIVED, Duration.ZERO, 403, "InvalidObjectState", "");
     assertAnswered(Kind.THROTTLED, Duration.ofMillis(2_100), 503, "SlowDown", "3");
     assertAnswered(Kind.BUSY, Duration.ZERO, 503, "SlowDown", "1");
     assertAnswered(Kind.UNAVAILABLE, Duration.ZERO, 503, "ServiceUnavailable", "1");

@@ -1,0 +1,67 @@
+package io.blockring.node.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.namespace.MountId;
+import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.origin.IdentityMode;
+import io.blockring.client.origin.Origin;
+import io.blockring.client.origin.OriginCounters;
+import io.blockring.client.origin.OriginLimits;
+import io.blockring.client.origin.file.FileOrigin;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierCounts;
+import io.blockring.client.read.TierName;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Objects without an identity. */
+class ReadThroughTest {
+  private static final Namespace.Mount MOUNT =
+      new Namespace.Mount("m", MountId.of("file:///m", "", 4096, "none"), 4096);
+
+  @Test
+  void counts_as_a_miss_and_never_answers_from_another_version(@TempDir Path folder)
+      throws Exception {
+    Path file = Files.writeString(folder.resolve("key"), "first");
+    ReadCounters counters = new ReadCounters(_ -> _ -> {});
+    ReadScope scope = ReadScope.forReader(60_000);
+    try (Origin origin =
+        new FileOrigin(folder, IdentityMode.NONE, OriginLimits.DEFAULT, new OriginCounters())) {
+      MountTable.Bound bound = MountTable.bind(MOUNT, origin, Duration.ZERO);
+      ObjectName name = new ObjectName(MOUNT.id(), "key");
+      OpenObject object = OpenObject.of(MOUNT, name, origin.head("key", scope.deadlineNanos()));
+      ByteBuffer bytes = ByteBuffer.allocate(4);
+      Callable<TierName> read =
+          () ->
+              NodeNamespace.readThrough(
+                  bound, object, 1, 4, new Sink(bytes.clear()), scope, counters);
+      read.call();
+      assertThat(bytes.array()).asString().isEqualTo("irst");
+      assertThat(counters.originBytesForReaders(new TierCounts())).isEqualTo(4);
+
+      Files.setLastModifiedTime(Files.writeString(file, "other"), FileTime.fromMillis(1_000));
+      assertThatThrownBy(read::call).hasMessageContaining("has changed");
+    }
+  }
+
+  private record Sink(ByteBuffer bytes) implements ByteSink {
+    @Override
+    public ByteBuffer claim(int maxBytes) {
+      return bytes;
+    }
+
+    @Override
+    public void commit(int count, TierName tier) {}
+  }
+}
