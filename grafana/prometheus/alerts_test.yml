@@ -88,8 +88,8 @@ tests:
         values: '0+1x200'
       - series: 'blockring_warmups_total{cluster="c",instance="n1",outcome="complete"}'
         values: '0+1x200'
-      - series: 'blockring_warmups_total{cluster="c",instance="n1",outcome="incomplete"}'
-        values: '1x200'
+      - series: 'blockring_warm_sets_incomplete{cluster="c",instance="n1"}'
+        values: '0x100 1x2 0x97'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 125m
@@ -429,7 +429,7 @@ tests:
   - name: BlockringWarmupNotDone
     interval: 1m
     input_series:
-      - series: 'blockring_warmups_total{cluster="c",instance="n1",outcome="incomplete"}'
+      - series: 'blockring_warm_sets_incomplete{cluster="c",instance="n1"}'
         values: '0x100 1x99'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

@@ -280,11 +280,12 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringgarbagecollection
       - alert: BlockringWarmupNotDone
         expr: >-
-          sum by (cluster, instance) (increase(blockring_warmups_total{outcome=~"incomplete|does-not-fit"}[1h])) > 0
+          max by (cluster) (blockring_warm_sets_incomplete) > 0
+        for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'A warm-up on {{ $labels.instance }} ended without having everything'
+          summary: '{{ $value }} kept warm sets of {{ $labels.cluster }} are not complete'
           description: 'Something could not be brought in, or does not fit.'
           runbook_url: docs/operate/runbook.md#blockringwarmupnotdone
       - alert: BlockringMirrorBehind

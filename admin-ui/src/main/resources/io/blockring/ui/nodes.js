@@ -106,7 +106,7 @@ function row(first, getAll) {
       text(pinned, now.weightIsPinned ? 'pinned' : '');
       text(owned, share(now.ownedPercent));
       const figures = now.figures;
-      if (figures) fill.update(filled(figures), bytes(figures.storeBytes) + ' of ' + bytes(figures.storeBudgetBytes));
+      if (figures) fill.update(filled(figures), bytes(figures.storeUsedBytes) + ' of ' + bytes(figures.storeCapacityBytes));
       else fill.update(0, 'no answer');
       text(deliveredBytes, bytes(figures?.deliveredBytes));
       text(fetchedBytes, bytes(figures?.originBytesForReaders));

@@ -66,7 +66,7 @@ function fillRow(node) {
     update(now) {
       const figures = now.figures;
       if (!figures) bar.update(0, 'no answer');
-      else bar.update(filled(figures), bytes(figures.storeBytes) + ' of ' + bytes(figures.storeBudgetBytes));
+      else bar.update(filled(figures), bytes(figures.storeUsedBytes) + ' of ' + bytes(figures.storeCapacityBytes));
     },
   };
 }
@@ -147,7 +147,7 @@ export function overview() {
     read.update(rate(latest.length ? total(latest, delivered) / (latest.length * step) : 0), bytes(total(shown, delivered)) + ' ' + inTime);
     const spared = total(shown, delivered) - total(shown, point => point.originBytesForReaders);
     saved.update(bytes(Math.max(0, spared)), inTime + ' · since start ' + bytes(Math.max(0, cluster.deliveredBytes - cluster.originBytesForReaders)));
-    fill.update(bytes(cluster.storeBytes), 'of ' + bytes(cluster.storeBudgetBytes) + ' · ' + count(cluster.storeBlocks) + ' blocks');
+    fill.update(bytes(cluster.storeUsedBytes), 'of ' + bytes(cluster.storeCapacityBytes) + ' · ' + bytes(Math.max(0, cluster.storeCapacityBytes - cluster.storeUsedBytes)) + ' left');
     fillBar.update(filled(cluster), percent(filled(cluster)));
     nodes.update(status.aliveNodes + ' of ' + status.nodes, 'alive · ring epoch ' + status.ringEpoch);
     const silent = status.unanswered;

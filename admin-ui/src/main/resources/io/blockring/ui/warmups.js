@@ -6,7 +6,7 @@ import { post } from './api.js';
 import { ask, toast } from './dialog.js';
 
 const RUNNING = new Set(['waiting', 'paused', 'listing', 'fetching', 'checking']);
-const TONES = { complete: 'ok', fits: 'ok', verified: 'ok', no_checksum: 'warn', different: 'bad', incomplete: 'bad', does_not_fit: 'bad', cancelled: 'none' };
+const TONES = { complete: 'ok', fits: 'ok', verified: 'ok', no_checksum: 'warn', partial: 'warn', not_found: 'bad', different: 'bad', incomplete: 'bad', does_not_fit: 'bad', cancelled: 'none' };
 
 export const isRunning = warmup => RUNNING.has(warmup.state);
 
@@ -55,9 +55,10 @@ export function card(first) {
       if (now.state === 'waiting') parts.push('queued');
       else if (now.state === 'paused') parts.push('until somebody resumes it');
       else if (now.state === 'checking') parts.push('asking the owners whether they have it');
-      else if (isRunning(now)) parts.push(rate(perSecond), perSecond ? duration(1000 * (total - resident) / perSecond) + ' left' : 'time left unknown');
+      else if (isRunning(now)) parts.push(rate(perSecond), now.etaMillis !== null ? duration(now.etaMillis) + ' left' : 'time left unknown');
       else parts.push('took ' + duration(now.elapsedMillis));
-      text(facts, parts.join(' · '));
+      if (now.checkedEpochMillis) parts.push('checked ' + ago(now.checkedEpochMillis));
+      text(facts, now.state === 'not_found' ? 'Nothing is at or below these paths.' : parts.join(' · '));
       stop.hidden = !isRunning(now);
       more.hidden = now.failures === 0;
       text(more.firstElementChild, count(now.failures) + (now.failures === 1 ? ' failure' : ' failures'));

@@ -60,7 +60,6 @@ import io.blockring.node.operate.OwnProblems;
 import io.blockring.node.operate.OwnerCalls;
 import io.blockring.node.operate.RingApi;
 import io.blockring.node.operate.StatusApi;
-import io.blockring.node.operate.StoreRoom;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.operate.Warmups;
@@ -84,7 +83,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadFactory;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -394,14 +392,12 @@ final class NodeParts implements AutoCloseable {
             filling.peers.health(),
             live::problems);
     cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
-    LongSupplier pinned = () -> base.store.statistics().pinnedBytes();
     Gatherer gatherer = Gatherer.of(cluster, base.control);
     OwnerCalls owners =
         new OwnerCalls(
             cluster,
             base.control,
             reading.namespace,
-            new StoreRoom(cluster, reading.namespace, gatherer, base.store),
             new ChecksumComparison(reading.namespace, mounted.table));
     StoredWarmSets warmSets = new StoredWarmSets(cluster, base.clusterState);
     Warmups warmups = closing(new Warmups(cluster, base.control, warmSets, owners));
@@ -425,7 +421,7 @@ final class NodeParts implements AutoCloseable {
     return new Operating(
         mirrors,
         live,
-        new OwnFigures(history, problems, reading.handoff::progress, pinned, warmups::runningHere),
+        new OwnFigures(history, problems, reading.handoff::progress, warmups::runningHere),
         owners,
         warmups,
         imports,

@@ -52,7 +52,8 @@ class CommandsTest {
               nodes        2 of 3 alive
               ring         epoch 7, 5f0c2a91d37be644
               answered by  gpu-01, version 0.1.0, up 1 d 2 h
-              store        200.0 GiB of 2.0 TiB, 51200 blocks
+              store        200.0 GiB of 2.0 TiB used, 1.8 TiB left, 51200 blocks
+              of that      0 B pinned, 0 B local copies
               hit rate     93.75 % of 7.5 GiB delivered
               without      gpu-03
             degraded: gpu-03: unseen for 42 s; its blocks are read from the next owners (node_away)
@@ -181,7 +182,7 @@ class CommandsTest {
     assertThat(cli.run("node", "undrain", "gpu-01").out())
         .isEqualTo("gpu-01 is not drained any more\n");
     cli.run("node", "drain", "gpu-01", "--dry-run");
-    assertThat(lastRequest()).isEqualTo("GET /api/v1/ring/plan?weight=gpu-01%3D0");
+    assertThat(lastRequest()).isEqualTo("GET /api/v1/ring/plan?drain=gpu-01");
   }
 
   @Test
@@ -204,7 +205,7 @@ class CommandsTest {
     cli.run("node", "weight", "gpu-01", "0", "--dry-run");
     assertThat(lastRequest()).isEqualTo("GET /api/v1/ring/plan?weight=gpu-01%3D0");
     cli.run("node", "remove", "gpu-03", "--dry-run");
-    assertThat(lastRequest()).isEqualTo("GET /api/v1/ring/plan?remove=gpu-03");
+    assertThat(lastRequest()).isEqualTo("GET /api/v1/ring/plan?remove-now=gpu-03");
   }
 
   @Test
@@ -416,6 +417,14 @@ class CommandsTest {
   }
 
   @Test
+  void a_typo_in_a_path_is_not_found() {
+    Cli.Run run = waitFrom(node.example("GET /api/v1/warmups/w-1"), "not_found");
+    assertThat(run.code()).isEqualTo(66);
+    assertThat(run.out()).isEmpty();
+    assertThat(run.err()).contains("/models/sd/vae.safetensors: ");
+  }
+
+  @Test
   void who_waits_is_not_told_the_end_by_a_node_that_restarts() {
     String running = node.example("GET /api/v1/warmups/w-1");
     node.script(
@@ -531,7 +540,9 @@ class CommandsTest {
     String one = node.example("GET /api/v1/warmups/w-1");
     node.script("GET /api/v1/warmups", Reply.json("{\"warmups\":[" + one + "]}"));
     node.script("GET /api/v1/warmups/w-1/history", Reply.json("{\"runs\":[" + one + "]}"));
-    assertThat(cli.run("warmup", "list").out()).contains("w-1   gpu-01  fetching");
+    assertThat(cli.run("warmup", "list").out())
+        .contains("CHECKED")
+        .containsPattern("w-1   gpu-01  fetching .* ago");
     assertThat(cli.run("warmup", "show", "w-1").out()).contains("vae.safetensors: the bucket");
     for (String action : List.of("pause", "resume", "cancel")) {
       node.script("POST /api/v1/warmups/w-1/" + action, Reply.json(one));

@@ -297,7 +297,7 @@ class DashboardsIT {
     }
     assertThat(early).as("alerts that fire without a cause").isEmpty();
 
-    cachectl(stage, null, "warmup", "--wait", "/models/not-there");
+    cachectl(stage, null, "warmup", "--wait", "--keep", "/models/not-there");
     try (S3Reads dead = new S3Reads("of nothing", DEAD, stage.node(1).s3Endpoint())) {
       dead.read(file, 0, 1);
       assertThat(dead.findings().errors()).as("reads of a bucket that is not there").hasSize(1);

@@ -1,10 +1,12 @@
 package io.blockring.warmup;
 
+import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * threads; nothing blocks for long.
  */
 public interface WarmSetRecords {
+  /** Of each set. */
+  int MOST_RUNS = 5;
 
   /**
    * A set and its runs.
@@ -30,6 +34,27 @@ public interface WarmSetRecords {
       return isOfThis && state.getRunsCount() > 0 ? state.getRuns(0) : null;
     }
 
+    /** The newest facts: the last run that could list the set, corrected by the checks since. */
+    public @Nullable Warmup found() {
+      return last() != null && state.hasFound() ? state.getFound() : null;
+    }
+
+    /** Whether {@link #found} claims something that can become untrue, and so is checked again. */
+    public boolean isChecked() {
+      Warmup found = found();
+      WarmSet set = record.getSet();
+      if (found == null) {
+        return false;
+      }
+      return switch (found.getState()) {
+        case COMPLETE, PARTIAL -> true;
+        case VERIFIED -> found.getBytes().getResident() == found.getBytes().getTotal();
+        case INCOMPLETE -> !set.getDryRun() && !set.getVerify();
+        case DOES_NOT_FIT, NOT_FOUND -> WarmSets.isLasting(set);
+        default -> false;
+      };
+    }
+
     /**
      * Whether the last run says nothing about now, and will be repeated: blocks have other owners.
      */
@@ -39,7 +64,8 @@ public interface WarmSetRecords {
         return false;
       }
       boolean isBroken =
-          last.getState() == Warmup.State.INCOMPLETE
+          (last.getState() == Warmup.State.INCOMPLETE
+                  || (last.getState() == Warmup.State.DOES_NOT_FIT && last.getSpareBytes() >= 0))
               && nowEpochMillis - endedEpochMillis(last) < REPEATED_FOR.toMillis();
       return record.getSet().getKeep() || isBroken;
     }
@@ -50,7 +76,7 @@ public interface WarmSetRecords {
     return switch (state) {
       case WAITING, PAUSED, LISTING, FETCHING, CHECKING, UNRECOGNIZED -> false;
       case COMPLETE, FITS, INCOMPLETE, DOES_NOT_FIT, CANCELLED -> true;
-      case VERIFIED, DIFFERENT, NO_CHECKSUM -> true;
+      case VERIFIED, DIFFERENT, NO_CHECKSUM, PARTIAL, NOT_FOUND -> true;
     };
   }
 
@@ -69,13 +95,69 @@ public interface WarmSetRecords {
   /** Whether no owner is away. */
   boolean isWhole();
 
+  /** The id of this member. */
+  String self();
+
+  /** Changes the state of a set; does nothing when the set was forgotten or asked for again. */
+  void edit(Entry entry, UnaryOperator<WarmSetState> change);
+
   /**
-   * Writes down that a run has begun or ended, beside those before; nothing when the set was
-   * forgotten or asked for again.
+   * Records that a run has begun or ended.
    *
    * @param owners as {@link #owners} was when the run began
    */
-  void report(Entry entry, String owners, Warmup run);
+  default void report(Entry entry, String owners, Warmup run) {
+    Warmup report = run.toBuilder().clearSet().setNode(self()).build();
+    long asked = entry.record().getAskedEpochMillis();
+    edit(
+        entry,
+        before -> {
+          WarmSetState.Builder state =
+              before.getAskedEpochMillis() == asked
+                  ? before.toBuilder()
+                  : WarmSetState.newBuilder();
+          state.setAskedEpochMillis(asked).setOwners(owners).clearRuns().addRuns(report);
+          before.getRunsList().stream()
+              // A run's new report replaces its earlier one.
+              .filter(one -> one.getStartedEpochMillis() != report.getStartedEpochMillis())
+              .limit(MOST_RUNS - 1)
+              .forEach(one -> state.addRuns(one.toBuilder().clearFirstFailures()));
+          if (isEnd(report.getState()) && report.getIsListed()) {
+            state.setFound(report).setFoundOwners(owners);
+          }
+          return state.build();
+        });
+  }
+
+  /** Records what a check has found. A check is a dry run, and no part of the set's history. */
+  default void reportCheck(Entry entry, String owners, Warmup check) {
+    edit(
+        entry,
+        before ->
+            before.toBuilder()
+                .setFound(corrected(before.getFound(), check))
+                .setFoundOwners(owners)
+                .build());
+  }
+
+  private static Warmup corrected(Warmup before, Warmup check) {
+    Warmup.Builder now =
+        before.toBuilder()
+            .setObjects(check.getObjects().toBuilder().setFetched(before.getObjects().getFetched()))
+            .setBytes(check.getBytes().toBuilder().setFetched(before.getBytes().getFetched()))
+            .setNeededBytes(check.getNeededBytes())
+            .setSpareBytes(check.getSpareBytes())
+            .setCheckedEpochMillis(check.getCheckedEpochMillis());
+    boolean wasVerified = before.getState() == Warmup.State.VERIFIED;
+    if (check.getState() == Warmup.State.COMPLETE) {
+      now.setState(wasVerified ? Warmup.State.VERIFIED : Warmup.State.COMPLETE)
+          .clearFailures()
+          .clearFirstFailures();
+    } else if (wasVerified || before.getState() == Warmup.State.COMPLETE) {
+      now.setState(Warmup.State.PARTIAL);
+    }
+    return now.build();
+  }
 
   /** The set is over, and nothing is pinned for it any more. A set that was put since stays. */
   void forget(Entry entry);

@@ -15,6 +15,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
@@ -50,9 +52,16 @@ public final class WarmSetRunner implements AutoCloseable {
 
   private static final Comparator<Entry> ORDER =
       Comparator.comparing((Entry entry) -> WarmSets.rank(entry.record().getSet()))
-          .thenComparing(entry -> entry.record().getAskedEpochMillis());
+          .thenComparing(entry -> entry.record().getAskedEpochMillis())
+          .thenComparing(Entry::id);
 
-  private record Running(Entry entry, String owners, WarmupRun run) {}
+  /** Checks run beside the sets, and so never keep one waiting. */
+  private static final int MOST_CHECKS = 4;
+
+  /** The rest after a check is at least this many times as long as the check took. */
+  private static final int CHECK_REST = 100;
+
+  private record Running(Entry entry, String owners, WarmupRun run, boolean isCheck) {}
 
   private final WarmSetRecords records;
   private final WarmupCluster cluster;
@@ -64,6 +73,9 @@ public final class WarmSetRunner implements AutoCloseable {
 
   /** When to unpin sets again that are over, after a member or the bucket was away. */
   private final Map<String, Long> notBefore = new HashMap<>();
+
+  /** The last check of each set here, conclusive or not. */
+  private final Map<String, Warmup> checks = new HashMap<>();
 
   private String owners = "";
   private long ownersSinceEpochMillis;
@@ -136,12 +148,22 @@ public final class WarmSetRunner implements AutoCloseable {
   /** Stops what is not wanted here any more, and begins what is due. */
   void tick() {
     long now = clock.epochMillis();
+    // First: the record of a run that ends meanwhile would look like that of a dead runner.
+    Set<String> busy = runningIds();
     List<Entry> all = records.all();
     lookAround(all, now);
-    all.stream()
-        .filter(entry -> isDue(entry, now) && records.isMine(entry.id()))
-        .sorted(ORDER)
-        .forEach(this::begin);
+    for (Entry entry : all.stream().sorted(ORDER).toList()) {
+      if (!busy.contains(entry.id()) && records.isMine(entry.id())) {
+        boolean isRun = isDue(entry, now);
+        if (isRun || isCheckDue(entry, now)) {
+          begin(entry, !isRun);
+        }
+      }
+    }
+  }
+
+  private synchronized Set<String> runningIds() {
+    return Set.copyOf(running.keySet());
   }
 
   private synchronized void lookAround(List<Entry> all, long now) {
@@ -149,13 +171,17 @@ public final class WarmSetRunner implements AutoCloseable {
     all.forEach(entry -> wanted.put(entry.id(), entry.record()));
     pins.keySet().retainAll(wanted.keySet()); // Others may have forgotten some.
     notBefore.keySet().retainAll(wanted.keySet());
+    checks.keySet().retainAll(wanted.keySet());
+    String ownersNow = records.owners();
     running.forEach(
         (id, one) -> {
-          if (!one.entry().record().equals(wanted.get(id)) || !records.isMine(id)) {
+          if (!one.entry().record().equals(wanted.get(id))
+              || !records.isMine(id)
+              || (one.isCheck() && !one.owners().equals(ownersNow))) {
             one.run().cancel();
           }
         });
-    String ownersNow = records.owners();
+
     if (!ownersNow.equals(owners)) {
       owners = ownersNow;
       ownersSinceEpochMillis = now;
@@ -191,7 +217,51 @@ public final class WarmSetRunner implements AutoCloseable {
       Duration wait = isComplete && !records.isWhole() ? PATIENCE : SETTLING;
       return now - ownersSinceEpochMillis >= wait.toMillis();
     }
-    return set.getKeep() && restMillis >= (isComplete ? RECHECK : RETRY).toMillis();
+    Warmup found = Objects.requireNonNullElse(entry.found(), last);
+    if (found.getState() == State.DOES_NOT_FIT && !mayFitNow(entry.state().getRunsList(), found)) {
+      return false;
+    }
+    Duration rest = isComplete && found.getState() == State.COMPLETE ? RECHECK : RETRY;
+    return set.getKeep() && restMillis >= rest.toMillis();
+  }
+
+  /**
+   * Whether to try a set again that did not fit. A run that was promised room and found none is
+   * repeated once, because a disk may have been busy. After that a check must find more room.
+   */
+  private static boolean mayFitNow(List<Warmup> runs, Warmup found) {
+    boolean hasFailedTwice =
+        runs.stream()
+                .limit(2)
+                .filter(run -> run.getState() == State.DOES_NOT_FIT && run.getSpareBytes() >= 0)
+                .count()
+            == 2;
+    return hasFailedTwice
+        ? found.getSpareBytes() > runs.getFirst().getSpareBytes() + found.getNeededBytes() / 100
+        : found.getSpareBytes() >= 0;
+  }
+
+  /** A set is checked when its owners have changed, then after 1, 2, 4, 8 and every 10 minutes. */
+  private synchronized boolean isCheckDue(Entry entry, long now) {
+    Warmup found = entry.found();
+    if (found == null
+        || !entry.isChecked()
+        || entry.record().getGoal() != Goal.RUN
+        || WarmSets.isOver(entry.record(), now)) {
+      return false;
+    }
+    Warmup tried = checks.getOrDefault(entry.id(), Warmup.getDefaultInstance());
+    long checked = Math.max(found.getCheckedEpochMillis(), tried.getCheckedEpochMillis());
+    if (!owners.equals(entry.state().getFoundOwners())
+        || ownersSinceEpochMillis > found.getCheckedEpochMillis()) {
+      return tried.getStartedEpochMillis() < ownersSinceEpochMillis
+          ? now - ownersSinceEpochMillis >= SETTLING.toMillis()
+          : now - checked >= RETRY.toMillis();
+    }
+    long calmMillis = checked - Math.max(endedEpochMillis(found), ownersSinceEpochMillis);
+    Duration longest = found.getState() == State.DOES_NOT_FIT ? RETRY : RECHECK;
+    long restMillis = Math.clamp(calmMillis, RETRY.toMillis(), longest.toMillis());
+    return now - checked >= Math.max(restMillis, CHECK_REST * tried.getElapsedMillis());
   }
 
   private static boolean isAtTime(WarmSet set, long afterEpochMillis, long now) {
@@ -202,16 +272,23 @@ public final class WarmSetRunner implements AutoCloseable {
             <= now;
   }
 
-  private void begin(Entry entry) {
+  private void begin(Entry entry, boolean isCheck) {
     Running one;
     synchronized (this) {
-      if (isClosed || running.containsKey(entry.id()) || running.size() >= MOST_RUNNING) {
+      long alike = running.values().stream().filter(other -> other.isCheck() == isCheck).count();
+      if (isClosed || alike >= (isCheck ? MOST_CHECKS : MOST_RUNNING)) {
         return;
       }
       PinnedVersions pinned = pins.computeIfAbsent(entry.id(), _ -> new PinnedVersions());
       WarmSet set = entry.record().getSet();
-      WarmupRun run = new WarmupRun(cluster, set, pinned, pinnedBeside(entry.id()), clock);
-      one = new Running(entry, owners, run);
+      if (isCheck) {
+        set = set.toBuilder().setDryRun(true).clearVerify().build();
+        pinned = new PinnedVersions(); // A check must not unpin anything.
+      }
+      WarmupRun run =
+          new WarmupRun(
+              cluster, set, pinned, pinnedBeside(entry.id()), reservedBytes(entry), clock);
+      one = new Running(entry, owners, run, isCheck);
       running.put(entry.id(), one);
     }
     threads.execute(() -> run(one));
@@ -228,10 +305,33 @@ public final class WarmSetRunner implements AutoCloseable {
         .reduce(path -> false, Predicate::or);
   }
 
+  /**
+   * The room of the kept sets that come first. Two sets would otherwise evict each other for ever.
+   */
+  private long reservedBytes(Entry entry) {
+    WarmSet set = entry.record().getSet();
+    long bytes = 0;
+    for (Entry other : records.all()) {
+      WarmSet its = other.record().getSet();
+      Warmup found = other.found();
+      boolean isKept = its.getKeep() && !its.getPin() && other.record().getGoal() == Goal.RUN;
+      if (isKept
+          && found != null
+          && found.getState() != State.DOES_NOT_FIT
+          && ORDER.compare(other, entry) < 0
+          && !WarmSets.overlap(set, its)) {
+        bytes += found.getNeededBytes();
+      }
+    }
+    return set.getPin() ? 0 : bytes;
+  }
+
   private void run(Running one) {
     Entry entry = one.entry();
     try {
-      if (WarmSets.isOver(entry.record(), clock.epochMillis())) {
+      if (one.isCheck()) {
+        check(one);
+      } else if (WarmSets.isOver(entry.record(), clock.epochMillis())) {
         forget(one);
       } else {
         records.report(entry, one.owners(), one.run().now());
@@ -251,6 +351,17 @@ public final class WarmSetRunner implements AutoCloseable {
       }
     }
     poke();
+  }
+
+  /** An inconclusive check changes nothing: the facts before it stay, and grow older. */
+  private void check(Running one) {
+    Warmup end = one.run().run();
+    synchronized (this) {
+      checks.put(one.entry().id(), end);
+    }
+    if (one.run().isConclusive()) {
+      records.reportCheck(one.entry(), one.owners(), end);
+    }
   }
 
   private boolean isCancelled(Entry entry) {
@@ -288,6 +399,7 @@ public final class WarmSetRunner implements AutoCloseable {
   /** What runs here now. How a run ended is in the records: it may go on at another member. */
   public synchronized List<Warmup> running() {
     return running.values().stream()
+        .filter(one -> !one.isCheck())
         .map(one -> one.run().now())
         .filter(run -> !isEnd(run.getState()))
         .toList();

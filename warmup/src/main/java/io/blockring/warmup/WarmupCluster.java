@@ -6,6 +6,7 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.WarmSet;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -85,14 +86,18 @@ public interface WarmupCluster {
    */
   String unpin(Version version, ReadScope scope) throws ReadException;
 
+  /** The room on disk that a version takes, by owner. Cheap: asks nobody. */
+  Map<String, Long> needs(Version version);
+
+  /** The same without the blocks that their owners have pinned already. */
+  Map<String, Long> needsToPin(Version version, ReadScope scope) throws ReadException;
+
   /**
-   * Why the stores cannot have so much at once, with the arithmetic, for people; empty when they
-   * can, or nobody knows.
+   * The room on disk that a member has for a set. What can be evicted counts as room.
    *
-   * @param bytesByPath of objects below each path that still have to find room
-   * @param isPinned whether they are to be pinned, which not all of a store can be
+   * @param reservedBytes of other sets in the whole cluster; the member's share of them is no room
    */
-  String refusal(Map<String, Long> bytesByPath, boolean isPinned);
+  long room(String member, WarmSet set, long reservedBytes, ReadScope scope) throws ReadException;
 
   /**
    * The version that a listing names, by its ETag. A bucket that names versions otherwise says so

@@ -139,6 +139,10 @@ final class WarmupCounts {
     return failures > 0;
   }
 
+  synchronized boolean isEmpty() {
+    return objects.total == 0;
+  }
+
   synchronized void addTo(Warmup.Builder warmup) {
     warmup
         .setObjects(objects.shown(isPassOver))

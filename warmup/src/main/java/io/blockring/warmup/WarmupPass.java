@@ -1,6 +1,7 @@
 package io.blockring.warmup;
 
 import io.blockring.client.ReadException;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.warmup.WarmupCounts.Outcome;
@@ -47,19 +48,8 @@ final class WarmupPass {
     UNPIN
   }
 
-  /**
-   * An object as it was listed.
-   *
-   * @param root the path of the set that it was found at
-   */
-  private record Listed(String root, ListPage.Entry entry) {
-    String path() {
-      return entry.name();
-    }
-  }
-
   /** An object of one block, whose version the listing names. */
-  private record Small(Listed listed, Version version) {}
+  private record Small(ListPage.Entry listed, Version version) {}
 
   private final Kind kind;
   private final WarmupCluster cluster;
@@ -70,8 +60,12 @@ final class WarmupPass {
   private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
 
-  /** By path of the set. */
-  private final Map<String, Long> missingBytes = new ConcurrentHashMap<>();
+  private final Map<String, Long> needs = new ConcurrentHashMap<>();
+
+  /** By owner: the first version that this pass found there. */
+  private final Map<String, Version> firstFound = new ConcurrentHashMap<>();
+
+  private long listingHash;
 
   /**
    * @param pins of the runs before
@@ -95,9 +89,14 @@ final class WarmupPass {
     this.isPinnedBeside = isPinnedBeside;
   }
 
-  /** What still has to find room, by path of the set; known after a pass that looks. */
-  Map<String, Long> missingBytes() {
-    return missingBytes;
+  /** The room on disk that the set takes, by owner; known after a pass that looks. */
+  Map<String, Long> needs() {
+    return needs;
+  }
+
+  /** Equal for two passes between which no object was written. */
+  long listingHash() {
+    return listingHash;
   }
 
   /** Goes over all objects. Returns whether all of them could be listed. */
@@ -110,7 +109,11 @@ final class WarmupPass {
       for (String root : WarmSets.outermostPaths(set)) {
         try {
           if (!list(root, threads)) {
-            progress.failure(root, "no object has this path");
+            progress.failure(
+                root,
+                "nothing"
+                    + (set.getIncludeCount() + set.getExcludeCount() == 0 ? "" : " that matches")
+                    + " is at or below this path");
           }
         } catch (ReadException e) {
           // A mount that is gone has nothing more to unpin.
@@ -120,9 +123,41 @@ final class WarmupPass {
         }
       }
       threads.join();
+      if (!progress.isUnfinished()) {
+        for (Version version : Set.copyOf(firstFound.values())) {
+          threads.submit(() -> confirm(version));
+        }
+        threads.join();
+      }
     }
     progress.endPass();
     return isWhole;
+  }
+
+  /** An owner that answered early in the pass may have died since, or come back empty. */
+  private void confirm(Version version) throws InterruptedException {
+    String reason = "an owner lost it during the check";
+    try {
+      if (calls.ask(0, scope -> cluster.residency(version, scope)).cardinality()
+          == version.blockCount()) {
+        return;
+      }
+    } catch (ReadException | RuntimeException e) {
+      reason = String.valueOf(e.getMessage());
+    }
+    progress.add(Outcome.FAILED, 0, 0);
+    progress.failure(version.name().key(), reason);
+  }
+
+  /** Resident blocks need room as well: the rest of the set could evict them. */
+  private void addNeeds(ListPage.Entry listed, Version version) {
+    if (kind == Kind.LOOK && !isPinnedBeside.test(listed.name())) {
+      addNeeds(cluster.needs(version));
+    }
+  }
+
+  private void addNeeds(Map<String, Long> more) {
+    more.forEach((owner, bytes) -> needs.merge(owner, bytes, Long::sum));
   }
 
   /** Returns whether there is an object at or below a path. */
@@ -133,14 +168,14 @@ final class WarmupPass {
       // If the path itself is an object, it is the first of all names that begin like it.
       List<ListPage.Entry> first = page(root, "").entries();
       if (!first.isEmpty() && first.getFirst().name().equals(root)) {
-        isFound = take(root, first.subList(0, 1), threads);
+        isFound = take(first.subList(0, 1), threads);
       }
     }
     String directory = root.endsWith("/") ? root : root + "/";
     String after = "";
     while (true) {
       ListPage page = page(directory, after);
-      isFound |= take(root, page.entries(), threads);
+      isFound |= take(page.entries(), threads);
       if (page.isLast()) {
         return isFound;
       }
@@ -157,7 +192,7 @@ final class WarmupPass {
   }
 
   /** Gives the objects of one page to threads. Returns whether the set has any of them. */
-  private boolean take(String root, List<ListPage.Entry> page, BoundedThreads threads)
+  private boolean take(List<ListPage.Entry> page, BoundedThreads threads)
       throws InterruptedException {
     boolean isFound = false;
     List<Small> small = new ArrayList<>();
@@ -167,25 +202,23 @@ final class WarmupPass {
       }
       isFound = true;
       progress.found(1, entry.size());
-      if (kind == Kind.LOOK && !set.getPin()) {
-        // What is there may yet be evicted by the rest: it needs room as well.
-        missingBytes.merge(root, entry.size(), Long::sum);
-      }
-      Listed listed = new Listed(root, entry);
+      listingHash = 31 * listingHash + entry.hashCode();
+
       // An object to pin is pinned before it is looked for, by itself.
       boolean isAlone = set.getPin() || kind == Kind.VERIFY;
       Version version = isAlone ? null : cluster.listed(entry);
       if (entry.size() == 0) {
         progress.add(Outcome.RESIDENT, 1, 0);
       } else if (version == null) {
-        threads.submit(() -> attempt(List.of(listed), () -> object(listed)));
+        threads.submit(() -> attempt(List.of(entry), () -> object(entry)));
       } else {
-        small.add(new Small(listed, version));
+        addNeeds(entry, version);
+        small.add(new Small(entry, version));
       }
     }
     for (Batch<Small> batch :
         batches(small, one -> cluster.owner(one.version(), 0), calls.most(OBJECTS_IN_CALL))) {
-      List<Listed> objects = batch.items().stream().map(Small::listed).toList();
+      List<ListPage.Entry> objects = batch.items().stream().map(Small::listed).toList();
       threads.submit(() -> attempt(objects, () -> small(batch)));
     }
     return isFound;
@@ -218,12 +251,12 @@ final class WarmupPass {
   }
 
   /** Does something to objects. When it breaks, all of them have failed. */
-  private void attempt(List<Listed> objects, Attempt attempt) throws InterruptedException {
+  private void attempt(List<ListPage.Entry> objects, Attempt attempt) throws InterruptedException {
     try {
       attempt.run();
     } catch (ReadException | RuntimeException e) {
-      for (Listed one : objects) {
-        end(one, one.entry().size(), new End(outcome(e), String.valueOf(e.getMessage())));
+      for (ListPage.Entry one : objects) {
+        end(one, one.size(), new End(outcome(e), String.valueOf(e.getMessage())));
       }
     }
   }
@@ -260,10 +293,10 @@ final class WarmupPass {
     }
   }
 
-  private void end(Listed object, long bytes, End end) {
+  private void end(ListPage.Entry object, long bytes, End end) {
     progress.add(end.outcome(), 1, bytes);
     if (!end.reason().isEmpty()) {
-      progress.failure(object.path(), end.reason());
+      progress.failure(object.name(), end.reason());
     }
   }
 
@@ -273,7 +306,11 @@ final class WarmupPass {
     List<Small> objects = batch.items();
     List<Version> versions = objects.stream().map(Small::version).toList();
     if (kind == Kind.LOOK) {
-      look(objects, calls.ask(0, scope -> cluster.held(owner, versions, scope)));
+      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
+      if (held.get(0)) {
+        firstFound.putIfAbsent(owner, versions.getFirst());
+      }
+      look(objects, held);
       return;
     }
     long bytes = versions.stream().mapToLong(Version::size).sum();
@@ -281,14 +318,17 @@ final class WarmupPass {
         calls.fetch(
             owner, versions.size(), bytes, scope -> cluster.fillObjects(owner, versions, scope));
     for (int i = 0; i < objects.size(); i++) {
-      Listed listed = objects.get(i).listed();
+      ListPage.Entry listed = objects.get(i).listed();
       FillResult fill = fills.get(i);
       if (!fill.hasVersion()) {
         // What it is now has to be asked for.
         attempt(List.of(listed), () -> object(listed));
       } else {
+        if (ControlWire.isResident(fill)) {
+          firstFound.computeIfAbsent(owner, _ -> ControlWire.version(fill.getVersion()));
+        }
         long size = fill.getVersion().getSize();
-        progress.found(0, size - listed.entry().size());
+        progress.found(0, size - listed.size());
         end(listed, size, entered(End.of(owner, fill), size));
       }
     }
@@ -300,11 +340,11 @@ final class WarmupPass {
     boolean isEachAsked =
         set.getDryRun() && first < objects.size() && isNamedOtherwise(objects.get(first));
     for (int i = 0; i < objects.size(); i++) {
-      Listed listed = objects.get(i).listed();
+      ListPage.Entry listed = objects.get(i).listed();
       if (isEachAsked) {
         attempt(List.of(listed), () -> object(listed));
       } else {
-        progress.add(held.get(i) ? Outcome.RESIDENT : Outcome.MISSING, 1, listed.entry().size());
+        progress.add(held.get(i) ? Outcome.RESIDENT : Outcome.MISSING, 1, listed.size());
       }
     }
   }
@@ -321,9 +361,9 @@ final class WarmupPass {
     }
   }
 
-  private @Nullable Version stat(Listed listed) throws ReadException, InterruptedException {
-    String etag = listed.entry().etag();
-    return calls.ask(1, scope -> cluster.stat(listed.path(), etag, scope)).version();
+  private @Nullable Version stat(ListPage.Entry listed) throws ReadException, InterruptedException {
+    String etag = listed.etag();
+    return calls.ask(1, scope -> cluster.stat(listed.name(), etag, scope)).version();
   }
 
   private End entered(End end, long bytes) {
@@ -333,8 +373,8 @@ final class WarmupPass {
     return end;
   }
 
-  private void object(Listed listed) throws ReadException, InterruptedException {
-    String path = listed.path();
+  private void object(ListPage.Entry listed) throws ReadException, InterruptedException {
+    String path = listed.name();
     Version version;
     try {
       version = stat(listed);
@@ -342,32 +382,38 @@ final class WarmupPass {
       if (e.kind() != ReadException.Kind.NOT_FOUND) {
         throw e;
       }
-      progress.found(-1, -listed.entry().size()); // It was deleted since it was listed.
+      progress.found(-1, -listed.size()); // It was deleted since it was listed.
       return;
     }
     if (version == null) {
       String reason = "has no identity: it is read through and never stored";
-      end(listed, listed.entry().size(), new End(Outcome.REFUSED, reason));
+      end(listed, listed.size(), new End(Outcome.REFUSED, reason));
     } else if (kind == Kind.UNPIN) {
       String trouble = isPinnedBeside.test(path) ? "" : unpin(version);
       if (!trouble.isEmpty()) {
         progress.failure(path, "is still pinned: " + trouble);
       }
     } else {
-      progress.found(0, version.size() - listed.entry().size());
+      progress.found(0, version.size() - listed.size());
       blocks(listed, version);
     }
   }
 
-  private void blocks(Listed listed, Version version) throws ReadException, InterruptedException {
+  private void blocks(ListPage.Entry listed, Version version)
+      throws ReadException, InterruptedException {
     if (kind == Kind.FETCH && set.getPin()) {
-      pins.add(version, listed.path()); // Some owners may pin theirs before another refuses.
+      pins.add(version, listed.name()); // Some owners may pin theirs before another refuses.
       // First, so that nothing found afterwards can be evicted again.
       String refusal = calls.ask(0, scope -> cluster.pin(version, scope));
       if (!refusal.isEmpty()) {
         end(listed, version.size(), new End(Outcome.NO_SPACE, "is not pinned: " + refusal));
         return;
       }
+    }
+    if (kind == Kind.LOOK && set.getPin()) {
+      addNeeds(calls.ask(0, scope -> cluster.needsToPin(version, scope)));
+    } else if (cluster.listed(listed) == null) {
+      addNeeds(listed, version); // Small objects were counted when they were listed.
     }
     BitSet resident = calls.ask(0, scope -> cluster.residency(version, scope));
     List<Integer> missing =
@@ -378,14 +424,13 @@ final class WarmupPass {
     long bytes = bytes(version, missing);
     progress.add(Outcome.RESIDENT, 0, version.size() - bytes);
     if (missing.isEmpty()) {
-      end(listed, 0, kind == Kind.VERIFY ? compare(listed.path()) : End.RESIDENT);
+      resident.stream()
+          .forEach(block -> firstFound.putIfAbsent(cluster.owner(version, block), version));
+      end(listed, 0, kind == Kind.VERIFY ? compare(listed.name()) : End.RESIDENT);
     } else if (kind == Kind.FETCH) {
       end(listed, 0, fill(version, missing));
     } else {
       end(listed, 0, new End(Outcome.MISSING, ""));
-      if (set.getPin()) {
-        missingBytes.merge(listed.root(), bytes, Long::sum);
-      }
     }
   }
 

@@ -1,11 +1,18 @@
 package io.blockring.warmup;
 
+import io.blockring.client.ReadException;
+import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Durations;
 import io.blockring.warmup.WarmupCounts.Outcome;
 import io.blockring.warmup.WarmupPass.Kind;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
+import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,6 +35,7 @@ final class WarmupRun {
   private final WarmSet set;
   private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
+  private final long reservedBytes;
   private final WarmupClock clock;
   private final BoundedCalls calls;
   private final WarmupCounts progress = new WarmupCounts();
@@ -35,20 +43,26 @@ final class WarmupRun {
   private final long startNanos;
   private volatile State state = State.LISTING;
   private volatile boolean isListed;
+  private volatile long fetchNanos;
   private volatile long endNanos;
+  private volatile long neededBytes;
+  private volatile long spareBytes;
   private @Nullable Thread runner; // This and the next: guarded by this.
   private boolean isCancelled;
 
   /**
    * @param pins of the runs before
    * @param isPinnedBeside which paths other sets pin too
+   * @param reservedBytes the room on disk that kept sets ahead of this one need
    */
   WarmupRun(
       WarmupCluster cluster,
       WarmSet set,
       PinnedVersions pins,
       Predicate<String> isPinnedBeside,
+      long reservedBytes,
       WarmupClock clock) {
+    this.reservedBytes = reservedBytes;
     this.cluster = cluster.withReplicas(set.getReplicas());
     this.set = set;
     this.pins = pins;
@@ -74,7 +88,7 @@ final class WarmupRun {
           WarmupPass pass = pass(Kind.UNPIN);
           isListed = pass.run() || progress.has(Outcome.REFUSED);
           pass.unpinOutdated(); // What is not listed any more, too.
-          return end();
+          return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
         });
   }
 
@@ -130,9 +144,22 @@ final class WarmupRun {
             .setState(seen)
             .setIsListed(isListed)
             .setStartedEpochMillis(startedEpochMillis)
-            .setElapsedMillis(Duration.ofNanos(elapsedNanos).toMillis());
+            .setElapsedMillis(Duration.ofNanos(elapsedNanos).toMillis())
+            .setNeededBytes(neededBytes)
+            .setSpareBytes(spareBytes);
     progress.addTo(now);
-    return now.build();
+    if (seen == State.FETCHING) {
+      WarmupAmount bytes = now.getBytes();
+      long millis = Duration.ofNanos(clock.nanoTime() - fetchNanos).toMillis();
+      Durations.millisLeft(millis, bytes.getFetched(), bytes.getTotal() - bytes.getResident())
+          .ifPresent(now::setEtaMillis);
+    }
+    return now.setCheckedEpochMillis(startedEpochMillis + now.getElapsedMillis()).build();
+  }
+
+  /** Whether the run has ended, and the bucket and all owners answered its last pass. */
+  boolean isConclusive() {
+    return isListed && state != State.CANCELLED && !progress.has(Outcome.FAILED);
   }
 
   private WarmupPass pass(Kind kind) {
@@ -144,11 +171,14 @@ final class WarmupRun {
     if (!progress.has(Outcome.REFUSED)) { // Else it may not have seen all that is current.
       pass.unpinOutdated();
     }
-    return end();
+    return endOr(State.COMPLETE);
   }
 
-  private State end() {
-    return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
+  private State endOr(State success) {
+    if (isListed && progress.isEmpty() && !progress.has(Outcome.REFUSED)) {
+      return State.NOT_FOUND;
+    }
+    return progress.hasFailures() ? State.INCOMPLETE : success;
   }
 
   private State verify() throws InterruptedException {
@@ -162,7 +192,7 @@ final class WarmupRun {
     if (progress.has(Outcome.NO_CHECKSUM)) {
       return State.NO_CHECKSUM;
     }
-    return progress.hasFailures() ? State.INCOMPLETE : State.VERIFIED; // A path without objects.
+    return endOr(State.VERIFIED);
   }
 
   private State warm() throws InterruptedException {
@@ -171,22 +201,51 @@ final class WarmupRun {
     }
     WarmupPass look = pass(Kind.LOOK);
     isListed = look.run();
-    if (!progress.isUnfinished() && !set.getPin()) {
+    neededBytes = look.needs().values().stream().mapToLong(Long::longValue).sum();
+    boolean hasNoPinsToSet = !set.getPin() || (set.getDryRun() && neededBytes == 0);
+    if (!progress.isUnfinished() && hasNoPinsToSet) {
       return end(look);
     }
-    String refusal = cluster.refusal(look.missingBytes(), set.getPin());
-    if (!refusal.isEmpty()) {
-      progress.failure(set.getPaths(0), refusal);
+    if (!fits(look.needs())) {
       return State.DOES_NOT_FIT;
     }
-    if (set.getDryRun()) {
-      return progress.hasFailures() ? State.INCOMPLETE : State.FITS;
+    return set.getDryRun() ? endOr(State.FITS) : fetch();
+  }
+
+  /** Each owner must have room for its own blocks: room on other nodes does not help. */
+  private boolean fits(Map<String, Long> needs) throws InterruptedException {
+    LongSummaryStatistics spare = new LongSummaryStatistics();
+    for (Map.Entry<String, Long> need : new TreeMap<>(needs).entrySet()) {
+      String owner = need.getKey();
+      try {
+        long room = calls.ask(0, scope -> cluster.room(owner, set, reservedBytes, scope));
+        spare.accept(room - need.getValue());
+        if (room < need.getValue()) {
+          progress.failure(
+              set.getPaths(0),
+              "needs %s on %s, which has %s beside pins and kept sets: short by %s"
+                  .formatted(
+                      ByteSize.rounded(need.getValue()),
+                      owner,
+                      ByteSize.rounded(room),
+                      ByteSize.rounded(need.getValue() - room)));
+        }
+      } catch (
+          ReadException
+              e) { // A dry run cannot say that the set fits. A real run goes on with the owners of
+        // then.
+        progress.add(Outcome.FAILED, 0, 0);
+        progress.failure(set.getPaths(0), String.valueOf(e.getMessage()));
+      }
     }
-    return fetch();
+    spareBytes = spare.getCount() == 0 ? 0 : spare.getMin();
+    return spareBytes >= 0;
   }
 
   private State fetch() throws InterruptedException {
+    fetchNanos = clock.nanoTime();
     state = State.FETCHING;
+    long listingBefore = 0;
     int passes = 0;
     int failedPasses = 0;
     while (true) {
@@ -207,13 +266,24 @@ final class WarmupRun {
       } else {
         passes++;
         if (passes == MOST_PASSES) {
-          progress.failure(
-              set.getName(),
-              "some of it was missing each time it was looked over: evicted, or written anew");
-          return State.INCOMPLETE;
+          return giveUp(pass.listingHash() == listingBefore);
         }
+        listingBefore = pass.listingHash();
         state = State.CHECKING;
       }
     }
+  }
+
+  /** Counts what has stayed: the last pass took every block that it fetched for resident. */
+  private State giveUp(boolean isEvicted) throws InterruptedException {
+    pass(Kind.LOOK).run();
+    if (!progress.isUnfinished() && !set.getPin()) {
+      return endOr(State.COMPLETE);
+    }
+    progress.failure(
+        set.getPaths(0),
+        "blocks were missing each time the set was checked: "
+            + (isEvicted ? "the owners evict them for lack of room" : "objects are being written"));
+    return isEvicted ? State.DOES_NOT_FIT : State.INCOMPLETE;
   }
 }

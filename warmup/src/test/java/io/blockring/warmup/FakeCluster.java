@@ -13,6 +13,7 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.FillResult.Outcome;
+import io.blockring.wire.v1.WarmSet;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -52,7 +53,9 @@ class FakeCluster implements WarmupCluster {
   /** Whether listings name versions, so that small objects are brought in many at a time. */
   boolean isListingVersions;
 
-  long room = Long.MAX_VALUE;
+  /** Of each member. */
+  long room = 1L << 50;
+
   String refusedPins = "";
 
   /** Who has pins and does not let go of them. */
@@ -253,10 +256,24 @@ class FakeCluster implements WarmupCluster {
     return away;
   }
 
+  /** Every block takes the room of a whole one. */
   @Override
-  public synchronized String refusal(Map<String, Long> bytesByPath, boolean isPinned) {
-    long bytes = bytesByPath.values().stream().mapToLong(Long::longValue).sum();
-    return bytes <= room ? "" : "needs " + bytes + ", has " + room;
+  public Map<String, Long> needs(Version version) {
+    Map<String, Long> needs = new HashMap<>();
+    for (int block = 0; block < version.blockCount(); block++) {
+      needs.merge(owner(version, block), (long) BLOCK, Long::sum);
+    }
+    return needs;
+  }
+
+  @Override
+  public synchronized Map<String, Long> needsToPin(Version version, ReadScope scope) {
+    return pinned.contains(version) ? Map.of() : needs(version);
+  }
+
+  @Override
+  public synchronized long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
+    return room - reservedBytes / members;
   }
 
   @Override

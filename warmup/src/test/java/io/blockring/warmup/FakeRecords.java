@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,19 +102,24 @@ final class FakeRecords {
     }
 
     @Override
+    public String self() {
+      return "runner-" + number;
+    }
+
+    @Override
+    public void edit(Entry entry, UnaryOperator<WarmSetState> change) {
+      synchronized (FakeRecords.this) {
+        if (number == runner) {
+          enter(entry.id(), entry.record(), change.apply(state(entry.id())));
+        }
+      }
+    }
+
+    @Override
     public void report(Entry entry, String ownersThen, Warmup run) {
       synchronized (FakeRecords.this) {
-        if (number != runner) {
-          return;
-        }
-        WarmSetState state =
-            WarmSetState.newBuilder()
-                .setAskedEpochMillis(entry.record().getAskedEpochMillis())
-                .setOwners(ownersThen)
-                .addRuns(run)
-                .build();
-        enter(entry.id(), entry.record(), state);
-        if (WarmSetRecords.isEnd(run.getState())) {
+        WarmSetRecords.super.report(entry, ownersThen, run);
+        if (number == runner && WarmSetRecords.isEnd(run.getState())) {
           ends.add(run);
         }
       }

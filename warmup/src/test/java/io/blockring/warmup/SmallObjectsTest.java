@@ -53,7 +53,7 @@ class SmallObjectsTest {
   private Warmup run() {
     WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
     return new WarmupRun(
-            cluster, WarmSets.checked(set), new PinnedVersions(), path -> false, new FakeClock())
+            cluster, WarmSets.checked(set), new PinnedVersions(), path -> false, 0, new FakeClock())
         .run();
   }
 
@@ -129,6 +129,7 @@ class SmallObjectsTest {
                 WarmSets.checked(set),
                 new PinnedVersions(),
                 path -> false,
+                0,
                 new FakeClock())
             .run();
 

@@ -3,6 +3,7 @@ package io.blockring.warmup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.ReadException;
+import io.blockring.client.namespace.Version;
 import io.blockring.warmup.FakeCluster.Faults;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
@@ -35,6 +36,106 @@ class WarmSetRunnerTest {
     clock.advanceMillis(seconds * 1_000);
     runner.tick();
     return records.ends.size();
+  }
+
+  private Warmup found(String name) {
+    return records.state(name).getFound();
+  }
+
+  private void passHours(int hours) {
+    for (int minute = 0; minute < 60 * hours; minute++) {
+      endsAfter(60);
+    }
+  }
+
+  @Test
+  void a_complete_set_is_checked_again_and_says_what_was_evicted() {
+    records.put(set("once", "/models"));
+    runner.tick();
+    cluster.evict(cluster.current("/models/a"), 1);
+
+    assertThat(endsAfter(60)).as("a check is no run").isEqualTo(1);
+    assertThat(found("once").getState()).isEqualTo(State.PARTIAL);
+    assertThat(found("once").getBytes().getResident()).isEqualTo(2L * FakeCluster.BLOCK + 10);
+    assertThat(found("once").getCheckedEpochMillis()).isEqualTo(clock.epochMillis());
+    assertThat(cluster.fetched()).isEqualTo(4);
+
+    records.put(set("again", "/models"));
+    runner.tick();
+    endsAfter(60);
+    assertThat(found("once").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void a_verified_set_is_checked_5_s_after_an_owner_has_left() {
+    records.put(set("once", "/models"));
+    runner.tick();
+    records.put(set("verified", "/models").setVerify(true));
+    runner.tick();
+    assertThat(found("verified").getState()).isEqualTo(State.VERIFIED);
+    cluster.replaceByEmpty(cluster.owner(cluster.current("/models/a"), 0));
+    records.ownersAre("others");
+    endsAfter(1);
+    endsAfter(5);
+    assertThat(found("verified").getState()).isEqualTo(State.PARTIAL);
+  }
+
+  @Test
+  void facts_keep_their_age_while_the_bucket_cannot_be_listed() {
+    records.put(set("kept", "/models").setKeep(true));
+    runner.tick();
+    Warmup before = found("kept");
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) throws ReadException {
+            throw new ReadException(ReadException.Kind.UNAVAILABLE, "no answer");
+          }
+        };
+    endsAfter(60);
+    assertThat(endsAfter(600)).isEqualTo(2);
+    assertThat(found("kept")).isEqualTo(before);
+  }
+
+  @Test
+  void a_kept_set_without_room_beside_another_says_so_once_and_runs_when_there_is_room() {
+    cluster.members = 1;
+    cluster.room = 3L * FakeCluster.BLOCK;
+    records.put(set("a", "/models/a").setKeep(true));
+    records.put(set("b", "/models/b").setKeep(true));
+    passHours(1);
+    assertThat(records.state("b").getRunsList())
+        .extracting(Warmup::getState)
+        .containsExactly(State.DOES_NOT_FIT);
+    assertThat(cluster.fetched()).isEqualTo(3);
+
+    records.remove("a");
+    passHours(1);
+    assertThat(found("b").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void a_kept_set_that_evicts_itself_does_not_fetch_for_ever() {
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onResidency(Version version) {
+            cluster.evict(version, 0);
+          }
+        };
+    records.put(set("kept", "/models/a").setKeep(true));
+    passHours(1);
+    long fetched = cluster.fetched();
+    passHours(3);
+    assertThat(records.ends)
+        .extracting(Warmup::getState)
+        .containsExactly(State.DOES_NOT_FIT, State.DOES_NOT_FIT);
+    assertThat(cluster.fetched()).isEqualTo(fetched);
+
+    cluster.faults = new Faults();
+    cluster.room += FakeCluster.BLOCK;
+    passHours(1);
+    assertThat(found("kept").getState()).isEqualTo(State.COMPLETE);
   }
 
   @Test

@@ -6,6 +6,8 @@ import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.Version;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.units.Durations;
 import io.blockring.warmup.FakeCluster.Faults;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.FillResult.Outcome;
@@ -15,6 +17,8 @@ import io.blockring.wire.v1.Warmup.State;
 import io.blockring.wire.v1.WarmupAmount;
 import io.blockring.wire.v1.WarmupFailure;
 import java.time.Duration;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -44,7 +48,7 @@ class WarmupRunTest {
 
   private WarmupRun run(WarmSet.Builder set) {
     return new WarmupRun(
-        cluster, WarmSets.checked(set.build()), new PinnedVersions(), path -> false, clock);
+        cluster, WarmSets.checked(set.build()), new PinnedVersions(), path -> false, 0, clock);
   }
 
   private Warmup warm(String... paths) {
@@ -100,7 +104,7 @@ class WarmupRunTest {
 
   @Test
   void a_path_without_objects_is_not_called_complete() {
-    assertThat(warm("/models/typo").getState()).isEqualTo(State.INCOMPLETE);
+    assertThat(warm("/models/typo").getState()).isEqualTo(State.NOT_FOUND);
 
     Warmup end = warm("/models/sd", "/models/typo");
     assertThat(end.getState()).isEqualTo(State.INCOMPLETE);
@@ -108,12 +112,12 @@ class WarmupRunTest {
         .containsExactly(
             WarmupFailure.newBuilder()
                 .setPath("/models/typo")
-                .setReason("no object has this path")
+                .setReason("nothing is at or below this path")
                 .build());
     assertThat(end.getObjects()).isEqualTo(amount(3, 3, 2, 0));
 
     end = run(set("/models/typo").setVerify(true)).run();
-    assertThat(end.getState()).isEqualTo(State.INCOMPLETE);
+    assertThat(end.getState()).isEqualTo(State.NOT_FOUND);
   }
 
   @Test
@@ -281,8 +285,9 @@ class WarmupRunTest {
 
     Warmup end = warm("/models/sd");
 
-    assertThat(end.getState()).isEqualTo(State.INCOMPLETE);
-    assertThat(reason(end)).contains("missing each time");
+    assertThat(end.getState()).isEqualTo(State.DOES_NOT_FIT);
+    assertThat(reason(end)).contains("missing each time", "lack of room");
+    assertThat(end.getBytes().getResident()).isEqualTo(10L * BLOCK + 1);
   }
 
   @Test
@@ -374,14 +379,67 @@ class WarmupRunTest {
   }
 
   @Test
-  void what_does_not_fit_is_refused_before_anything_is_fetched() {
-    cluster.room = 11L * BLOCK;
-
-    Warmup end = warm("/models/sd");
-
+  void the_dry_run_and_the_run_count_the_room_on_the_fullest_owners_disk() {
+    long most = Collections.max(cluster.needs(cluster.current("/models/sd/a")).values());
+    cluster.room = most - 1;
+    assertThat(3 * cluster.room).as("the room of all owners").isGreaterThan(11L * BLOCK);
+    assertThat(run(set("/models/sd/a").setDryRun(true)).run().getState())
+        .isEqualTo(State.DOES_NOT_FIT);
+    Warmup end = warm("/models/sd/a");
     assertThat(end.getState()).isEqualTo(State.DOES_NOT_FIT);
-    assertThat(reason(end)).contains("needs " + (11L * BLOCK + 1));
+    assertThat(reason(end)).contains("on node-", "short by 1.0 B");
     assertThat(cluster.fetched()).isZero();
+
+    cluster.room = most;
+    assertThat(run(set("/models/sd/a").setDryRun(true)).run().getState()).isEqualTo(State.FITS);
+    assertThat(warm("/models/sd/a").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void resident_blocks_need_room_for_pins_until_they_are_pinned() {
+    warm("/models/sd/b");
+    WarmSet.Builder dry = set("/models/sd/b").setPin(true).setDryRun(true);
+    cluster.room = 0;
+    assertThat(run(dry).run().getState()).isEqualTo(State.DOES_NOT_FIT);
+    cluster.pinned.add(cluster.current("/models/sd/b"));
+    assertThat(run(dry).run().getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void an_owner_that_dies_after_its_answer_in_the_last_check_is_noticed() {
+    AtomicInteger deaths = new AtomicInteger();
+    FakeCluster dying =
+        new FakeCluster() {
+          @Override
+          public BitSet residency(Version version, ReadScope scope) throws ReadException {
+            BitSet resident = super.residency(version, scope);
+            if (resident.get(0) && deaths.getAndIncrement() == 0) {
+              replaceByEmpty(owner(version, 0));
+            }
+            return resident;
+          }
+        };
+    dying.put("/models/a", 5L * BLOCK);
+
+    Warmup end =
+        new WarmupRun(
+                dying,
+                WarmSets.checked(set("/models").build()),
+                new PinnedVersions(),
+                path -> false,
+                0,
+                clock)
+            .run();
+
+    assertThat(end.getState()).isEqualTo(State.COMPLETE);
+    assertThat(dying.lost()).isPositive();
+    assertThat(dying.isWhole("/models/a")).isTrue();
+  }
+
+  @Test
+  void a_slow_start_promises_no_remaining_time() {
+    assertThat(Durations.millisLeft(60_000, 1, 999)).as("would be 17 hours").isEmpty();
+    assertThat(Durations.millisLeft(60_000, 250, 750)).hasValue(180_000);
   }
 
   @Test

@@ -143,7 +143,8 @@ class WarmupSimulationTest {
   }
 
   private static Warmup run(FakeCluster cluster) {
-    return new WarmupRun(cluster, TREE, new PinnedVersions(), path -> false, new FakeClock()).run();
+    return new WarmupRun(cluster, TREE, new PinnedVersions(), path -> false, 0, new FakeClock())
+        .run();
   }
 
   @Test
@@ -182,7 +183,7 @@ class WarmupSimulationTest {
       boolean isEmpty = cluster.paths().isEmpty();
       assertThat(end.getState())
           .as("seed %d: %s", seed, end)
-          .isEqualTo(isEmpty ? State.INCOMPLETE : State.COMPLETE);
+          .isEqualTo(isEmpty ? State.NOT_FOUND : State.COMPLETE);
       assertRight(end, cluster, trouble, seed);
     }
   }

@@ -30,6 +30,7 @@ import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OpenRequest;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
@@ -183,11 +184,32 @@ public final class ControlClient implements AutoCloseable {
   /** The blocks of a version that this node holds. */
   public RoaringBitmap residency(ControlAddress node, Version version, Duration deadline)
       throws ControlException {
+    return blocks(node, version, deadline, ResidencyReply::getBlocks);
+  }
+
+  /** The blocks of a version that this node has pinned. */
+  public RoaringBitmap pinned(ControlAddress node, Version version, Duration deadline)
+      throws ControlException {
+    return blocks(node, version, deadline, ResidencyReply::getPinned);
+  }
+
+  /** The room on disk that blocks can have on this node. */
+  public long room(ControlAddress node, RoomRequest request, Duration deadline)
+      throws ControlException {
+    return callBlocks(node, deadline, stub -> stub.getRoom(request)).getBytes();
+  }
+
+  private RoaringBitmap blocks(
+      ControlAddress node,
+      Version version,
+      Duration deadline,
+      Function<ResidencyReply, ByteString> which)
+      throws ControlException {
     ResidencyRequest request =
         ResidencyRequest.newBuilder().setVersion(ControlWire.wire(version)).build();
     ResidencyReply reply = callBlocks(node, deadline, stub -> stub.getResidency(request));
     try {
-      return ControlWire.blocks(reply.getBlocks());
+      return ControlWire.blocks(which.apply(reply));
     } catch (IllegalArgumentException e) {
       throw new ControlException(
           ControlException.Kind.REFUSED, "node " + node + " sent a residency that is no bitmap", e);

@@ -1,5 +1,7 @@
 package io.blockring.client.units;
 
+import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -59,5 +61,17 @@ public record ByteSize(long bytes) {
       power++;
     }
     return power == 0 ? Long.toString(value) : value + LETTERS.substring(power - 1, power) + ending;
+  }
+
+  /** With the largest unit of which there is one: {@code 1.5 TiB}. */
+  public static String rounded(long bytes) {
+    List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB");
+    double amount = bytes;
+    int unit = 0;
+    while (amount >= 1024 && unit < units.size() - 1) {
+      amount /= 1024;
+      unit++;
+    }
+    return String.format(Locale.ROOT, "%.1f %s", amount, units.get(unit));
   }
 }

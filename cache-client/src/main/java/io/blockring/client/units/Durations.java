@@ -1,6 +1,7 @@
 package io.blockring.client.units;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -44,5 +45,15 @@ public final class Durations {
       return seconds / 3600 + "h";
     }
     return seconds % 60 == 0 && seconds > 0 ? seconds / 60 + "m" : seconds + "s";
+  }
+
+  /**
+   * Estimates the time that some work still takes. Empty until a tenth of it is done: a slow start
+   * would promise hours for the work of minutes.
+   */
+  public static OptionalLong millisLeft(long elapsedMillis, long done, long left) {
+    return done <= 0 || left <= 0 || left / 9 > done
+        ? OptionalLong.empty()
+        : OptionalLong.of(Math.round((double) elapsedMillis * left / done));
   }
 }

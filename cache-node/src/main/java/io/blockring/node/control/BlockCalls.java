@@ -3,6 +3,7 @@ package io.blockring.node.control;
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.memory.MemoryTier;
+import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.Answer;
@@ -29,9 +30,12 @@ import io.blockring.wire.v1.KeepBlocksRequest;
 import io.blockring.wire.v1.ObjectList;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.RoomReply;
+import io.blockring.wire.v1.RoomRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -39,6 +43,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -91,12 +96,29 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   }
 
   @Override
+  public void getRoom(RoomRequest request, StreamObserver<RoomReply> reply) {
+    ControlCalls.answer(
+        reply,
+        () -> {
+          Set<MountId> mounts =
+              request.getMountIdsList().stream().map(MountId::parse).collect(Collectors.toSet());
+          return RoomReply.newBuilder().setBytes(store.roomFor(mounts, request.getPin())).build();
+        });
+  }
+
+  @Override
   public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
     ControlCalls.answer(
         reply,
         () -> {
-          RoaringBitmap blocks = residency(ControlWire.version(request.getVersion()));
-          return ResidencyReply.newBuilder().setBlocks(ControlWire.wire(blocks)).build();
+          Version version = ControlWire.version(request.getVersion());
+          RoaringBitmap blocks = residency(version);
+          int[] pinned =
+              blocks.stream().filter(block -> store.isPinned(version.block(block))).toArray();
+          return ResidencyReply.newBuilder()
+              .setBlocks(ControlWire.wire(blocks))
+              .setPinned(ControlWire.wire(RoaringBitmap.bitmapOf(pinned)))
+              .build();
         });
   }
 

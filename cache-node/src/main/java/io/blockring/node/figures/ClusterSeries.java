@@ -102,7 +102,10 @@ public final class ClusterSeries {
     return combined(later, earlier, (now, then) -> now - then).toBuilder()
         .setStoreBlocks(later.getStoreBlocks())
         .setStoreBytes(later.getStoreBytes())
-        .setStoreBudgetBytes(later.getStoreBudgetBytes())
+        .setStoreCapacityBytes(later.getStoreCapacityBytes())
+        .setStoreUsedBytes(later.getStoreUsedBytes())
+        .setStoreCopyBytes(later.getStoreCopyBytes())
+        .setStorePinnedBytes(later.getStorePinnedBytes())
         .build();
   }
 

@@ -5,6 +5,7 @@ import static io.blockring.client.cluster.ControlWire.key;
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.rate.TokenBucket;
+import io.blockring.client.units.Durations;
 import io.blockring.node.handoff.Targets.Mounts;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.ClusterView;
@@ -385,8 +386,8 @@ public final class Handoff implements AutoCloseable {
               .setElapsedMillis(millis)
               .setBytesPerSecond(rate)
               .setTrouble(now.trouble());
-      if (phase == Phase.MOVING && rate > 0) {
-        progress.setEtaMillis(1000 * Math.max(0, expected - known) / rate);
+      if (phase == Phase.MOVING) {
+        Durations.millisLeft(millis, known, expected - known).ifPresent(progress::setEtaMillis);
       }
       return progress.build();
     }

@@ -379,10 +379,14 @@ public enum NodeMeter {
       "kind"),
 
   WARMUPS_RUNNING(Type.GAUGE, "blockring_warmups_running", "Warm sets that run here."),
+  WARM_SETS_INCOMPLETE(
+      Type.GAUGE,
+      "blockring_warm_sets_incomplete",
+      "Kept and scheduled warm sets of the cluster that lacked something at their last check."),
   WARMUPS(
       Type.COUNTER,
       "blockring_warmups",
-      "Runs of warm sets that ended here: complete, fits, incomplete, does-not-fit, cancelled,"
+      "Runs of warm sets that ended here: complete, fits, incomplete, does-not-fit, not-found, cancelled,"
           + " verified, different, no-checksum.",
       "outcome"),
   WARMUP_RUNNING_BYTES(

@@ -17,8 +17,9 @@ public final class WarmupMeters {
 
   public static void bind(Metrics metrics, Warmups warmups) {
     metrics.gauge(NodeMeter.WARMUPS_RUNNING, () -> warmups.runningHere().size());
+    metrics.gauge(NodeMeter.WARM_SETS_INCOMPLETE, () -> warmups.problems().size());
     for (Warmup.State state : Warmup.State.values()) {
-      if (WarmSetRecords.isEnd(state)) {
+      if (WarmSetRecords.isEnd(state) && state != Warmup.State.PARTIAL) {
         metrics.counter(NodeMeter.WARMUPS, () -> warmups.ended(state), ReadMeters.label(state));
       }
     }

@@ -1,6 +1,8 @@
 package io.blockring.node.operate;
 
+import io.blockring.client.units.ByteSize;
 import io.blockring.node.http.admin.Percent;
+import io.blockring.node.store.BlockStore;
 import io.blockring.ring.MemberLoad;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
@@ -10,7 +12,6 @@ import io.blockring.wire.v1.RingPlan;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import org.roaringbitmap.RoaringBitmap;
@@ -19,10 +20,10 @@ import org.roaringbitmap.RoaringBitmap;
  * What it costs to go from one ring to another, from what the members have now. Pure arithmetic.
  *
  * <p>What a member has is taken to be spread evenly over the slots that it owns or holds; the slots
- * of one that does not answer have the mean of the others.
+ * of one that does not answer have the mean of the others. Local copies never count. Full disks are
+ * normal for a cache, so only pins without room make a change impossible.
  */
 final class Forecast {
-  private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB");
 
   private final Ring before;
   private final Ring after;
@@ -34,6 +35,7 @@ final class Forecast {
   private final Map<String, Double> out = new HashMap<>();
 
   private final Map<String, Double> in = new HashMap<>();
+  private final Map<String, Double> pinsIn = new HashMap<>();
   private double toMove;
   private double toFetch;
   private int movedSlots;
@@ -82,8 +84,8 @@ final class Forecast {
       if (store != null) {
         int heldSlots = held.getOrDefault(id, new RoaringBitmap()).getCardinality();
         int slots = slotsBefore.getOrDefault(id, 0) + heldSlots;
-        densities[i] = (double) store.getStoreBytes() / Math.max(1, slots);
-        allBytes += store.getStoreBytes();
+        densities[i] = (double) ownedBytes(store) / Math.max(1, slots);
+        allBytes += ownedBytes(store);
         allSlots += slots;
       }
     }
@@ -107,6 +109,11 @@ final class Forecast {
       if (stores.containsKey(from)) {
         toMove += densities[owner];
         out.merge(from, densities[owner], Double::sum);
+        FigureSample store = stores.get(from);
+        double pins =
+            densities[owner] * store.getStorePinnedBytes() / Math.max(1, ownedBytes(store));
+        pinsIn.merge(from, -pins, Double::sum);
+        pinsIn.merge(to, pins, Double::sum);
       } else {
         toFetch += densities[owner];
       }
@@ -126,6 +133,7 @@ final class Forecast {
         .setBytesToFetch(Math.round(toFetch))
         .setRateBytesPerSecond(rateBytes)
         .setMillis(Math.round(most / rateBytes * 1000))
+        .setBytesToEvict(members.stream().mapToLong(this::evictedBytes).sum())
         .setRefusal(refusal(members))
         .addAllMembers(members)
         .build();
@@ -146,7 +154,8 @@ final class Forecast {
     if (store != null) {
       share
           .setFigures(store)
-          .setFillPercentAfter(Percent.of(bytesAfter(id, store), store.getStoreBudgetBytes()));
+          .setFillPercentAfter(
+              Math.min(100, Percent.of(bytesAfter(id, store), store.getStoreCapacityBytes())));
     }
     return share.build();
   }
@@ -160,55 +169,47 @@ final class Forecast {
   }
 
   private long bytesAfter(String id, FigureSample store) {
-    return store.getStoreBytes() - bytes(out, id) + bytes(in, id);
+    return ownedBytes(store) - bytes(out, id) + bytes(in, id);
+  }
+
+  static long ownedBytes(FigureSample store) {
+    return store.getStoreUsedBytes() - store.getStoreCopyBytes();
+  }
+
+  private long evictedBytes(PlannedShare member) {
+    FigureSample store = member.getFigures();
+    return member.hasFigures()
+        ? Math.max(0, bytesAfter(member.getId(), store) - store.getStoreCapacityBytes())
+        : 0;
   }
 
   private static long bytes(Map<String, Double> moved, String id) {
     return Math.round(moved.getOrDefault(id, 0.0));
   }
 
-  /** Empty when there is none: where all of it has room, or nobody says how much room there is. */
+  /** Empty when the pins have room, or their new owners do not answer. */
   private String refusal(List<PlannedShare> members) {
     if (after.isEmpty() && !before.isEmpty()) {
       return "no member would have weight: every read would go to the bucket";
     }
     List<String> overfull = new ArrayList<>();
-    long coming = 0;
-    long excess = 0;
     for (PlannedShare member : members) {
-      if (!member.hasFigures() || member.getBytesIn() == 0) {
-        continue;
-      }
-      FigureSample store = member.getFigures();
-      coming += member.getBytesIn();
-      long bytes = bytesAfter(member.getId(), store);
-      if (bytes > store.getStoreBudgetBytes()) {
-        excess += bytes - store.getStoreBudgetBytes();
+      long capacity = member.getFigures().getStoreCapacityBytes();
+      long room = capacity - capacity / BlockStore.KeepAction.LEAST_UNPINNED_SHARE;
+      long coming = bytes(pinsIn, member.getId());
+      long pins = member.getFigures().getStorePinnedBytes() + coming;
+      if (member.hasFigures() && coming > 0 && pins > room) {
         overfull.add(
-            "%s would hold %s of %s"
-                .formatted(member.getId(), words(bytes), words(store.getStoreBudgetBytes())));
+            "%s would pin %s and can pin %s"
+                .formatted(member.getId(), ByteSize.rounded(pins), ByteSize.rounded(room)));
       }
     }
-    return overfull.isEmpty()
-        ? ""
-        : "%s would come to members that have no room for %s of it: %s"
-            .formatted(words(coming), words(excess), shortened(overfull));
+    return overfull.isEmpty() ? "" : "pinned blocks would have no room: " + shortened(overfull);
   }
 
   private static String shortened(List<String> texts) {
     int shown = Math.min(5, texts.size());
     String more = shown < texts.size() ? ", and %d more".formatted(texts.size() - shown) : "";
     return String.join(", ", texts.subList(0, shown)) + more;
-  }
-
-  /** With the largest unit of which there is one: {@code 1.5 TiB}. */
-  static String words(long bytes) {
-    double amount = bytes;
-    int unit = 0;
-    while (amount >= 1024 && unit < UNITS.size() - 1) {
-      amount /= 1024;
-      unit++;
-    }
-    return String.format(Locale.ROOT, "%.1f %s", amount, UNITS.get(unit));
   }
 }

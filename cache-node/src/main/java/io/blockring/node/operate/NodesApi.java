@@ -68,6 +68,25 @@ public final class NodesApi {
         OperationException.Kind.CONFLICT, "node " + member.id() + " is " + why);
   }
 
+  static Member removable(Member member) throws OperationException {
+    if (member.isAlive()) {
+      throw conflict(
+          member,
+          "alive: set its weight to 0 or stop it first; a running node puts its record back");
+    }
+    return member;
+  }
+
+  static Member drainable(Member member) throws OperationException {
+    if (!member.isAlive()) {
+      throw conflict(member, "not alive and can give nothing away: wait for it, or remove it");
+    }
+    if (member.isIsolated()) {
+      throw conflict(member, "isolated and gives nothing away: readmit it, or remove it");
+    }
+    return member;
+  }
+
   private NodeStatus setWeight(Call call) throws OperationException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("weight", "force"));
     int weight = fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
@@ -92,13 +111,7 @@ public final class NodesApi {
     Call.Fields fields = call.fields(Set.of("bytesPerSecond", "force"));
     long rate = fields.bytes("bytesPerSecond");
     boolean isForced = fields.flag("force", false);
-    Member member = member(call);
-    if (!member.isAlive()) {
-      throw conflict(member, "not alive and can give nothing away: wait for it, or remove it");
-    }
-    if (member.isIsolated()) {
-      throw conflict(member, "isolated and gives nothing away: readmit it, or remove it");
-    }
+    Member member = drainable(member(call));
     if (!isForced) {
       ring.requireRoom(members -> members.put(member.id(), RingApi.weighing(member, 0)));
     }
@@ -146,12 +159,7 @@ public final class NodesApi {
 
   private Map<String, String> remove(Call call) throws OperationException, InterruptedException {
     boolean isForced = call.fields(Set.of("force")).flag("force", false);
-    Member member = member(call);
-    if (member.isAlive()) {
-      throw conflict(
-          member,
-          "alive: set its weight to 0 or stop it first; a running node puts its record back");
-    }
+    Member member = removable(member(call));
     if (!isForced) {
       ring.requireRoom(members -> members.remove(member.id()));
     }

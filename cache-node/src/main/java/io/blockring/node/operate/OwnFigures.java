@@ -15,7 +15,6 @@ import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The figures of this node, for the member that shows the cluster. */
@@ -23,7 +22,6 @@ public final class OwnFigures {
   private final SampleHistory history;
   private final OwnProblems problems;
   private final Supplier<HandoffProgress> handoff;
-  private final LongSupplier pinnedBytes;
   private final Supplier<List<Warmup>> warmups;
 
   /**
@@ -33,10 +31,8 @@ public final class OwnFigures {
       SampleHistory history,
       OwnProblems problems,
       Supplier<HandoffProgress> handoff,
-      LongSupplier pinnedBytes,
       Supplier<List<Warmup>> warmups) {
     this.warmups = warmups;
-    this.pinnedBytes = pinnedBytes;
     this.handoff = handoff;
     this.history = history;
     this.problems = problems;
@@ -53,7 +49,6 @@ public final class OwnFigures {
         .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())
         .setHandoff(handoff.get())
-        .setStorePinnedBytes(pinnedBytes.getAsLong())
         .build();
   }
 
@@ -74,7 +69,10 @@ public final class OwnFigures {
         .setOriginBytesForReaders(reads.originBytesForReaders(fills.fetched()))
         .setStoreBlocks(stored.blocks())
         .setStoreBytes(stored.bytes())
-        .setStoreBudgetBytes(stored.budgetBytes())
+        .setStoreCapacityBytes(stored.capacityBytes())
+        .setStoreUsedBytes(stored.usedBytes())
+        .setStoreCopyBytes(stored.copyBytes())
+        .setStorePinnedBytes(stored.pinnedBytes())
         .build();
   }
 

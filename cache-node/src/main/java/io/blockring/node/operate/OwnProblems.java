@@ -3,6 +3,7 @@ package io.blockring.node.operate;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerHealth;
+import io.blockring.client.units.ByteSize;
 import io.blockring.node.membership.Member;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.store.BlockStore;
@@ -119,7 +120,7 @@ public final class OwnProblems {
               "disk_full",
               "is full: its file system has %s free, and freeSpaceFloor is %s"
                   .formatted(
-                      Forecast.words(disk.freeBytes()), Forecast.words(disk.freeFloorBytes())));
+                      ByteSize.rounded(disk.freeBytes()), ByteSize.rounded(disk.freeFloorBytes())));
         }
       }
       case READ_ONLY -> add.accept("disk_read_only", "takes no new blocks: " + disk.trouble());

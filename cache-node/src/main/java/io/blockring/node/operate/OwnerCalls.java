@@ -15,11 +15,15 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.http.admin.MountPath;
 import io.blockring.node.membership.Cluster;
+import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
+import io.blockring.node.store.StoreStatistics;
 import io.blockring.warmup.WarmupCluster;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
+import io.blockring.wire.v1.RoomRequest;
+import io.blockring.wire.v1.WarmSet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -41,39 +45,32 @@ public final class OwnerCalls implements WarmupCluster {
   private final Cluster cluster;
   private final ControlClient control;
   private final Namespace namespace;
-  private final StoreRoom room;
   private final ChecksumComparison comparison;
 
   /** The least number of copies of each block; its mount may want more. */
   private final int replicas;
 
   public OwnerCalls(
-      Cluster cluster,
-      ControlClient control,
-      Namespace namespace,
-      StoreRoom room,
-      ChecksumComparison comparison) {
-    this(cluster, control, namespace, room, comparison, 1);
+      Cluster cluster, ControlClient control, Namespace namespace, ChecksumComparison comparison) {
+    this(cluster, control, namespace, comparison, 1);
   }
 
   private OwnerCalls(
       Cluster cluster,
       ControlClient control,
       Namespace namespace,
-      StoreRoom room,
       ChecksumComparison comparison,
       int replicas) {
     this.cluster = cluster;
     this.control = control;
     this.namespace = namespace;
-    this.room = room;
     this.comparison = comparison;
     this.replicas = replicas;
   }
 
   @Override
   public OwnerCalls withReplicas(int wanted) {
-    return new OwnerCalls(cluster, control, namespace, room, comparison, wanted);
+    return new OwnerCalls(cluster, control, namespace, comparison, wanted);
   }
 
   @Override
@@ -171,6 +168,9 @@ public final class OwnerCalls implements WarmupCluster {
         addOthers(owner, version, one.getBlock(), one.getBlock(), copies);
       }
     }
+    if (copies.isEmpty()) {
+      return filled;
+    }
     ReadScope copying = new ReadScope(scope.traceId(), TrafficClass.REPAIR, scope.deadlineNanos());
     return ReplicaFills.fill(filled, copies, (id, its) -> fillOne(id, version, its, copying));
   }
@@ -201,30 +201,18 @@ public final class OwnerCalls implements WarmupCluster {
 
   @Override
   public BitSet residency(Version version, ReadScope scope) throws ReadException {
-    Map<String, RoaringBitmap> held = new HashMap<>();
     BitSet resident = new BitSet();
-    for (int block = 0; block < version.blockCount(); block++) {
-      boolean isThere = true;
-      for (String owner : owners(version, block)) {
-        if (!held.containsKey(owner)) {
-          held.put(owner, residencyOf(owner, version, scope));
-        }
-        isThere &= held.get(owner).contains(block);
-      }
-      resident.set(block, isThere);
+    resident.set(0, version.blockCount());
+    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
+      RoaringBitmap held = ask(one.getKey(), node -> control.residency(node, version, left(scope)));
+      RoaringBitmap.andNot(one.getValue(), held).stream().forEach(resident::clear);
     }
     return resident;
   }
 
   @Override
   public String pin(Version version, ReadScope scope) throws ReadException {
-    Map<String, RoaringBitmap> byOwner = new TreeMap<>();
-    for (int block = 0; block < version.blockCount(); block++) {
-      for (String owner : owners(version, block)) {
-        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
-      }
-    }
-    for (Map.Entry<String, RoaringBitmap> one : byOwner.entrySet()) {
+    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
       KeepBlocksReply kept = keep(one.getKey(), version, one.getValue(), Action.PIN, scope);
       if (kept.getRefused() > 0) {
         return "%s has no room for %d pins: %s"
@@ -257,9 +245,49 @@ public final class OwnerCalls implements WarmupCluster {
     return away.isEmpty() ? "" : String.join(", ", away) + " away";
   }
 
+  private Map<String, RoaringBitmap> blocksByOwner(Version version) {
+    Map<String, RoaringBitmap> byOwner = new TreeMap<>();
+    for (int block = 0; block < version.blockCount(); block++) {
+      for (String owner : owners(version, block)) {
+        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
+      }
+    }
+    return byOwner;
+  }
+
   @Override
-  public String refusal(Map<String, Long> bytesByPath, boolean isPinned) {
-    return room.refusal(bytesByPath, replicas, isPinned);
+  public Map<String, Long> needs(Version version) {
+    Map<String, Long> needs = new HashMap<>();
+    blocksByOwner(version).forEach((owner, blocks) -> needs.put(owner, roomOf(version, blocks)));
+    return needs;
+  }
+
+  @Override
+  public Map<String, Long> needsToPin(Version version, ReadScope scope) throws ReadException {
+    Map<String, Long> needs = new HashMap<>();
+    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
+      RoaringBitmap pinned = ask(one.getKey(), node -> control.pinned(node, version, left(scope)));
+      needs.put(one.getKey(), roomOf(version, RoaringBitmap.andNot(one.getValue(), pinned)));
+    }
+    return needs;
+  }
+
+  private static long roomOf(Version version, RoaringBitmap blocks) {
+    return blocks.stream().map(version::blockLength).mapToLong(StoreStatistics::roomOf).sum();
+  }
+
+  @Override
+  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope)
+      throws ReadException {
+    RoomRequest.Builder request = RoomRequest.newBuilder().setPin(set.getPin());
+    for (String path : set.getPathsList()) {
+      request.addMountIds(MountPath.of(namespace, path).mount().id().toString());
+    }
+    long room = ask(member, node -> control.room(node, request.build(), left(scope)));
+    ClusterView view = cluster.view();
+    double weight = view.member(member).map(Member::ringWeight).orElse(0);
+    long allWeight = view.members().stream().mapToLong(Member::ringWeight).sum();
+    return Math.max(0, room - Math.round(reservedBytes * weight / Math.max(1, allWeight)));
   }
 
   @Override
@@ -335,12 +363,6 @@ public final class OwnerCalls implements WarmupCluster {
     } catch (ControlException e) {
       throw unavailable(member, e);
     }
-  }
-
-  /** The blocks of a version that one member holds, whether it owns them or not. */
-  private RoaringBitmap residencyOf(String member, Version version, ReadScope scope)
-      throws ReadException {
-    return ask(member, address -> control.residency(address, version, left(scope)));
   }
 
   private KeepBlocksReply keep(

@@ -44,7 +44,7 @@ public final class RingApi {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "ring", call -> ring()),
-        Route.of("GET", "ring/plan", this::plan, "add", "remove", "weight"));
+        Route.of("GET", "ring/plan", this::plan, "add", "remove", "weight", "drain", "remove-now"));
   }
 
   private RingStatus ring() throws InterruptedException {
@@ -55,7 +55,7 @@ public final class RingApi {
     long slots = 0;
     for (MemberLoad load : loads) {
       Figures figures = gathered.byNode().get(load.member().id());
-      bytes += ClusterSeries.latest(figures).getStoreBytes();
+      bytes += Forecast.ownedBytes(ClusterSeries.latest(figures));
       slots += figures == null ? 0 : load.slots();
     }
     double bytesOfSlot = (double) bytes / Math.max(1, slots);
@@ -85,8 +85,8 @@ public final class RingApi {
       long expected = Math.round(bytesOfSlot * load.slots());
       share
           .setFigures(latest)
-          .setFillPercent(Percent.of(latest.getStoreBytes(), latest.getStoreBudgetBytes()))
-          .setExpectedFillPercent(Percent.of(expected, latest.getStoreBudgetBytes()));
+          .setFillPercent(Percent.of(latest.getStoreUsedBytes(), latest.getStoreCapacityBytes()))
+          .setExpectedFillPercent(Percent.of(expected, latest.getStoreCapacityBytes()));
     }
     return share.build();
   }
@@ -106,6 +106,12 @@ public final class RingApi {
     }
     for (String id : items(call, "remove")) {
       members.remove(NodesApi.member(view, id).id());
+    }
+    for (String id : items(call, "drain")) {
+      members.put(id, weighing(NodesApi.drainable(NodesApi.member(view, id)), 0));
+    }
+    for (String id : items(call, "remove-now")) {
+      members.remove(NodesApi.removable(NodesApi.member(view, id)).id());
     }
     for (String item : items(call, "add")) {
       RingMember added = added(item);
@@ -130,7 +136,7 @@ public final class RingApi {
     return new RingMember(member.id(), member.isDraining() ? 0 : weight, member.zone());
   }
 
-  /** Refuses a change after which members would not have room for what they own. */
+  /** Refuses a change after which members would not have room for their pins. */
   void requireRoom(Consumer<Map<String, RingMember>> change)
       throws OperationException, InterruptedException {
     ClusterView view = cluster.view();
@@ -152,7 +158,7 @@ public final class RingApi {
       if (!before.containsKey(member.id())) {
         // Weights are GiB of SSD unless somebody pinned them.
         long budget = (long) member.weight() << 30;
-        stores.put(member.id(), FigureSample.newBuilder().setStoreBudgetBytes(budget).build());
+        stores.put(member.id(), FigureSample.newBuilder().setStoreCapacityBytes(budget).build());
       }
     }
     try {

@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +38,6 @@ public final class StoredWarmSets implements WarmSetRecords {
   private static final Logger LOG = LoggerFactory.getLogger(StoredWarmSets.class);
   private static final String SET = "warm-up";
   private static final String STATE = "warm-up-state";
-
-  /** Of each set. */
-  private static final int MOST_RUNS = 5;
 
   /** Warm-ups that run once, of each node that takes them. */
   private static final int MOST_SINGLE = 20;
@@ -113,8 +111,12 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   @Override
-  public void report(Entry entry, String owners, Warmup run) {
-    Warmup report = run.toBuilder().clearSet().setNode(cluster.view().selfId()).build();
+  public String self() {
+    return cluster.view().selfId();
+  }
+
+  @Override
+  public void edit(Entry entry, UnaryOperator<WarmSetState> change) {
     long asked = entry.record().getAskedEpochMillis();
     clusterState.edit(
         new RecordKey(STATE, entry.id()),
@@ -123,17 +125,7 @@ public final class StoredWarmSets implements WarmSetRecords {
               != asked) {
             return null;
           }
-          WarmSetState.Builder state =
-              WarmSetState.newBuilder()
-                  .setAskedEpochMillis(asked)
-                  .setOwners(owners)
-                  .addRuns(report);
-          state(before).getRunsList().stream()
-              // A run's new report replaces its earlier one.
-              .filter(one -> one.getStartedEpochMillis() != report.getStartedEpochMillis())
-              .limit(MOST_RUNS - 1)
-              .forEach(one -> state.addRuns(one.toBuilder().clearFirstFailures()));
-          return new ClusterState.Content(false, state.build().toByteString());
+          return new ClusterState.Content(false, change.apply(state(before)).toByteString());
         });
   }
 

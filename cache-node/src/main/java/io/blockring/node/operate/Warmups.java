@@ -4,6 +4,7 @@ import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.units.ByteSize;
 import io.blockring.node.http.admin.AdminLimits;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.MountPath;
@@ -25,15 +26,18 @@ import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster's warm sets, as people see and change them at this node, and the runner of those that
@@ -43,11 +47,17 @@ public final class Warmups implements AutoCloseable {
   /** How long the member that runs a set may take to say how far it is. */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
+  /** A kept set that cannot be listed is taken to be as it was found, for this long. */
+  private static final Duration TRUSTED_FOR = Duration.ofHours(1);
+
   private final Cluster cluster;
   private final ControlClient control;
   private final StoredWarmSets sets;
   private final WarmSetRunner runner;
   private final Map<State, LongAdder> ended = new EnumMap<>(State.class);
+
+  /** By record id: what the member that runs a set has reported last. */
+  private final Map<String, Warmup> lastHeard = new ConcurrentHashMap<>();
 
   public Warmups(
       Cluster cluster, ControlClient control, StoredWarmSets sets, WarmupCluster owners) {
@@ -59,6 +69,7 @@ public final class Warmups implements AutoCloseable {
     }
     this.runner = new WarmSetRunner(sets, owners, run -> adder(run.getState()).increment());
     sets.onChange(runner::poke);
+    sets.onChange(lastHeard::clear);
   }
 
   /**
@@ -145,19 +156,37 @@ public final class Warmups implements AutoCloseable {
     return goal == Goal.REMOVE ? now(entry, new HashMap<>()) : one(name);
   }
 
-  /** Kept and scheduled sets that lack something, as their last runs ended. */
+  /** Kept and scheduled sets that lack something with the owners of now. */
   public List<Problem> problems() {
-    return known()
-        .filter(entry -> entry.record().getGoal() == Goal.RUN)
-        .filter(entry -> WarmSets.isLasting(entry.record().getSet()))
-        .flatMap(
-            entry ->
-                entry.state().getRunsList().stream()
-                    .filter(run -> WarmSetRecords.isEnd(run.getState()))
-                    .limit(1)
-                    .filter(run -> run.getState() != State.COMPLETE)
-                    .map(run -> problem(entry.record().getSet().getName(), run)))
-        .toList();
+    List<Problem> problems = new ArrayList<>();
+    String owners = sets.owners();
+    for (Entry entry : sets.all()) {
+      WarmSet set = entry.record().getSet();
+      Warmup end = lastEnd(entry);
+      if (end != null
+          && end.getState() != State.COMPLETE
+          && entry.record().getGoal() == Goal.RUN
+          && WarmSets.isLasting(set)
+          && (!end.getIsListed() || owners.equals(entry.state().getFoundOwners()))) {
+        problems.add(problem(set.getName(), end));
+      }
+    }
+    return problems;
+  }
+
+  /** What was found last; a newer run that could not list the set counts once that is too old. */
+  private static @Nullable Warmup lastEnd(Entry entry) {
+    Warmup found = entry.found();
+    Warmup run =
+        entry.state().getRunsList().stream()
+            .filter(one -> entry.last() != null && WarmSetRecords.isEnd(one.getState()))
+            .findFirst()
+            .orElse(null);
+    if (found == null || run == null) {
+      return run;
+    }
+    long ageMillis = run.getCheckedEpochMillis() - found.getCheckedEpochMillis();
+    return ageMillis < TRUSTED_FOR.toMillis() ? found : run;
   }
 
   private static Problem problem(String set, Warmup end) {
@@ -165,11 +194,15 @@ public final class Warmups implements AutoCloseable {
         end.getFirstFailuresList().stream()
             .findFirst()
             .map(failure -> failure.getPath() + ": " + failure.getReason())
-            .orElse("its last run did not find everything");
+            .orElse(
+                ByteSize.rounded(end.getBytes().getTotal() - end.getBytes().getResident())
+                    + " are missing");
+    String more = end.getFailures() < 2 ? "" : "; and " + (end.getFailures() - 1) + " more";
+    long seconds = Math.max(0, System.currentTimeMillis() - end.getCheckedEpochMillis()) / 1_000;
     return StatusApi.degraded(
         end.getState() == State.DOES_NOT_FIT ? "warm_set_does_not_fit" : "warm_set_incomplete",
         set,
-        end.getFailures() < 2 ? first : first + "; and " + (end.getFailures() - 1) + " more");
+        first + more + "; checked " + seconds + " s ago");
   }
 
   private Stream<Entry> known() {
@@ -202,27 +235,54 @@ public final class Warmups implements AutoCloseable {
               .setBytes(WarmupAmount.getDefaultInstance())
               .build();
     } else if (!WarmSetRecords.isEnd(last.getState())) {
-      long started = last.getStartedEpochMillis();
-      // A run that no member reports has lost its runner, and waits for the next.
-      last =
-          running.computeIfAbsent(last.getNode(), this::running).stream()
-              .filter(run -> run.getSet().equals(set) && run.getStartedEpochMillis() == started)
-              .findFirst()
-              .orElse(last.toBuilder().setState(State.WAITING).build());
+      last = progress(entry, last, running.computeIfAbsent(last.getNode(), this::running));
+    } else {
+      lastHeard.remove(entry.id());
+      last = Objects.requireNonNullElse(lastEnd(entry), last);
     }
     return last.toBuilder().setSet(set).setState(state(entry, last.getState())).build();
+  }
+
+  /**
+   * How far a run is. A runner that is alive and does not answer in time is shown as it answered
+   * last. A run whose runner is away waits for the next.
+   */
+  private Warmup progress(Entry entry, Warmup begun, List<Warmup> running) {
+    if (cluster.view().member(begun.getNode()).filter(Member::isAlive).isEmpty()) {
+      return begun.toBuilder().setState(State.WAITING).build();
+    }
+    Warmup now =
+        Stream.concat(running.stream(), Stream.ofNullable(lastHeard.get(entry.id())))
+            .filter(run -> run.getSet().equals(entry.record().getSet()))
+            .filter(run -> run.getStartedEpochMillis() == begun.getStartedEpochMillis())
+            .findFirst()
+            .orElse(begun);
+    lastHeard.put(entry.id(), now);
+    return now;
   }
 
   /** What is true of a set, which is not always what was written down last. */
   private State state(Entry entry, State last) {
     boolean isOutdated = entry.isOutdated(sets.owners(), System.currentTimeMillis());
-    if (WarmSetRecords.isEnd(last) && !isOutdated && !WarmSets.isLasting(entry.record().getSet())) {
+    boolean isUnchecked =
+        WarmSetRecords.isEnd(last)
+            && entry.isChecked()
+            && !sets.owners().equals(entry.state().getFoundOwners());
+    if (WarmSetRecords.isEnd(last)
+        && !isOutdated
+        && !isUnchecked
+        && !WarmSets.isLasting(entry.record().getSet())) {
       return last;
     }
     return switch (entry.record().getGoal()) {
       case PAUSE -> State.PAUSED;
       case CANCEL, REMOVE -> State.CANCELLED;
-      default -> isOutdated ? State.WAITING : last;
+      default -> {
+        if (isOutdated) {
+          yield State.WAITING;
+        }
+        yield isUnchecked ? State.CHECKING : last;
+      }
     };
   }
 

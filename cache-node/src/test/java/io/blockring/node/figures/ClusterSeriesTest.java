@@ -25,7 +25,7 @@ class ClusterSeriesTest {
               .setSsdBytes(bytes)
               .setOriginBytesForReaders(bytes / 10)
               .setStoreBytes(bytes)
-              .setStoreBudgetBytes(1000));
+              .setStoreCapacityBytes(1000));
     }
     return figures.build();
   }
@@ -49,7 +49,7 @@ class ClusterSeriesTest {
         .containsExactly(NOW - 12_000, NOW - 7_000, NOW - 2_000);
     assertThat(points).extracting(FigureSample::getDeliveredBytes).containsOnly(1000L);
     assertThat(points).extracting(FigureSample::getOriginBytesForReaders).containsOnly(100L);
-    assertThat(points.getLast().getStoreBudgetBytes()).isEqualTo(2000);
+    assertThat(points.getLast().getStoreCapacityBytes()).isEqualTo(2000);
     assertThat(points.getLast().getStoreBytes()).isEqualTo(2300 + 2100);
   }
 

@@ -6,6 +6,7 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.warmup.WarmupCluster;
 import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.WarmSet;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +55,17 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public String refusal(Map<String, Long> bytesByPath, boolean isPinned) {
-    return "";
+  public Map<String, Long> needs(Version version) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public Map<String, Long> needsToPin(Version version, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
   }
 }

@@ -71,20 +71,40 @@ class ForecastTest {
     }
   }
 
+  private static RingPlan drainOfFullNodes(long copyGib, long pinnedGib) {
+    FigureSample full =
+        store(100 * GIB, 100 * GIB).toBuilder()
+            .setStoreCopyBytes(copyGib * GIB)
+            .setStorePinnedBytes(pinnedGib * GIB)
+            .build();
+    return Forecast.of(
+        ring("a", 100, "b", 100),
+        ring("a", 0, "b", 100),
+        Map.of("a", full, "b", full),
+        Map.of(),
+        RATE);
+  }
+
   @Test
-  void what_the_others_cannot_hold_is_refused_with_the_arithmetic() {
-    Ring three = ring("a", 100, "b", 100, "c", 100);
-    Ring two = ring("a", 0, "b", 100, "c", 100);
-    Map<String, FigureSample> stores = stores("a", 60, "b", 60, "c", 60);
-    assertThat(Forecast.of(three, two, stores, Map.of(), RATE).getRefusal()).isEmpty();
-    stores.putAll(stores("a", 90, "b", 80, "c", 10));
-    RingPlan plan = Forecast.of(three, two, stores, Map.of(), RATE);
-    assertThat(plan.getRefusal())
-        .matches(
-            "90.0 GiB would come to members that have no room for 2[3-6].. GiB of it:"
-                + " b would hold 12[3-6].. GiB of 100.0 GiB");
-    assertThat(share(plan, "b").getFillPercentAfter()).isBetween(123.0, 127.0);
-    assertThat(share(plan, "a").getFillPercentAfter()).isZero();
+  void full_disks_refuse_nothing_and_the_plan_says_what_is_evicted() {
+    RingPlan plan = drainOfFullNodes(0, 40);
+    assertThat(plan.getRefusal()).isEmpty();
+    assertThat(plan.getBytesToEvict()).isEqualTo(100 * GIB);
+    assertThat(share(plan, "b").getFillPercentAfter()).isEqualTo(100);
+  }
+
+  @Test
+  void local_copies_neither_move_nor_take_room() {
+    RingPlan plan = drainOfFullNodes(90, 0);
+    assertThat(plan.getBytesToMove()).isEqualTo(10 * GIB);
+    assertThat(plan.getBytesToEvict()).isZero();
+    assertThat(share(plan, "b").getFillPercentAfter()).isEqualTo(20);
+  }
+
+  @Test
+  void pins_without_room_are_refused_with_the_arithmetic() {
+    assertThat(drainOfFullNodes(0, 45).getRefusal())
+        .isEqualTo("pinned blocks would have no room: b would pin 90.0 GiB and can pin 87.5 GiB");
   }
 
   @Test
@@ -137,7 +157,10 @@ class ForecastTest {
   }
 
   private static FigureSample store(long bytes, long budgetBytes) {
-    return FigureSample.newBuilder().setStoreBytes(bytes).setStoreBudgetBytes(budgetBytes).build();
+    return FigureSample.newBuilder()
+        .setStoreUsedBytes(bytes)
+        .setStoreCapacityBytes(budgetBytes)
+        .build();
   }
 
   /** Each of a budget of 100 GiB. */

@@ -12,14 +12,14 @@ import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.control.FakeMember;
-import io.blockring.node.figures.Gatherer;
-import io.blockring.node.fill.FakeStore;
 import io.blockring.node.read.MountTable;
+import io.blockring.node.store.StoreStatistics;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,18 +94,12 @@ class OwnerCallsTest {
     members = new TwoMembers(folder, new FakeMember());
     members.meet();
     members.control.answerSelf(new HasAll().blocks());
-    Gatherer nobody =
-        new Gatherer(
-            List::of,
-            (node, _, _) -> {
-              throw new AssertionError(node);
-            });
+
     calls =
         new OwnerCalls(
             members.a,
             members.control,
             NAMESPACE,
-            new StoreRoom(members.a, NAMESPACE, nobody, new FakeStore()),
             new ChecksumComparison(NAMESPACE, new MountTable(List.of())));
   }
 
@@ -151,5 +145,13 @@ class OwnerCallsTest {
   void small_objects_are_still_brought_in_many_at_a_time() {
     ListPage.Entry entry = new ListPage.Entry("/models/sd/a", false, 10, "\"1\"", 0);
     assertThat(calls.listed(entry)).isNotNull();
+  }
+
+  @Test
+  void every_copy_needs_its_room_on_the_disk_of_its_owner() {
+    long room = StoreStatistics.roomOf(BLOCK) + StoreStatistics.roomOf(10);
+    assertThat(room).isGreaterThan(BLOCK + 10);
+    assertThat(calls.needs(ownedFirstByA(0, BLOCK + 10).getFirst()))
+        .isEqualTo(Map.of("a", room, "b", room));
   }
 }

@@ -52,7 +52,7 @@ class RingApiTest {
             () -> true);
     cluster.start(() -> 8, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
     FigureSample half =
-        FigureSample.newBuilder().setStoreBytes(4 * GIB).setStoreBudgetBytes(8 * GIB).build();
+        FigureSample.newBuilder().setStoreUsedBytes(4 * GIB).setStoreCapacityBytes(8 * GIB).build();
     Figures figures = Figures.newBuilder().addSamples(half).build();
     Gatherer gatherer =
         new Gatherer(
@@ -93,10 +93,7 @@ class RingApiTest {
     assertThat(plan.getBytesToMove()).isBetween(19 * GIB / 10, 21 * GIB / 10);
     assertThat(plan.getRefusal()).isEmpty();
     assertThat(cluster.view().ring().members()).as("nothing changes").hasSize(1);
-    assertThat(plan("add", "b:1", "remove", "a").getRefusal())
-        .isEqualTo(
-            "4.0 GiB would come to members that have no room for 3.0 GiB of it:"
-                + " b would hold 4.0 GiB of 1.0 GiB");
+    assertThat(plan("add", "b:1", "remove", "a").getBytesToEvict()).isEqualTo(3 * GIB);
   }
 
   @Test
@@ -110,5 +107,10 @@ class RingApiTest {
   void the_last_weight_is_not_taken_away() throws Exception {
     assertThat(plan("weight", "a=0").getRefusal())
         .isEqualTo("no member would have weight: every read would go to the bucket");
+  }
+
+  @Test
+  void the_dry_run_of_a_removal_refuses_a_live_node_as_the_removal_does() {
+    assertThatThrownBy(() -> plan("remove-now", "a")).hasMessageStartingWith("node a is alive");
   }
 }

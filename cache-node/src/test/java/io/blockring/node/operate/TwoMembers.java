@@ -12,6 +12,7 @@ import io.blockring.node.state.ClusterState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 
 /** Clusters as nodes a and b see them; b has a control port, so that a can ask it. */
 final class TwoMembers implements AutoCloseable {
@@ -44,7 +45,7 @@ final class TwoMembers implements AutoCloseable {
   void meet() {
     a.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 1, 2, 3));
     while (a.view().ring().owningMembers().size() < 2) {
-      Thread.onSpinWait();
+      LockSupport.parkNanos(1_000_000);
     }
   }
 

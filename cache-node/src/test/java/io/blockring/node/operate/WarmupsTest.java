@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -83,7 +84,7 @@ class WarmupsTest {
 
   private void awaitEnds(int count) {
     while (Arrays.stream(State.values()).mapToLong(warmups::ended).sum() < count) {
-      Thread.onSpinWait();
+      LockSupport.parkNanos(1_000_000);
     }
   }
 
@@ -97,6 +98,7 @@ class WarmupsTest {
     Warmup run =
         Warmup.newBuilder()
             .setState(state)
+            .setIsListed(true)
             .setStartedEpochMillis(System.nanoTime())
             .setFailures(failures.length)
             .addAllFirstFailures(List.of(failures))
@@ -115,8 +117,8 @@ class WarmupsTest {
 
     mayList.countDown();
     awaitEnds(1);
-    assertThat(warmups.ended(State.INCOMPLETE)).isEqualTo(1);
-    assertThat(warmups.one("w-1").getState()).isEqualTo(State.INCOMPLETE);
+    assertThat(warmups.ended(State.NOT_FOUND)).isEqualTo(1);
+    assertThat(warmups.one("w-1").getState()).isEqualTo(State.NOT_FOUND);
   }
 
   @Test
@@ -152,6 +154,34 @@ class WarmupsTest {
     warmups.put(kept("sd"), true);
     assertThat(warmups.setGoal("sd", Goal.PAUSE).getState()).isEqualTo(State.PAUSED);
     assertThat(warmups.setGoal("sd", Goal.RUN).getState()).isEqualTo(State.WAITING);
+  }
+
+  @Test
+  void a_set_that_was_complete_with_other_owners_is_not_shown_as_complete() throws Exception {
+    warmups.put(once("sd"), true);
+    Entry entry = sets.all().getFirst();
+    Warmup.Builder run = Warmup.newBuilder().setState(State.COMPLETE).setIsListed(true);
+    sets.report(entry, "other owners", run.build());
+    assertThat(warmups.one("sd").getState()).isEqualTo(State.CHECKING);
+
+    sets.reportCheck(
+        entry, sets.owners(), run.setState(State.FITS).setCheckedEpochMillis(7).build());
+    assertThat(warmups.one("sd").getState()).isEqualTo(State.PARTIAL);
+    assertThat(warmups.one("sd").getCheckedEpochMillis()).isEqualTo(7);
+  }
+
+  @Test
+  void a_kept_set_that_cannot_be_listed_is_a_problem_after_an_hour() throws Exception {
+    warmups.put(kept("sd"), true);
+    end("sd", State.COMPLETE);
+    Entry entry = sets.all().getFirst();
+    Warmup.Builder unlisted = Warmup.newBuilder().setState(State.INCOMPLETE);
+    sets.report(entry, sets.owners(), unlisted.setCheckedEpochMillis(3_599_000).build());
+    assertThat(warmups.problems()).isEmpty();
+    sets.report(entry, sets.owners(), unlisted.setCheckedEpochMillis(3_600_000).build());
+    assertThat(warmups.problems())
+        .extracting(Problem::getCode)
+        .containsExactly("warm_set_incomplete");
   }
 
   @Test
@@ -199,7 +229,7 @@ class WarmupsTest {
     assertThat(warmups.all()).isEmpty();
     warmups.start(Duration.ZERO, Thread.ofVirtual().factory());
     while (!clusterState.living("warm-up").isEmpty()) {
-      Thread.onSpinWait();
+      LockSupport.parkNanos(1_000_000);
     }
   }
 
@@ -214,7 +244,7 @@ class WarmupsTest {
     end("p", State.DOES_NOT_FIT, reason);
     Problem problem = warmups.problems().getFirst();
     assertThat(problem.getCode()).isEqualTo("warm_set_does_not_fit");
-    assertThat(problem.getMessage()).isEqualTo("/models/: short by 1.3 TiB");
+    assertThat(problem.getMessage()).startsWith("/models/: short by 1.3 TiB; checked ");
 
     warmups.setGoal("p", Goal.CANCEL);
     assertThat(warmups.problems()).isEmpty();

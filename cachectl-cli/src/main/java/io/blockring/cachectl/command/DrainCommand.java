@@ -47,7 +47,7 @@ final class DrainCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "Only says what it would do, as cachectl ring plan.")
   private boolean isDryRun;
 
-  @Option(names = "--force", description = "Even when the others have no room for all of it.")
+  @Option(names = "--force", description = "Even when the others have no room for its pins.")
   private boolean isForced;
 
   DrainCommand(Invocation invocation) {
@@ -59,7 +59,7 @@ final class DrainCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
     if (isDryRun) {
-      return RingCommand.dryRun(invocation, "weight", node + "=0");
+      return RingCommand.dryRun(invocation, "drain", node);
     }
     AdminClient client = waiting.client();
     Json answer = client.ask(Request.post(body(), "nodes", node, "drain"));

@@ -59,8 +59,8 @@ final class NodesCommand implements Callable<Integer> {
       node.text("zone"),
       node.number("weight") + (node.flag("weightIsPinned") ? " pinned" : ""),
       Human.percent(node.decimal("ownedPercent")),
-      figures == null ? "-" : Human.bytes(figures.number("storeBytes")),
-      figures == null ? "-" : Human.bytes(figures.number("storeBudgetBytes")),
+      figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
+      figures == null ? "-" : Human.bytes(figures.number("storeCapacityBytes")),
       node.text("adminAddress"),
       note(node)
     };
@@ -118,7 +118,7 @@ final class NodesCommand implements Callable<Integer> {
         description = {
           "Pins a node's share of the ring.",
           "With weight 0 the node owns nothing and serves what it holds. The change is refused when"
-              + " what moves has no room where it goes."
+              + " pinned blocks have no room where they go."
         },
         footer = {
           "  cachectl node weight gpu-07 0 --dry-run",
@@ -133,8 +133,7 @@ final class NodesCommand implements Callable<Integer> {
                 description = "Absolute; usually GiB of SSD; 0 to 1000000.")
             int weight,
         @Option(names = "--dry-run", description = DRY_RUN) boolean isDryRun,
-        @Option(names = "--force", description = "Even when blocks are evicted for it.")
-            boolean isForced)
+        @Option(names = "--force", description = "Even when pins are lost.") boolean isForced)
         throws CommandFailure {
       if (isDryRun) {
         return RingCommand.dryRun(invocation, "weight", node + "=" + weight);
@@ -203,19 +202,17 @@ final class NodesCommand implements Callable<Integer> {
         description = {
           "Takes a node that will not come back out of the cluster.",
           "Other nodes own its share from then on. The change is refused while the node is alive,"
-              + " or when the others have no room for what they are to hold."
+              + " or when the others have no room for the pins that move."
         },
         footer = {"  cachectl node remove gpu-07 --dry-run", "  cachectl node remove gpu-07"})
     int remove(
         @Parameters(paramLabel = "NODE", description = ID) String node,
         @Option(names = "--dry-run", description = DRY_RUN) boolean isDryRun,
-        @Option(
-                names = "--force",
-                description = "Even when blocks are evicted for it; not while alive.")
+        @Option(names = "--force", description = "Even when pins are lost; not while alive.")
             boolean isForced)
         throws CommandFailure {
       if (isDryRun) {
-        return RingCommand.dryRun(invocation, "remove", node);
+        return RingCommand.dryRun(invocation, "remove-now", node);
       }
       Json answer = order(node, "remove", isForced ? Json.object("force", true) : Json.object());
       invocation.print(answer, "removed " + answer.text("removedNode"));

@@ -59,7 +59,7 @@ final class RingCommand implements Callable<Integer> {
       Long.toString(member.number("weight")),
       Long.toString(member.number("slots")),
       Human.percent(member.decimal("ownedPercent")),
-      figures == null ? "-" : Human.bytes(figures.number("storeBytes")),
+      figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
       Human.percent(member.decimal("fillPercent")),
       Human.percent(member.decimal("expectedFillPercent")),
       toMove(member)
@@ -130,6 +130,9 @@ final class RingCommand implements Callable<Integer> {
           Human.millis(plan.number("millis")),
           Human.bytes(plan.number("rateBytesPerSecond")),
           fetched == 0 ? "" : "; " + Human.bytes(fetched) + " to read again from buckets");
+      if (plan.number("bytesToEvict") > 0) {
+        out.println(Human.bytes(plan.number("bytesToEvict")) + " would be evicted to make room");
+      }
     }
     invocation.print(
         plan,
@@ -157,10 +160,10 @@ final class RingCommand implements Callable<Integer> {
       change(
           Human.percent(member.decimal("ownedPercent")),
           Human.percent(member.decimal("ownedPercentAfter"))),
-      figures == null ? "-" : Human.bytes(figures.number("storeBytes")),
+      figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
       figures == null ? "-" : Human.bytes(member.number("bytesOut")),
       figures == null ? "-" : Human.bytes(member.number("bytesIn")),
-      figures == null ? "-" : Human.bytes(figures.number("storeBudgetBytes")),
+      figures == null ? "-" : Human.bytes(figures.number("storeCapacityBytes")),
       Human.percent(member.decimal("fillPercentAfter"))
     };
   }

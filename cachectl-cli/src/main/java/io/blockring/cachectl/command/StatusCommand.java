@@ -46,6 +46,8 @@ final class StatusCommand implements Callable<Integer> {
     PrintStream out = invocation.out();
     out.printf("cluster %s: %s%n", status.text("cluster"), words(status.text("health")));
     Json figures = status.object("clusterFigures");
+    long used = figures.number("storeUsedBytes");
+    long capacity = figures.number("storeCapacityBytes");
     long delivered = figures.number("deliveredBytes");
     Double hitRate =
         delivered == 0
@@ -64,11 +66,18 @@ final class StatusCommand implements Callable<Integer> {
                 Human.millis(status.number("uptimeMillis"))));
     table.add(
         "  store",
-        "%s of %s, %d blocks"
+        "%s of %s used, %s left, %d blocks"
             .formatted(
-                Human.bytes(figures.number("storeBytes")),
-                Human.bytes(figures.number("storeBudgetBytes")),
+                Human.bytes(used),
+                Human.bytes(capacity),
+                Human.bytes(Math.max(0, capacity - used)),
                 figures.number("storeBlocks")));
+    table.add(
+        "  of that",
+        "%s pinned, %s local copies"
+            .formatted(
+                Human.bytes(figures.number("storePinnedBytes")),
+                Human.bytes(figures.number("storeCopyBytes"))));
     table.add(
         "  hit rate", Human.percent(hitRate) + " of " + Human.bytes(delivered) + " delivered");
     List<Json> unanswered = status.objects("unanswered");

@@ -26,9 +26,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Brings everything below the paths onto the nodes that own it; the cluster goes on by"
           + " itself.",
-      "With --wait the exit status is 0 when every block is there, 3 when something is missing,"
-          + " and",
-      "4 when it does not fit. Ctrl-C leaves the warm-up running."
+      "With --wait the exit status is 0 when every block is there, 3 when something is missing,",
+      "4 when it does not fit, and 66 when no path has an object. Ctrl-C leaves the warm-up running."
     },
     synopsisSubcommandLabel = "[COMMAND]",
     footer = {
@@ -201,7 +200,7 @@ final class WarmupCommand implements Callable<Integer> {
       Path source = Path.of(file.equals("-") ? "/dev/stdin" : file);
       try {
         Files.readAllLines(source).stream()
-            .map(String::strip)
+            .map(line -> line.replace("\uFEFF", "").strip()) // A byte order mark is no path.
             .filter(line -> !line.isEmpty() && !line.startsWith("#"))
             .forEach(all::add);
       } catch (IOException e) {

@@ -44,12 +44,21 @@ final class WarmupView {
   /** Shows the end, and returns the exit status. */
   ExitCode end(Json answer) throws CommandFailure {
     progress.clear();
+    if (answer.text("state").equals("not_found") && !invocation.isJson()) {
+      List<Json> why = answer.objects("firstFailures");
+      throw new CommandFailure(
+          ExitCode.NOT_FOUND,
+          why.isEmpty()
+              ? "all objects were deleted meanwhile"
+              : why.getFirst().text("path") + ": " + why.getFirst().text("reason"));
+    }
     invocation.print(answer, this::printEnd);
     return switch (answer.text("state")) {
       case "complete", "fits", "verified" -> ExitCode.OK;
       case "different" -> ExitCode.DEGRADED;
       case "no_checksum" -> ExitCode.NO_CHECKSUM;
       case "does_not_fit" -> ExitCode.DOES_NOT_FIT;
+      case "not_found" -> ExitCode.NOT_FOUND;
       default -> ExitCode.INCOMPLETE;
     };
   }
@@ -95,7 +104,8 @@ final class WarmupView {
     long failures = warmup.number("failures");
     // On average: what comes in this second says little about the rest.
     long rate = bytes.number("fetched") * 1_000 / Math.max(1, warmup.number("elapsedMillis"));
-    String left = rate == 0 ? "" : ", " + Human.millis(1_000 * (total - resident) / rate) + " left";
+    Long eta = warmup.numberOrNull("etaMillis");
+    String left = eta == null ? "" : ", " + Human.millis(eta) + " left";
     return "%s %d %%, %s of %s%s, %s/s%s%s"
         .formatted(
             warmup.text("state"),
@@ -117,6 +127,7 @@ final class WarmupView {
         "NAME",
         "NODE",
         "STATE",
+        "CHECKED",
         ">OBJECTS",
         ">RESIDENT",
         ">OF",
@@ -132,6 +143,7 @@ final class WarmupView {
       set.text("name"),
       warmup.text("node"),
       warmup.text("state"),
+      Human.ago(warmup.number("checkedEpochMillis")),
       Long.toString(warmup.object("objects").number("total")),
       Human.bytes(bytes.number("resident")),
       Human.bytes(bytes.number("total")),

@@ -55,6 +55,13 @@ public final class Human {
         : Instant.ofEpochMilli(epochMillis).truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
+  /** {@code 4 min 2 s ago}; a dash for 0. */
+  public static String ago(long epochMillis) {
+    return epochMillis == 0
+        ? "-"
+        : millis(Math.max(0, System.currentTimeMillis() - epochMillis)) + " ago";
+  }
+
   /** {@code 87.5 %}; a dash for null. */
   public static String percent(@Nullable Double percent) {
     if (percent == null) {

@@ -14,7 +14,6 @@ import io.blockring.node.control.FakeMember;
 import io.blockring.node.declare.DeclaredMounts;
 import io.blockring.node.declare.DeclaredObjects;
 import io.blockring.node.figures.Gatherer;
-import io.blockring.node.fill.FakeStore;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.MemberAddress;
 import io.blockring.node.membership.StateAlone;
@@ -28,7 +27,6 @@ import io.blockring.node.operate.NodesApi;
 import io.blockring.node.operate.OwnerCalls;
 import io.blockring.node.operate.RingApi;
 import io.blockring.node.operate.StatusApi;
-import io.blockring.node.operate.StoreRoom;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.Warmups;
 import io.blockring.node.read.MountTable;
@@ -95,12 +93,7 @@ final class LoneNode implements AutoCloseable {
         new MountTable(
             List.of(MountTable.bind(namespace.mounts().getFirst(), origin, Duration.ZERO)));
     OwnerCalls owners =
-        new OwnerCalls(
-            cluster,
-            control,
-            namespace,
-            new StoreRoom(cluster, namespace, gatherer, new FakeStore()),
-            new ChecksumComparison(namespace, mounts));
+        new OwnerCalls(cluster, control, namespace, new ChecksumComparison(namespace, mounts));
     RingApi ring = new RingApi(cluster, gatherer, 1_000_000_000);
     routes =
         Stream.of(
