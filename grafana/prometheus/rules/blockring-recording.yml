@@ -20,4 +20,4 @@ groups:
       - record: cluster_mount:blockring_origin_bytes:rate5m
         expr: sum by (cluster, mount) (rate(blockring_origin_bytes_total[5m]))
       - record: cluster:blockring_store_fill:ratio
-        expr: sum by (cluster) (blockring_store_bytes) / sum by (cluster) (blockring_store_budget_bytes)
+        expr: sum by (cluster) (blockring_store_used_bytes) / sum by (cluster) (blockring_store_capacity_bytes)

@@ -191,7 +191,10 @@ final class BlockHeader {
       return "header is cut off after " + header.limit() + " of " + wanted + " bytes";
     }
     if (header.getInt(0) != MAGIC || header.get(4) != VERSION) {
-      return "no header of format " + VERSION + ", it starts with " + hex(header.getInt(0));
+      return "no header of format "
+          + VERSION
+          + ", it starts with 0x"
+          + Integer.toHexString(header.getInt(0));
     }
     if (crc(header.duplicate().rewind(), CRC_AT) != header.getInt(CRC_AT)) {
       return "header checksum differs";
@@ -243,9 +246,5 @@ final class BlockHeader {
     crc.update(bytes.limit(bytes.position() + length));
     bytes.limit(limit);
     return (int) crc.getValue();
-  }
-
-  private static String hex(int value) {
-    return "0x" + Integer.toHexString(value);
   }
 }

@@ -6,7 +6,7 @@ import java.nio.channels.FileChannel;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A resident block, held in place. The holder closes it after the last byte has been handed to the
+ * A resident block, held in place. The caller closes it after the last byte has been handed to the
  * kernel, once, from any thread.
  */
 public interface BlockLease extends AutoCloseable {

@@ -73,7 +73,7 @@ final class BlockLoads {
     void failIfLate() {
       long began = beganNanos;
       long now = reads.waitedNanos();
-      Duration slow = disk.settings.readPatience();
+      Duration slow = disk.settings.slowReadLimit();
       Duration deadline = disk.settings.readDeadline();
       if (began != QUEUED && waitedNanos.get() + now - began > slow.toNanos()) {
         IOException late =

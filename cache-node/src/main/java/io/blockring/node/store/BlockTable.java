@@ -237,7 +237,7 @@ final class BlockTable {
 
   synchronized void release(Place place) {
     slots.release(place.slot());
-    // What a block has to itself waits for nothing.
+    // The slot of a resident large block is not waiting to be freed.
     if (slots.state(place.slot()) != State.BLOCK) {
       settle(place.slot());
     }
@@ -297,7 +297,7 @@ final class BlockTable {
     eviction.use(slot);
   }
 
-  /** What the index is to say of a block that is there. */
+  /** The index record of a resident block. */
   private IndexRecord record(long fingerprint, Place place, boolean isCopy) {
     int share = eviction.share(place.slot());
     int filled = tenants.filledSeconds(share, eviction.mark(place.slot()));
@@ -378,7 +378,7 @@ final class BlockTable {
   }
 
   /**
-   * Hands what is pinned in some slots to the mounts without settings, who need no tag.
+   * Hands what is pinned in some slots to the mounts without settings, which need no tag.
    *
    * @return the blocks that were
    */
@@ -506,7 +506,7 @@ final class BlockTable {
   }
 
   /**
-   * How much each slot's blocks are worth to keep: how often they were used lately, pinned ones
+   * How much each slot's blocks are worth to keep: how often they were used recently, pinned ones
    * above all; 0 for slots without blocks. Does not hold the table all the while.
    */
   byte[] heat() {
@@ -558,7 +558,7 @@ final class BlockTable {
         || openRegions[regionIndex(share, true)] == slot;
   }
 
-  /** Whoever reads a block of the slot reads on; the slot is free after them. */
+  /** Current readers of the slot finish; the slot is free after them. */
   private void expire(int slot) {
     int before = blocks();
     if (slots.state(slot) == State.REGION) {
@@ -677,7 +677,7 @@ final class BlockTable {
     }
   }
 
-  /** Forgets all that is in a slot, and says so. */
+  /** Forgets all blocks of a slot, and logs that. */
   private void empty(int slot) {
     forget(slot);
     eviction.remove(slot, slots.room(slot));

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Goes once through the blocks of a store, pinned ones first, then those that were used most of
- * late; small blocks as a region's worth. Reads their headers from the disks, on the calling thread
- * and at its pace, and counts as no use of them. What comes in or goes meanwhile is seen or not.
- * For one thread; takes 5 bytes a slot while it lives.
+ * Goes once through the blocks of a store, pinned ones first, then those with the most recent uses;
+ * small blocks as a region's worth. Reads their headers from the disks, on the calling thread and
+ * at its pace, and counts as no use of them. What comes in or goes meanwhile is seen or not. For
+ * one thread; takes 5 bytes a slot while it lives.
  */
 public final class BlockWalk {
   private final List<DiskWalk> disks;
@@ -111,7 +111,7 @@ public final class BlockWalk {
         }
       } catch (IOException e) {
         hasFailed = true;
-        // Whoever reads the block itself finds out, and the disk is judged by that.
+        // A read of the block itself meets the error too, and counts it against the disk.
         LOG.debug("{}: headers of slot {} cannot be read: {}", disk, slot, e.getMessage());
       } finally {
         disk.buffers.giveBack(header);
@@ -145,16 +145,12 @@ public final class BlockWalk {
    * is of, whose names are not on the disk.
    *
    * @param placementHash its top bits are its slot
-   * @param mount the first 8 bytes of the mount's id; 0 where nothing is known
+   * @param mount the first 8 bytes of the mount's id
    */
   public record BlockHome(long placementHash, long mount) {
 
     static BlockHome of(MountId mount, long placementHash) {
       return new BlockHome(placementHash, mount.digest().high());
-    }
-
-    public boolean isKnown() {
-      return mount != 0;
     }
   }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockWriter {
 
-  /** Beyond so many flushes' worth of bytes not yet durable, the disk cannot keep up. */
+  /** Beyond this many flushes' worth of bytes not yet durable, the disk cannot keep up. */
   private static final int MAX_FLUSHES_BEHIND = 2;
 
   /** What compression must save: an eighth. Less does not pay for decoding at each read. */
@@ -94,14 +94,14 @@ final class BlockWriter {
         || disk.threads.queued() > disk.settings.queueBound() / 2;
   }
 
-  /** Whether so much waits for its flush that no more is taken. */
+  /** Whether too many bytes wait for their flush to take more. */
   boolean isBehind() {
     synchronized (table) {
       return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes();
     }
   }
 
-  /** Room on the disk, or the word that it will be looked for once it is known how much. */
+  /** Room on the disk. A block that may be compressed takes its room when it is written. */
   private final class Held implements BlockStore.Reservation {
     private final Incoming incoming;
     private final @Nullable Room room;

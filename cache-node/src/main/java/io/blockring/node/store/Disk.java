@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
-  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(30);
-  private static final Duration CLOSE_PATIENCE_IN_TROUBLE = Duration.ofSeconds(1);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CLOSE_TIMEOUT_IN_TROUBLE = Duration.ofSeconds(1);
 
   final StoreSettings settings;
   final Directory directory;
@@ -266,8 +266,8 @@ final class Disk implements AutoCloseable {
     if (!beginClosing()) {
       return;
     }
-    boolean isWell = health.state() == StoreStatistics.DiskState.HEALTHY;
-    boolean isIdle = isIdle(isWell ? CLOSE_PATIENCE : CLOSE_PATIENCE_IN_TROUBLE);
+    boolean isHealthy = health.state() == StoreStatistics.DiskState.HEALTHY;
+    boolean isIdle = isIdle(isHealthy ? CLOSE_TIMEOUT : CLOSE_TIMEOUT_IN_TROUBLE);
     if (isIdle) {
       upkeep.tend();
     } else {
@@ -286,10 +286,10 @@ final class Disk implements AutoCloseable {
     return true;
   }
 
-  private boolean isIdle(Duration patience) {
-    return threads.finish(patience)
-        && scrub.hasEnded(patience)
-        && upkeep.thread.hasEnded(patience)
+  private boolean isIdle(Duration timeout) {
+    return threads.finish(timeout)
+        && scrub.thread.hasEnded(timeout)
+        && upkeep.thread.hasEnded(timeout)
         && table.leases() == 0;
   }
 
@@ -376,7 +376,7 @@ final class Disk implements AutoCloseable {
       return new Capacity(budget, index, bytes, (int) slots, (int) maxBlocks);
     }
 
-    /** Whether an index of this length, naming so many blocks, should be rewritten. */
+    /** Whether an index of this length, naming this many blocks, should be rewritten. */
     boolean isWorthRewriting(long indexLength, int blocks) {
       return indexLength > Math.max(indexBytes / 3, 2L * IndexRecord.BYTES * blocks);
     }

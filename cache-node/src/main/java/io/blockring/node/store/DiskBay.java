@@ -19,14 +19,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The place of one configured disk. The disk in it may fail, vanish and come back: then its files
- * are closed, so that it can be unmounted or replaced, and opened again once it is well. Safe for
+ * are closed, so that it can be unmounted or replaced, and opened again once it works. Safe for
  * many threads.
  */
 final class DiskBay implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskBay.class);
 
   /** More than opening the largest index takes. */
-  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final DiskSettings settings;
   private volatile StoreSettings storeSettings;
@@ -45,7 +45,7 @@ final class DiskBay implements AutoCloseable {
 
   // The rest is the attendant's, and before its start the opener's.
 
-  /** Given up, but not yet let go by all who use it. */
+  /** Given up, but still in use. */
   private @Nullable Disk leaving;
 
   private DiskWatch.@Nullable FailedRead lastFailedRead;
@@ -147,7 +147,7 @@ final class DiskBay implements AutoCloseable {
   @Override
   public void close() {
     attendant.stop();
-    boolean isAttendantGone = attendant.hasEnded(CLOSE_PATIENCE);
+    boolean isAttendantGone = attendant.hasEnded(CLOSE_TIMEOUT);
     Disk open = disk;
     if (open != null) {
       open.close();
@@ -181,7 +181,7 @@ final class DiskBay implements AutoCloseable {
       if (device != null) {
         requireSomethingThere();
         new DiskTrial(settings.path())
-            .readWithin(DiskWatch.trialPatience(storeSettings), nanoTime, lastFailedRead);
+            .readWithin(DiskWatch.trialLimit(storeSettings), nanoTime, lastFailedRead);
       }
       open();
       LOG.info("{} is back", settings.path());

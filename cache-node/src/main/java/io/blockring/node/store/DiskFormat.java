@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who a disk is and how it is divided: its file {@code format}. The id moves with the disk, so that
- * it may be mounted elsewhere and keeps its blocks.
+ * A disk's id and layout: its file {@code format}. The id moves with the disk, so that it may be
+ * mounted elsewhere and keeps its blocks.
  */
 record DiskFormat(long diskId, int slotBytes) {
   static final String FILE = "format";

@@ -16,10 +16,10 @@ final class DiskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
   private static final int FAILURES = 3;
 
-  /** A side that is suspect again so soon was well for its trial only. */
+  /** A side that is suspect again so soon worked for its trial only. */
   private static final long RELAPSE_NANOS = Duration.ofSeconds(30).toNanos();
 
-  /** A side that relapses is left alone for at most so many pauses between two trials. */
+  /** A side that relapses is left alone for at most this many pauses between two trials. */
   private static final int MOST_PAUSES = 30;
 
   /** How long a read that was waited for in vain speaks against the next. */
@@ -52,7 +52,7 @@ final class DiskHealth {
     doubtUntilNanos = nanoTime.getAsLong() + DOUBT_NANOS;
   }
 
-  /** Whether nobody waited for a read in vain lately. */
+  /** Whether nobody waited for a read in vain recently. */
   boolean isAnswering() {
     return isReadable() && nanoTime.getAsLong() - doubtUntilNanos >= 0;
   }
@@ -70,7 +70,7 @@ final class DiskHealth {
 
   /** What is wrong, for people; empty when nothing is. */
   String trouble() {
-    return reads.isUp ? writes.trouble() : reads.trouble();
+    return reads.isUp ? writes.trouble : reads.trouble;
   }
 
   /** One direction of a disk. */
@@ -102,12 +102,12 @@ final class DiskHealth {
     synchronized boolean failed(IOException cause) {
       boolean wasUp = isUp;
       failures++;
-      String said = String.valueOf(cause.getMessage());
+      String message = String.valueOf(cause.getMessage());
       if (failures == 1) {
-        LOG.warn("{}: {} failed: {}", disk, name, said);
+        LOG.warn("{}: {} failed: {}", disk, name, message);
       }
       if (failures >= FAILURES) {
-        suspect(FAILURES + " " + name + " in a row failed, the last: " + said);
+        suspect(FAILURES + " " + name + " in a row failed, the last: " + message);
       }
       return wasUp && !isUp;
     }
@@ -124,7 +124,7 @@ final class DiskHealth {
       }
     }
 
-    /** One glance is enough: a call does not return, or the disk says that it cannot. */
+    /** Takes this side out of use at once: a call hangs, or the disk is read-only. */
     synchronized void suspect(String why) {
       if (isUp) {
         suspectSinceNanos = nanoTime.getAsLong();
@@ -135,7 +135,7 @@ final class DiskHealth {
       isUp = false;
     }
 
-    /** A disk that is well while nobody uses it would otherwise go to and fro for ever. */
+    /** A disk that works only while idle would otherwise flap for ever. */
     private long nextPauseNanos() {
       boolean isRelapse = hasRecovered && suspectSinceNanos - recoveredNanos < RELAPSE_NANOS;
       return isRelapse ? Math.clamp(2 * pauseNanos, 2 * retryNanos, MOST_PAUSES * retryNanos) : 0;
@@ -162,10 +162,6 @@ final class DiskHealth {
     /** Since when trials have been due; negative until they are, null while it is up. */
     synchronized @Nullable Duration triedFor() {
       return isUp ? null : Duration.ofNanos(nanoTime.getAsLong() - suspectSinceNanos - pauseNanos);
-    }
-
-    private String trouble() {
-      return trouble;
     }
   }
 }

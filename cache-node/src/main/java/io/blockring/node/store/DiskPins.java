@@ -37,7 +37,7 @@ final class DiskPins {
    * @param share that the block goes back to
    */
   KeepCounts unpin(BlockKey key, long fingerprint, int share) {
-    return isPinned(fingerprint) ? move(key, fingerprint, share) : leftAlone(fingerprint);
+    return isPinned(fingerprint) ? move(key, fingerprint, share) : doneIfHere(fingerprint);
   }
 
   /** Everything, a few slots at a time. */
@@ -51,12 +51,14 @@ final class DiskPins {
   }
 
   KeepCounts evict(long fingerprint) {
-    Place place = table.find(fingerprint);
-    if (place != null && isPinned(fingerprint)) {
-      return KeepCounts.ofRefused("it is pinned: unpin it first");
+    synchronized (table) {
+      if (isPinned(fingerprint)) {
+        return KeepCounts.ofRefused("it is pinned: unpin it first");
+      }
+      KeepCounts counts = doneIfHere(fingerprint);
+      disk.drop(fingerprint, BlockStore.DropReason.ASKED);
+      return counts;
     }
-    disk.drop(fingerprint, BlockStore.DropReason.ASKED);
-    return place == null ? KeepCounts.ofAbsent() : KeepCounts.ofDone(place.length());
   }
 
   private KeepCounts move(BlockKey key, long fingerprint, int share) {
@@ -114,7 +116,7 @@ final class DiskPins {
         : disk + ": no room could be taken, or the disk failed";
   }
 
-  private KeepCounts leftAlone(long fingerprint) {
+  private KeepCounts doneIfHere(long fingerprint) {
     Place place = table.find(fingerprint);
     return place == null ? KeepCounts.ofAbsent() : KeepCounts.ofDone(place.length());
   }

@@ -15,14 +15,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a disk that answers from one that does not: {@link #look} on a thread that never touches
- * the disk, {@link #check} on one that may hang with it.
+ * Finds out whether a disk answers: {@link #look} on a thread that never touches the disk, {@link
+ * #check} on one that may hang with it.
  */
 final class DiskWatch {
-  /** A write, a flush or a trial may take so many read deadlines before it counts as hanging. */
+  /** A write, a flush or a trial may take this many read deadlines before it counts as hanging. */
   private static final int WRITE_DEADLINES = 4;
 
-  /** A disk whose reads stay suspect for so many trials is given up. */
+  /** A disk whose reads stay suspect for this many trials is given up. */
   private static final int TRIALS = 3;
 
   /** Between two calls of {@link #look}. */
@@ -45,7 +45,7 @@ final class DiskWatch {
     this.trial = new DiskTrial(disk.directory.path());
   }
 
-  /** A read that was not for nothing: the trial after it reads the same bytes. */
+  /** Counts a failed read. The next trial reads the same bytes. */
   void readFailed(IOException cause, FailedRead read) {
     if (disk.health.reads.failed(cause)) {
       lastFailedRead.set(read);
@@ -67,7 +67,7 @@ final class DiskWatch {
     loads.forEach(BlockLoads.Load::failIfLate);
     Duration deadline = disk.settings.readDeadline();
     Duration longer = deadline.multipliedBy(WRITE_DEADLINES);
-    Duration slow = disk.settings.readPatience();
+    Duration slow = disk.settings.slowReadLimit();
     if (isLonger(reads.longest(), deadline) || isLonger(trials.longest(), longer)) {
       disk.health.reads.suspect("a read has not returned for " + deadline.toMillis() + " ms");
     } else if (isLonger(reads.standstill(), slow.plus(INTERVAL))) {
@@ -85,7 +85,7 @@ final class DiskWatch {
   }
 
   /**
-   * Tries the disk out, and brings back what it finds well. May hang as long as the disk does.
+   * Tries the disk out, and brings back a side that works. May hang as long as the disk does.
    *
    * @return why the disk is to be given up, or null
    */
@@ -111,13 +111,13 @@ final class DiskWatch {
   private void checkReads() throws IOException {
     FailedRead failed = lastFailedRead.get();
     if (disk.health.isReadable()) {
-      // Not timed: a disk that is busy with our own writes is well. Nor does it undo a suspicion
+      // Not timed: a disk that is busy with our own writes is healthy. Nor does it undo a suspicion
       // that comes meanwhile: that takes a trial which begins after it.
       trial.read(null);
       disk.health.reads.succeeded();
       lastFailedRead.compareAndSet(failed, null);
     } else if (disk.health.reads.isTrialDue()) {
-      trial.readWithin(trialPatience(disk.settings), trials::waitedNanos, failed);
+      trial.readWithin(trialLimit(disk.settings), trials::waitedNanos, failed);
       if (!isLonger(disk.threads.reads().longest(), disk.settings.readDeadline())) {
         lastFailedRead.compareAndSet(failed, null);
         disk.health.reads.recovered();
@@ -125,9 +125,9 @@ final class DiskWatch {
     }
   }
 
-  /** A single page of a disk that is to be used again comes well before readers lose patience. */
-  static Duration trialPatience(StoreSettings settings) {
-    return settings.readPatience().dividedBy(2);
+  /** A single page of a disk that is to be used again comes well before readers give up. */
+  static Duration trialLimit(StoreSettings settings) {
+    return settings.slowReadLimit().dividedBy(2);
   }
 
   private void checkWrites() {
@@ -151,9 +151,9 @@ final class DiskWatch {
   }
 
   private boolean areWritesHanging() {
-    Duration patience = disk.settings.readDeadline().multipliedBy(WRITE_DEADLINES);
-    return isLonger(disk.threads.writes().longest(), patience)
-        || isLonger(disk.upkeep.flushes.longest(), patience);
+    Duration timeout = disk.settings.readDeadline().multipliedBy(WRITE_DEADLINES);
+    return isLonger(disk.threads.writes().longest(), timeout)
+        || isLonger(disk.upkeep.flushes.longest(), timeout);
   }
 
   private static boolean isLonger(Duration time, Duration limit) {

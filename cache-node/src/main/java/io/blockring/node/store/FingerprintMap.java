@@ -9,7 +9,7 @@ import java.util.function.IntToLongFunction;
  * miss.
  *
  * <p>4 bytes a place, 62 to 70 % of the places taken. A place holds a reference, not the
- * fingerprint; whoever owns the reference knows its fingerprint. Split into shards that grow alone,
+ * fingerprint; the owner of the reference knows its fingerprint. Split into shards that grow alone,
  * so that growing never stalls a look-up for long. Not thread-safe: guarded by its disk's lock.
  */
 final class FingerprintMap {
@@ -29,9 +29,9 @@ final class FingerprintMap {
   }
 
   /**
-   * Makes room for so many at once, so that reading an index does not grow shard by shard: that
-   * would look at every fingerprint five times, wherever in memory it is. To be followed by {@link
-   * #trim}.
+   * Makes room for n fingerprints at once, so that reading an index does not grow shard by shard:
+   * that would look at every fingerprint five times, wherever in memory it is. To be followed by
+   * {@link #trim}.
    */
   void expect(long count) {
     // Shards differ in size a little.

@@ -6,6 +6,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -13,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The index as a file: records are added in memory, in the order in which the table changed, and
- * written in whole pages. Lock order: this log's monitor (who writes the file) before the table's
- * (who adds).
+ * written in whole pages. Lock order: this log's monitor (to write the file) before the table's (to
+ * add a record).
  */
 final class IndexLog {
 
@@ -34,10 +37,10 @@ final class IndexLog {
   private final Object table;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
-  private final RecordBuffer pending = new RecordBuffer();
+  private final List<IndexRecord> pending = new ArrayList<>();
 
   /** What was added since a rewrite began; guarded by the table's monitor. */
-  private @Nullable RecordBuffer sinceRewrite;
+  private @Nullable List<IndexRecord> sinceRewrite;
 
   private DiskFile file;
   private volatile long endBytes;
@@ -96,8 +99,8 @@ final class IndexLog {
    * @return whether there was anything
    */
   synchronized boolean write() throws IOException {
-    ByteBuffer records = take(pending);
-    if (!records.hasRemaining()) {
+    Iterator<IndexRecord> records = take(pending);
+    if (!records.hasNext()) {
       return false;
     }
     try {
@@ -122,9 +125,9 @@ final class IndexLog {
     Files.deleteIfExists(path);
     DiskFile fresh = DiskFile.open(path);
     try {
-      RecordBuffer later = new RecordBuffer();
+      List<IndexRecord> later = new ArrayList<>();
       synchronized (table) {
-        later.addAll(pending.view());
+        later.addAll(pending);
         sinceRewrite = later;
       }
       long end = writeSnapshot(fresh, snapshot);
@@ -172,25 +175,25 @@ final class IndexLog {
   }
 
   private long writeSnapshot(DiskFile target, Snapshot snapshot) throws IOException {
-    RecordBuffer copied = new RecordBuffer();
+    List<IndexRecord> copied = new ArrayList<>();
     long end = 0;
     int slot = 0;
     while (slot != SlotTable.NONE) {
       synchronized (table) {
         slot = snapshot.copy(slot, COPIED_AT_ONCE, copied::add);
       }
-      end = append(target, end, copied.take());
+      end = append(target, end, take(copied));
     }
     return end;
   }
 
-  private synchronized void replaceBy(DiskFile fresh, long freshEnd, RecordBuffer later)
+  private synchronized void replaceBy(DiskFile fresh, long freshEnd, List<IndexRecord> later)
       throws IOException {
-    ByteBuffer last;
+    Iterator<IndexRecord> last;
     synchronized (table) {
       // Everything that is pending was also kept since the rewrite began.
-      pending.take();
-      last = later.take();
+      pending.clear();
+      last = take(later);
     }
     long end = append(fresh, freshEnd, last);
     fresh.sync();
@@ -210,19 +213,22 @@ final class IndexLog {
     }
   }
 
-  private ByteBuffer take(RecordBuffer records) {
+  private Iterator<IndexRecord> take(List<IndexRecord> records) {
     synchronized (table) {
-      return records.take();
+      List<IndexRecord> taken = new ArrayList<>(records);
+      records.clear();
+      return taken.iterator();
     }
   }
 
-  private long append(DiskFile target, long from, ByteBuffer records) throws IOException {
+  private long append(DiskFile target, long from, Iterator<IndexRecord> records)
+      throws IOException {
     long end = from;
-    while (records.hasRemaining()) {
-      // Shared by whoever writes the file and by a rewrite that fills another.
+    while (records.hasNext()) {
+      // Shared by writes to the file and by a rewrite into a new file.
       synchronized (buffer) {
         buffer.clear();
-        while (records.hasRemaining() && buffer.hasRemaining()) {
+        while (records.hasNext() && buffer.hasRemaining()) {
           IndexPage.write(
               records, buffer, end / IndexPage.BYTES + buffer.position() / IndexPage.BYTES, format);
         }
@@ -234,43 +240,6 @@ final class IndexLog {
     return end;
   }
 
-  /** Index records that wait to be written, in order. Grows. Not thread-safe. */
-  static final class RecordBuffer {
-    private static final int FIRST_BYTES = 8 * 1024;
-
-    private ByteBuffer bytes = ByteBuffer.allocate(FIRST_BYTES);
-
-    void add(IndexRecord record) {
-      require(IndexRecord.BYTES);
-      record.write(bytes);
-    }
-
-    void addAll(ByteBuffer records) {
-      ByteBuffer source = records.duplicate();
-      require(source.remaining());
-      bytes.put(source);
-    }
-
-    /** All records, to be read once; this is empty afterwards. */
-    ByteBuffer take() {
-      ByteBuffer taken = bytes.flip();
-      bytes = ByteBuffer.allocate(FIRST_BYTES);
-      return taken;
-    }
-
-    /** All records, which stay. */
-    ByteBuffer view() {
-      return bytes.duplicate().flip();
-    }
-
-    private void require(int more) {
-      if (bytes.remaining() < more) {
-        int wanted = Math.max(2 * bytes.capacity(), bytes.position() + more);
-        bytes = ByteBuffer.allocate(wanted).put(bytes.flip());
-      }
-    }
-  }
-
   /**
    * The unit of the index file: 4 KiB that prove themselves, so that damage costs the records of a
    * page and no more. The layout is in docs/design/on-disk-format.md.
@@ -280,6 +249,7 @@ final class IndexLog {
 
     private static final int MAGIC = 0x42524958;
     private static final int HEADER_BYTES = 32;
+    private static final int COUNT_AT = 6;
     private static final int CRC_AT = 28;
 
     static final int RECORDS = (BYTES - HEADER_BYTES) / IndexRecord.BYTES;
@@ -292,19 +262,22 @@ final class IndexLog {
      * @param records as many as fit are consumed
      * @param number of this page in its file
      */
-    static void write(ByteBuffer records, ByteBuffer target, long number, DiskFormat format) {
+    static void write(
+        Iterator<IndexRecord> records, ByteBuffer target, long number, DiskFormat format) {
       ByteBuffer page = target.slice(target.position(), BYTES);
-      int count = Math.min(RECORDS, records.remaining() / IndexRecord.BYTES);
       page.putInt(MAGIC)
           .put(BlockHeader.VERSION)
           .put((byte) 0)
-          .putShort((short) count)
+          .putShort((short) 0)
           .putLong(number)
           .putLong(format.diskId())
           .putInt(format.slotBytes())
           .putInt(0);
-      page.put(records.slice(records.position(), count * IndexRecord.BYTES));
-      records.position(records.position() + count * IndexRecord.BYTES);
+      short count = 0;
+      for (; count < RECORDS && records.hasNext(); count++) {
+        records.next().write(page);
+      }
+      page.putShort(COUNT_AT, count);
       while (page.hasRemaining()) {
         page.put((byte) 0);
       }
@@ -319,7 +292,7 @@ final class IndexLog {
      */
     static boolean read(
         ByteBuffer page, long number, DiskFormat format, Consumer<IndexRecord> target) {
-      int count = page.getShort(6);
+      int count = page.getShort(COUNT_AT);
       if (page.getInt(0) != MAGIC
           || page.get(4) != BlockHeader.VERSION
           || count < 0

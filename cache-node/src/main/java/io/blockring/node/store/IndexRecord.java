@@ -21,28 +21,13 @@ record IndexRecord(
     int tenant,
     int filledSeconds) {
 
-  /** What changed, and its number on disk. */
+  /** What changed. The disk has the ordinal + 1, so add new kinds at the end. */
   enum Kind {
-    LARGE(1),
-    SMALL(2),
+    LARGE,
+    SMALL,
     /** Everything in the slot is gone. */
-    SLOT_FREED(3),
-    SMALL_FORGOTTEN(4);
-
-    private final byte number;
-
-    Kind(int number) {
-      this.number = (byte) number;
-    }
-
-    private static @Nullable Kind of(int number) {
-      for (Kind kind : KINDS) {
-        if (kind.number == number) {
-          return kind;
-        }
-      }
-      return null;
-    }
+    SLOT_FREED,
+    SMALL_FORGOTTEN
   }
 
   static final int BYTES = 32;
@@ -50,6 +35,7 @@ record IndexRecord(
   private static final int COPY_FLAG = 1 << 24;
   private static final int THREE_BYTES = COPY_FLAG - 1;
   private static final Kind[] KINDS = Kind.values();
+  private static final Encoding[] ENCODINGS = Encoding.values();
 
   static IndexRecord added(
       long fingerprint,
@@ -72,7 +58,7 @@ record IndexRecord(
 
   void write(ByteBuffer target) {
     target
-        .put(kind.number)
+        .put((byte) (kind.ordinal() + 1))
         .put(place.encoding().number())
         .putShort((short) (regionBytes / SlotFiles.PAGE_BYTES))
         .putInt((isCopy ? COPY_FLAG : 0) | place.slot())
@@ -85,8 +71,8 @@ record IndexRecord(
 
   /** Null when it is of a kind or an encoding that this build does not know. */
   static @Nullable IndexRecord read(ByteBuffer source) {
-    Kind kind = Kind.of(source.get());
-    Encoding encoding = Encoding.of(source.get());
+    int number = source.get();
+    int encoding = source.get();
     int regionBytes = source.getChar() * SlotFiles.PAGE_BYTES;
     int flagsAndSlot = source.getInt();
     long fingerprint = source.getLong();
@@ -94,12 +80,14 @@ record IndexRecord(
     int length = source.getInt();
     int tenant = source.getInt();
     int filledSeconds = source.getInt();
-    if (kind == null || encoding == null) {
+    if (number < 1 || number > KINDS.length || encoding < 0 || encoding >= ENCODINGS.length) {
       return null;
     }
+    Kind kind = KINDS[number - 1];
     boolean isSmall = kind == Kind.SMALL || kind == Kind.SMALL_FORGOTTEN;
     boolean isCopy = (flagsAndSlot & COPY_FLAG) != 0;
-    Place place = new Place(flagsAndSlot & THREE_BYTES, offset, length, isSmall, encoding);
+    Place place =
+        new Place(flagsAndSlot & THREE_BYTES, offset, length, isSmall, ENCODINGS[encoding]);
     return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
   }
 }

@@ -49,7 +49,7 @@ public record MountKeeping(
     return new MountKeeping(other, floor, ceiling, ttl, priority);
   }
 
-  /** Whether its blocks are told apart from those of other mounts. */
+  /** Whether its blocks are counted apart from those of other mounts. */
   boolean hasShare() {
     return !withCompression(Compression.NONE).equals(DEFAULT);
   }

@@ -54,10 +54,10 @@ final class PacedThread {
     thread.shutdown();
   }
 
-  /** After {@link #stop}: whether the last step has ended, waiting for it so long. */
-  boolean hasEnded(Duration patience) {
+  /** After {@link #stop}: waits for the last step; false when it outlasts the timeout. */
+  boolean hasEnded(Duration timeout) {
     try {
-      return thread.awaitTermination(patience.toNanos(), TimeUnit.NANOSECONDS);
+      return thread.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

@@ -70,7 +70,7 @@ final class Pieces {
   /**
    * Reads the table of a block of this length.
    *
-   * @return null when no such block of so many stored bytes can have it
+   * @return null when no such block of this many stored bytes can have it
    */
   static @Nullable Pieces read(ByteBuffer table, int length, int storedBytes) {
     int[] ends = new int[count(length)];

@@ -1,7 +1,5 @@
 package io.blockring.node.store;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * Where a block is on its disk, and how.
  *
@@ -24,38 +22,19 @@ record Place(int slot, int offset, int length, boolean isSmall, Encoding encodin
     return length < Math.min(slotBytes / 4, SmallBlocks.LENGTH_LIMIT);
   }
 
-  /** What a block of this length, stored as so many bytes, takes of its region. */
+  /** What a block of this length, stored as this many bytes, takes of its region. */
   static int recordBytes(int length, int storedBytes) {
     return (BlockHeader.bytes(length) + storedBytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES;
   }
 
-  /** How a block's bytes lie on the disk; a byte in headers and index records. */
+  /** How a block's bytes are stored. The disk has the ordinal, so add new ones at the end. */
   enum Encoding {
-    /** As they are. */
-    PLAIN(0),
+    PLAIN,
     /** In {@link Pieces}, each compressed by itself. */
-    LZ4(1);
-
-    private static final Encoding[] ALL = values();
-
-    private final byte number;
-
-    Encoding(int number) {
-      this.number = (byte) number;
-    }
+    LZ4;
 
     byte number() {
-      return number;
-    }
-
-    /** Null when this build does not know it. */
-    static @Nullable Encoding of(byte number) {
-      for (Encoding encoding : ALL) {
-        if (encoding.number == number) {
-          return encoding;
-        }
-      }
-      return null;
+      return (byte) ordinal();
     }
   }
 }

@@ -5,18 +5,16 @@ import io.blockring.node.store.disk.DiskFile;
 import io.blockring.node.store.disk.KernelException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Reads every committed block of a disk once in a while and proves it, so that what has rotted is
- * gone before a reader waits for it. One thread, evenly paced over the period; passes its turn
- * while readers or writers queue for the disk. Reads the device, not the page cache.
+ * gone before a reader waits for it. One thread, evenly paced over the period; skips a step while
+ * readers or writers queue for the disk. Reads the device, not the page cache.
  */
 final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
@@ -32,9 +30,6 @@ final class Scrub {
 
   private int nextSlot;
 
-  /** The segment that is being read; it stays open until the next one's turn. */
-  private @Nullable DiskFile segment;
-
   /** Until a file system that opens files for direct reads turns out to refuse them. */
   private volatile boolean isPossible = true;
 
@@ -43,19 +38,10 @@ final class Scrub {
    */
   Scrub(Disk disk, String name) {
     this.disk = disk;
-    // Each slot's turn comes once in a period.
+    // Each slot is read once in a period.
     Duration perSlot = disk.settings.scrubPeriod().dividedBy(disk.capacity.slots());
     Duration pause = perSlot.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perSlot;
-    this.thread = new PacedThread(name, pause, this::takeTurn);
-  }
-
-  /** After its thread was stopped: whether it has let go of the disk, waiting for it so long. */
-  boolean hasEnded(Duration patience) {
-    if (!thread.hasEnded(patience)) {
-      return false;
-    }
-    closeSegment();
-    return true;
+    this.thread = new PacedThread(name, pause, this::stepIfIdle);
   }
 
   /** Bytes of blocks proved since the start. */
@@ -63,7 +49,7 @@ final class Scrub {
     return scrubbedBytes;
   }
 
-  private void takeTurn() {
+  private void stepIfIdle() {
     if (!isPossible) {
       LOG.warn("{}: its file system refuses direct reads, so blocks are not scrubbed", disk);
       thread.stop();
@@ -88,36 +74,13 @@ final class Scrub {
       disk.table.hold(blocks.getFirst().place());
     }
     Place slot = blocks.getFirst().place();
-    try {
-      DiskFile file = segment(disk.files.of(slot.slot()).path());
+    try (DiskFile file = DiskFile.openDirect(disk.files.of(slot.slot()).path())) {
       blocks.forEach(block -> prove(block, file));
     } catch (IOException e) {
       // Of the process or the file system, like too many open files: it says nothing of the blocks.
       LOG.warn("{}: slot {} cannot be opened to be proved: {}", disk, slot.slot(), e.getMessage());
     } finally {
       disk.table.release(slot);
-    }
-  }
-
-  private DiskFile segment(Path path) throws IOException {
-    DiskFile open = segment;
-    if (open == null || !open.path().equals(path)) {
-      closeSegment();
-      open = DiskFile.openDirect(path);
-      segment = open;
-    }
-    return open;
-  }
-
-  private synchronized void closeSegment() {
-    DiskFile open = segment;
-    segment = null;
-    if (open != null) {
-      try {
-        open.close();
-      } catch (IOException e) {
-        LOG.warn("{}: closing it failed: {}", open.path(), e.getMessage());
-      }
     }
   }
 
@@ -128,20 +91,14 @@ final class Scrub {
       new StoredBlock(disk, key, block.fingerprint(), place, file).verify();
       disk.health.reads.succeeded();
       scrubbedBytes = scrubbedBytes + place.length();
-    } catch (KernelException e) {
-      if (e.isInvalidArgument()) {
+    } catch (IOException e) {
+      if (e instanceof KernelException kernel && kernel.isInvalidArgument()) {
         isPossible = false;
         return;
       }
-      drop(block, e);
-    } catch (IOException e) {
-      drop(block, e);
+      LOG.warn("{}: block in slot {}: {}", disk, place.slot(), e.getMessage());
+      disk.dropCorrupt(block.fingerprint(), place);
     }
-  }
-
-  private void drop(IndexRecord block, IOException cause) {
-    LOG.warn("{}: block in slot {}: {}", disk, block.place().slot(), cause.getMessage());
-    disk.dropCorrupt(block.fingerprint(), block.place());
   }
 
   /** The index has no keys. */

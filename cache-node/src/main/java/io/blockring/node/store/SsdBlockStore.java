@@ -67,14 +67,14 @@ public final class SsdBlockStore implements BlockStore {
     }
   }
 
-  private static boolean open(DiskBay bay, boolean isLastHope) throws IOException {
+  private static boolean open(DiskBay bay, boolean isLastDisk) throws IOException {
     try {
       bay.open();
       return true;
     } catch (Directory.DirectoryInUseException e) {
       throw e;
     } catch (IOException e) {
-      if (isLastHope) {
+      if (isLastDisk) {
         throw e;
       }
       bay.failedToOpen(e);
@@ -90,8 +90,8 @@ public final class SsdBlockStore implements BlockStore {
    * Keeps blocks by other settings from now on, those that are here as well.
    *
    * @param mounts how blocks of these are kept; of others as {@link MountKeeping#DEFAULT}
-   * @throws IllegalArgumentException when more mounts have had shares of their own than can be told
-   *     apart
+   * @throws IllegalArgumentException when more mounts have had shares of their own than the limit
+   *     allows
    */
   public void keep(Map<MountId, MountKeeping> mounts) {
     bays.forEach(bay -> bay.keep(mounts));
@@ -250,7 +250,7 @@ public final class SsdBlockStore implements BlockStore {
     disks.forEach(disk -> disk.upkeep.tend());
   }
 
-  /** Proves the blocks of one slot of each disk now, not when their turn comes. */
+  /** Proves the blocks of one slot of each disk now, not when they are due. */
   void scrub() {
     disks.forEach(disk -> disk.scrub.step());
   }

@@ -18,9 +18,9 @@ import java.util.Map;
  * @param maxBlocksPerDisk bounds memory, at 32 bytes a block
  * @param flushInterval after at most this long, what was written is made durable
  * @param flushBytes and after at most this much
- * @param readDeadline how long a read waits for a busy disk, its turn included, before it is a
- *     miss; the disk hangs when a call takes longer, or four times as long to write. A quarter of
- *     it is {@link #readPatience}
+ * @param readDeadline how long a read waits for a busy disk, its time in the queue included, before
+ *     it is a miss; the disk hangs when a call takes longer, or four times as long to write. A
+ *     quarter of it is {@link #slowReadLimit}
  * @param retryAfter how long a disk in trouble is left alone between two trials
  * @param scrubPeriod in which every block is read and proved once
  * @param localCopies the share of a full disk that local copies may keep, 0 to 1
@@ -77,8 +77,8 @@ public record StoreSettings(
 
   /**
    * 4 MiB slots; 4 threads that read, 2 that write and a queue of 256 per disk; 16 M blocks per
-   * disk; a flush every second or 256 MiB; reads are misses after 2 s, or 500 ms of the disk's
-   * work; disks in trouble are tried every 2 s; a scrub takes two weeks.
+   * disk; a flush every second or 256 MiB; reads are misses after 2 s, or 500 ms of waiting for the
+   * device; disks in trouble are tried every 2 s; a scrub takes two weeks.
    */
   public static StoreSettings of(List<DiskSettings> disks) {
     return of(disks, 4, 2, 0.25);
@@ -104,10 +104,10 @@ public record StoreSettings(
   }
 
   /**
-   * How long a disk may work on what one reader wants of a block, waiting for a turn not counted.
-   * Then it is a miss, and the disk too slow.
+   * How long one lease's reads may wait for the device, the queue not counted. After that the block
+   * is a miss, and the disk has failed once.
    */
-  Duration readPatience() {
+  Duration slowReadLimit() {
     return readDeadline.dividedBy(4);
   }
 
@@ -133,7 +133,7 @@ public record StoreSettings(
    * One disk: a directory on it.
    *
    * @param budget how much of the disk may be used, index included
-   * @param freeFloorBytes what shall stay free for others; the store shrinks when they take it
+   * @param freeFloorBytes what should stay free for others; the store shrinks when they take it
    */
   public record DiskSettings(Path path, Budget budget, long freeFloorBytes) {
     public DiskSettings {
@@ -143,14 +143,14 @@ public record StoreSettings(
 
   /** How much of a disk the store may use. */
   public sealed interface Budget {
-    /** So many bytes. */
+    /** A number of bytes. */
     record Bytes(long bytes) implements Budget {
       public Bytes {
         require(bytes > 0, "budget bytes", bytes, "at least 1");
       }
     }
 
-    /** So much of what the file system holds in all. */
+    /** A share of the file system's size. */
     record Percent(int percent) implements Budget {
       public Percent {
         require(percent > 0 && percent <= 100, "budget percent", percent, "1 to 100");

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Whose blocks are on a disk: all mounts without settings of their own together, whatever is
- * pinned, and each mount with settings. Blocks are told apart in memory by the number of such a
+ * pinned, and each mount with settings. Blocks are distinguished in memory by the number of such a
  * share and a coarse age, on the disk by a tag of the mount's id and the second they were filled.
  */
 final class Tenants {
@@ -32,7 +32,7 @@ final class Tenants {
   private static final int OTHERS_TAG = 0;
   private static final int PINNED_TAG = -1;
 
-  /** So many ticks make a TTL; a block goes within one more. */
+  /** This many ticks make a TTL; a block goes within one more. */
   private static final int TICKS = Eviction.MARKS / 2;
 
   /**

@@ -24,7 +24,7 @@ final class Upkeep {
   /** Slots looked at while the table is held: tens of microseconds while few expire. */
   private static final int LOOKED_AT_ONCE = 1024;
 
-  /** The whole disk is looked through in so many rounds. */
+  /** The whole disk is looked through in this many rounds. */
   private static final int ROUNDS_PER_LOOK = 16;
 
   /** More slots than one new block evicts, as a rule. */

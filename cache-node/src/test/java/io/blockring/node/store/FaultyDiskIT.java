@@ -69,7 +69,7 @@ class FaultyDiskIT {
             1 << 20,
             Duration.ofMillis(100),
             1L << 40,
-            Duration.ofSeconds(2),
+            SOON,
             Duration.ofMillis(200),
             Duration.ofDays(1000),
             0.25,

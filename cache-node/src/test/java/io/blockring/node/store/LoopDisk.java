@@ -61,7 +61,7 @@ final class LoopDisk implements AutoCloseable {
     run("mount", "-o", "remount,abort", mount.toString());
   }
 
-  /** As if pulled out: the path is empty at once, whoever has files open keeps them. */
+  /** As if pulled out: the path is empty at once, anyone who has files open keeps them. */
   void pullOut() throws IOException {
     run("umount", "-l", mount.toString());
   }

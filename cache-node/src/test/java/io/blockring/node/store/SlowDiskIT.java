@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.blockring.node.store.StoreStatistics.DiskState;
 import io.blockring.node.store.disk.DiskFile;
+import io.blockring.node.store.disk.PageCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
@@ -58,7 +59,7 @@ class SlowDiskIT {
     }
   }
 
-  private SsdBlockStore open() throws IOException {
+  private SsdBlockStore open(Duration readDeadline) throws IOException {
     StoreSettings some = TestBlocks.settings(TestBlocks.disk(disk.path(), 40));
     return SsdBlockStore.open(
         new StoreSettings(
@@ -70,7 +71,7 @@ class SlowDiskIT {
             1 << 20,
             Duration.ofMillis(100),
             1L << 40,
-            Duration.ofSeconds(2),
+            readDeadline,
             Duration.ofMillis(200),
             Duration.ofDays(1000),
             0.25,
@@ -92,7 +93,7 @@ class SlowDiskIT {
   }
 
   private void leavesAlone(Change slow, Change quick) throws Exception {
-    try (SsdBlockStore store = open()) {
+    try (SsdBlockStore store = open(Duration.ofSeconds(2))) {
       fill(store);
       expose();
       forgetPages();
@@ -114,11 +115,12 @@ class SlowDiskIT {
 
   @Test
   void disk_with_many_readers_stays_in_use() throws Exception {
-    try (SsdBlockStore store = open()) {
+    // A long deadline: the build machine's own disk may really be slow.
+    try (SsdBlockStore store = open(SOON)) {
       fill(store);
       store.flush();
       forgetPages();
-      assertThat(readersOf(store, 16)).isPositive();
+      assertThat(readersOf(store, 16)).isEqualTo(BLOCKS);
       assertThat(state(store)).isEqualTo(DiskState.HEALTHY);
     }
   }
@@ -131,10 +133,10 @@ class SlowDiskIT {
     try (DiskFile file = DiskFile.open(disk.path().resolve("file"))) {
       file.write(ByteBuffer.allocateDirect(end), 0);
       file.sync();
-      file.readNothingAhead();
-      file.dropPages(0, end);
-      file.read(ByteBuffer.allocateDirect(3 * request), 0);
-      file.read(ByteBuffer.allocateDirect(4 * request), 4L * request);
+      PageCache.dropPages(file);
+      // Writes bring in their own pages only. Reads would read ahead into the middle.
+      file.write(ByteBuffer.allocateDirect(3 * request), 0);
+      file.write(ByteBuffer.allocateDirect(4 * request), 4L * request);
       disk.limit("read_bps", 1);
       try {
         file.readAhead(3L * request, request);
@@ -163,7 +165,7 @@ class SlowDiskIT {
       for (Path segment : segments) {
         try (DiskFile file = DiskFile.open(segment)) {
           file.sync();
-          file.dropPages(0, file.size());
+          PageCache.dropPages(file);
         }
       }
     }
@@ -175,7 +177,7 @@ class SlowDiskIT {
     }
   }
 
-  /** So many threads read all blocks; how many blocks all of them got, each right. */
+  /** This many threads read all blocks; how many blocks all of them got, each right. */
   private static int readersOf(SsdBlockStore store, int threads) {
     try (ExecutorService readers = Executors.newFixedThreadPool(threads)) {
       List<Callable<Integer>> each =

@@ -9,6 +9,7 @@ import io.blockring.node.store.BlockStore.Reservation;
 import io.blockring.node.store.DiskWatch.FailedRead;
 import io.blockring.node.store.StoreStatistics.DiskState;
 import io.blockring.node.store.disk.DiskFile;
+import io.blockring.node.store.disk.PageCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ class SlowDiskTest {
   /** Than a disk that relapses is left alone. */
   private static final Duration LATER = Duration.ofHours(5);
 
-  private static final Duration BEYOND_PATIENCE = Duration.ofSeconds(11);
+  private static final Duration TOO_SLOW = Duration.ofSeconds(11);
 
   @TempDir Path path;
 
@@ -142,7 +143,7 @@ class SlowDiskTest {
     holdUp();
     try (BlockLease lease = lease()) {
       CompletableFuture<Void> waiting = lease.load(0, lease.length());
-      disk().threads.reads().advance(BEYOND_PATIENCE);
+      disk().threads.reads().advance(TOO_SLOW);
       disk().watch.look();
       assertThat(disk().health.state()).isEqualTo(DiskState.SUSPECT);
       assertThatThrownBy(waiting::get).hasRootCauseInstanceOf(IOException.class);
@@ -154,7 +155,7 @@ class SlowDiskTest {
   void disk_that_answers_anybody_is_busy_until_one_read_hangs() throws Exception {
     open();
     holdUp();
-    answerOneReadAfter(BEYOND_PATIENCE);
+    answerOneReadAfter(TOO_SLOW);
     assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
     answerOneReadAfter(DEADLINE);
     assertThat(disk().health.trouble()).contains("a read has not returned");
@@ -181,7 +182,7 @@ class SlowDiskTest {
         });
     try (BlockLease lease = lease()) {
       CompletableFuture<Void> waiting = lease.load(0, lease.length());
-      for (int i = 0; i < BEYOND_PATIENCE.dividedBy(DiskWatch.INTERVAL); i++) {
+      for (int i = 0; i < TOO_SLOW.dividedBy(DiskWatch.INTERVAL); i++) {
         now.addAndGet(DiskWatch.INTERVAL.toNanos());
         disk().watch.look();
         // Samples are apart, so that one short page fault is not seen by all of them.
@@ -208,7 +209,7 @@ class SlowDiskTest {
         while (!isReadWaitingForTable()) {
           Thread.yield();
         }
-        disk().threads.reads().advance(BEYOND_PATIENCE);
+        disk().threads.reads().advance(TOO_SLOW);
         disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
         assertThat(loaded).isCompletedExceptionally();
       }
@@ -222,6 +223,23 @@ class SlowDiskTest {
   private static boolean isReadWaitingForTable() {
     return Thread.getAllStackTraces().values().stream()
         .anyMatch(stack -> stack.length > 0 && stack[0].getMethodName().equals("dropCorrupt"));
+  }
+
+  @Test
+  void leases_and_drops_do_not_wait_for_a_flush_that_hangs() throws Exception {
+    open();
+    synchronized (disk().log) {
+      Thread flush = Thread.ofPlatform().start(disk().upkeep::tend);
+      while (flush.getState() != Thread.State.BLOCKED) {
+        LockSupport.parkNanos(1_000_000);
+      }
+      Runnable reader =
+          () -> {
+            lease().close();
+            disk().drop(FingerprintMap.of(KEY), BlockStore.DropReason.ASKED);
+          };
+      assertThat(CompletableFuture.runAsync(reader)).succeedsWithin(Duration.ofSeconds(60));
+    }
   }
 
   @Test
@@ -256,7 +274,7 @@ class SlowDiskTest {
     open();
     disk().upkeep.tend();
     DiskFile file = disk().files.of(0);
-    file.dropPages(0, file.size());
+    PageCache.dropPages(file);
     holdUp();
     try (BlockLease lease = lease()) {
       assumeTrue(!lease.isInPageCache(0, 1), "this file system keeps its files in memory");

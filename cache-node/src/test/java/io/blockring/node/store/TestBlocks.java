@@ -139,7 +139,7 @@ final class TestBlocks {
         1 << 20,
         Duration.ofHours(1),
         1L << 40,
-        Duration.ofSeconds(10),
+        Duration.ofSeconds(60),
         Duration.ofSeconds(10),
         Duration.ofDays(1000),
         localCopies,

@@ -164,7 +164,7 @@ class UpkeepTest {
     return places;
   }
 
-  /** Has too little space until it was asked so many times. */
+  /** Has too little space until it was asked this many times. */
   private static final class FakeFileStore extends FileStore {
     long usableBytes = 1L << 40;
     int looksUntilEnough;

@@ -65,12 +65,12 @@ public final class DiskExecutor {
     return tryRun(writers, new Task(task, refused, writes));
   }
 
-  /** The reads that wait for a thread are not to be done: who waits for them goes elsewhere. */
+  /** Refuses the queued reads, so that their readers go elsewhere. */
   public void refuseWaitingReads() {
     refuseWaiting(readers);
   }
 
-  /** The writes that wait for a thread are not to be done: what they hold is let go now. */
+  /** Refuses the queued writes, so that they release their buffers. */
   public void refuseWaitingWrites() {
     refuseWaiting(writers);
   }
@@ -98,7 +98,7 @@ public final class DiskExecutor {
     return readers.getQueue().size() + writers.getQueue().size();
   }
 
-  /** A task's turn came when nobody waited for it any more. */
+  /** Counts a task that started when nobody waited for it any more. */
   public void cameTooLate() {
     shed.increment();
   }
@@ -111,12 +111,12 @@ public final class DiskExecutor {
   /**
    * Takes no more tasks and waits for those it has.
    *
-   * @return false when some still run, or hang in the device, after {@code patience}
+   * @return false when some still run, or hang in the device, after {@code timeout}
    */
-  public boolean finish(Duration patience) {
+  public boolean finish(Duration timeout) {
     readers.shutdown();
     writers.shutdown();
-    long deadline = System.nanoTime() + patience.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     boolean isWritten = isDone(writers, deadline);
     return isDone(readers, deadline) && isWritten;
   }

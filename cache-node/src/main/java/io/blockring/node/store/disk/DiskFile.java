@@ -26,7 +26,7 @@ public final class DiskFile implements AutoCloseable {
 
   private static final int READ_AHEAD_BYTES = 128 * 1024;
 
-  /** After so long nothing that was asked for is on its way any more, or the disk hangs. */
+  /** After this long every read-ahead has arrived, or the disk hangs. */
   private static final long ARRIVED_NANOS = 2_000_000_000L;
 
   private static final int OWNER_ONLY = 0600;
@@ -83,7 +83,7 @@ public final class DiskFile implements AutoCloseable {
     check(fd, "open", path);
     try {
       FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
-      return new DiskFile(path, fd, channel, Arena.ofShared());
+      return new DiskFile(path, fd, channel, Arena.ofConfined());
     } catch (IOException e) {
       Kernel.close(fd);
       throw e;
@@ -192,11 +192,6 @@ public final class DiskFile implements AutoCloseable {
     }
   }
 
-  /** From now on nothing but {@link #readAhead} reads more than it was asked for. */
-  public void readNothingAhead() {
-    Kernel.readNothingAhead(fd);
-  }
-
   /** Writes all of the buffer, in as few calls as the kernel allows. */
   public void write(ByteBuffer source, long position) throws IOException {
     long at = position;
@@ -238,14 +233,6 @@ public final class DiskFile implements AutoCloseable {
   public void punch(long position, long length) throws IOException {
     int mode = Kernel.PUNCH_HOLE | Kernel.KEEP_SIZE;
     check(Kernel.fallocate(fd, mode, position, length), "punch-hole", path);
-  }
-
-  /**
-   * Takes a range out of the page cache, but for pages that are dirty or that a socket still sends.
-   * Advice only: it never fails.
-   */
-  public void dropPages(long position, long length) {
-    Kernel.dropPages(fd, position, length);
   }
 
   /**

@@ -43,9 +43,7 @@ final class Kernel {
   private static final int PROT_READ = 1;
   private static final int MAP_SHARED = 1;
   private static final int RWF_NOWAIT = 8;
-  private static final int RANDOM = 1;
   private static final int WILLNEED = 3;
-  private static final int DONTNEED = 4;
 
   /** The same number on every architecture; glibc has no wrapper yet. */
   private static final long CACHESTAT = 451;
@@ -162,25 +160,7 @@ final class Kernel {
 
   /** Begins to read a range into the page cache. A hint: what goes wrong shows when it is read. */
   static void willNeed(int fd, long position, long length) {
-    advise(fd, position, length, WILLNEED);
-  }
-
-  /** Reads of this descriptor bring in what they ask for and no more. */
-  static void readNothingAhead(int fd) {
-    advise(fd, 0, 0, RANDOM);
-  }
-
-  /** Takes a range's clean pages out of the page cache, but for those that are in use. A hint. */
-  static void dropPages(int fd, long position, long length) {
-    advise(fd, position, length, DONTNEED);
-  }
-
-  private static void advise(int fd, long position, long length, int advice) {
-    try {
-      int ignored = (int) FADVISE.invokeExact(fd, position, length, advice);
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    result(state -> (int) FADVISE.invokeExact(fd, position, length, WILLNEED));
   }
 
   /** Like {@link #pread}, of what can be had without the device: fewer bytes, or -EAGAIN. */
@@ -209,11 +189,7 @@ final class Kernel {
   }
 
   static void unmap(long address, long length) {
-    try {
-      int ignored = (int) MUNMAP.invokeExact(address, length);
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    result(state -> (int) MUNMAP.invokeExact(address, length));
   }
 
   /** Whether the kernel does so. */

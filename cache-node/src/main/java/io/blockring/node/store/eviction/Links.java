@@ -23,7 +23,9 @@ final class Links {
   private static final int LIST_MASK = 7 << ENTRY_BITS;
   private static final int MARK_SHIFT = 27;
 
-  /** Towards the more lately used. Above it the list's number + 1, 0: in no list; then the mark. */
+  /**
+   * Towards the more recently used. Above it the list's number + 1, 0: in no list; then the mark.
+   */
   private int[] newer = {};
 
   /** Above it the share. */

@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the policy that would have hit most of late, by running all of them on a sample of the
- * fingerprints in stores that are smaller by the same ratio (miniature simulation: Waldspurger,
+ * Finds the policy that would have had the most recent hits, by running all of them on a sample of
+ * the fingerprints in stores that are smaller by the same ratio (miniature simulation: Waldspurger,
  * Saemundsson, Ahmad and Park, USENIX ATC 2017). About 0.6 MiB whatever the size of the store.
  */
 final class PolicyChoice {
   private static final int LARGEST_SHADOW = 1024;
 
-  /** Hits count half after so many uses per entry of a shadow. */
+  /** Hits count half after this many uses per entry of a shadow. */
   private static final int HALF_LIFE = 60;
 
   private static final int FEWEST_ENTRIES = 20;
 
-  /** Another policy must have hit more by this, so that equals do not take turns. */
+  /** Another policy must have hit more by this, so that equals do not alternate. */
   private static final double LEAD = 1.01;
 
   private static final int SAMPLE_BITS = 24;

@@ -130,7 +130,7 @@ final class SegmentedOrder {
       // must go though no newcomer of a new loop can lead it by a margin.
       return residentUses == 0 && isOneIn(UNUSED_ODDS);
     }
-    // Or else whoever knows the counters' hashes could keep everything else out.
+    // Otherwise anyone who knows the counters' hashes could keep everything else out.
     return uses >= WARM && isOneIn(WARM_ODDS);
   }
 
@@ -205,12 +205,12 @@ final class SegmentedOrder {
             new Policy(1, 1),
             new Policy(1, 2));
 
-    /** Entries of the window among so many. */
+    /** Entries of the window in an order of this size. */
     int window(int entries) {
       return Math.max(1, (int) ((long) entries * windowPercent / 100));
     }
 
-    /** Entries that may be protected among so many. */
+    /** Entries that may be protected in an order of this size. */
     int protectedEntries(int entries) {
       return (int) ((entries - window(entries)) * 4L / 5);
     }

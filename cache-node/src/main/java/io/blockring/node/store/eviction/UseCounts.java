@@ -1,7 +1,7 @@
 package io.blockring.node.store.eviction;
 
 /**
- * How often a fingerprint was used lately, roughly and for absent ones too: a count-min sketch of
+ * How often a fingerprint was used recently, roughly and for absent ones too: a count-min sketch of
  * 4-bit counters with conservative update (Estan and Varghese, SIGCOMM 2002), aged as in TinyLFU
  * (Einziger, Friedman and Manes, ACM ToS 2017), but a word at a time, so that no caller waits for a
  * whole table to be halved.
@@ -18,7 +18,7 @@ final class UseCounts {
 
   private static final int FEWEST_COUNTERS = 1 << 16;
 
-  /** All counters are halved once in so many uses per entry. */
+  /** All counters are halved once in this many uses per entry. */
   private static final int USES_PER_AGEING = 20;
 
   private static final int FEWEST_ENTRIES = 10;

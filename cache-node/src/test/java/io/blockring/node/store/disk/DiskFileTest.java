@@ -1,5 +1,6 @@
 package io.blockring.node.store.disk;
 
+import static io.blockring.node.store.disk.PageCache.dropPages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -70,7 +71,7 @@ class DiskFileTest {
     try (DiskFile file = open()) {
       file.write(filled(BYTES, (byte) 1), 0);
       file.sync();
-      file.dropPages(0, BYTES);
+      dropPages(file);
       file.readAhead(0, BYTES);
       assertThat(file.read(ByteBuffer.allocateDirect(BYTES), 0)).isEqualTo(BYTES);
       assertThat(file.isInPageCache(0, BYTES)).isTrue();
@@ -84,7 +85,7 @@ class DiskFileTest {
     try (DiskFile file = open()) {
       file.write(filled(BYTES, (byte) 1), 0);
       file.sync();
-      file.dropPages(0, BYTES);
+      dropPages(file);
       assertThat(file.populate(0, BYTES)).isTrue();
       assertThat(file.isInPageCache(0, BYTES)).isTrue();
       assertThat(file.populate(100, BYTES - 100)).as("not at a page's start").isTrue();

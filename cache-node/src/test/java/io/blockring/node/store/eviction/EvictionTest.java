@@ -41,7 +41,7 @@ class EvictionTest {
     return false;
   }
 
-  /** Hit ratio of the last of so many reads. */
+  /** Hit ratio of the last of this many reads. */
   private double hitRatio(int reads, int last, IntUnaryOperator block) {
     int hits = 0;
     for (int i = 0; i < reads; i++) {
