@@ -55,6 +55,7 @@ public final class Fleet implements AutoCloseable {
   public static ClusterPlan nodes(int count) {
     return ClusterPlan.ofWeights(Collections.nCopies(count, 10).toArray(Integer[]::new))
         .withSetting("memory.size", "0")
+        .withoutLocalCopies()
         .withStoreBudget("1GiB");
   }
 

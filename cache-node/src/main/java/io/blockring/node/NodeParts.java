@@ -64,6 +64,7 @@ import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.operate.Warmups;
 import io.blockring.node.read.BlockTiers;
+import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.NodeBlocks;
 import io.blockring.node.read.NodeNamespace;
@@ -71,7 +72,6 @@ import io.blockring.node.read.NodeReads;
 import io.blockring.node.read.OwnResolver;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
-import io.blockring.node.read.SpreadCopies;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.security.NodeSecurity;
 import io.blockring.node.state.ClusterState;
@@ -210,7 +210,6 @@ final class NodeParts implements AutoCloseable {
       PeerClient peers,
       ByteBudget buffers,
       BlockTiers tiers,
-      SpreadCopies copies,
       FillCounters counters,
       Fills fills) {}
 
@@ -221,6 +220,7 @@ final class NodeParts implements AutoCloseable {
     PeerClient peers =
         closing(
             PeerClient.ofMember(
+                base.state.nodeId(),
                 PeerSettings.of(settings.timeouts().peer()),
                 base.security.credentials(),
                 (peer, ring) -> cluster.mergeSoon()));
@@ -228,16 +228,8 @@ final class NodeParts implements AutoCloseable {
     ByteBudget buffers = new ByteBudget(base.memory.inFlightBytes(), base.largestBlock);
     BlockTiers tiers = new BlockTiers(routes, peers, mounted.table, base.store);
     ReplicaCopies replicas = closing(new ReplicaCopies(mounted.table, routes, base.control::fill));
-    SpreadCopies copies =
-        closing(
-            new SpreadCopies(
-                    base.store,
-                    block ->
-                        tiers.isOwner(block)
-                            || cluster.view().isPreviousOwner(block.placementHash()),
-                    System::nanoTime)
-                .start());
-    PeerMeters.bindReplicas(metrics, replicas, copies);
+
+    PeerMeters.bindReplicas(metrics, replicas);
     FillCounters counters = new FillCounters();
     Fills fills =
         new Fills(
@@ -246,9 +238,9 @@ final class NodeParts implements AutoCloseable {
             tiers,
             fillLimits(buffers, base.largestBlock),
             counters,
-            List.of(replicas::filled, copies::filled));
+            List.of(replicas::filled));
     ReadMeters.bindRunning(metrics, fills::inFlight);
-    return new Filling(routes, peers, buffers, tiers, copies, counters, fills);
+    return new Filling(routes, peers, buffers, tiers, counters, fills);
   }
 
   /** What readers get, those of this node and other members. */
@@ -308,10 +300,17 @@ final class NodeParts implements AutoCloseable {
                 cluster,
                 base.control));
     OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
-    BlockCalls held =
-        new BlockCalls(
-            keys, base.store, filling.fills, memory, filling.copies, takeover, background);
-    NodeReads reads = new NodeReads(mounts, base.store, memory, filling.tiers, filling.fills);
+    BlockCalls held = new BlockCalls(keys, base.store, filling.fills, memory, takeover, background);
+    LocalCopies copies =
+        closing(
+            new LocalCopies(
+                base.store,
+                filling.buffers,
+                (range, sink, scope) ->
+                    memory.read(filling.tiers::peekAtOwners, range, sink, scope)));
+    PeerMeters.bindCopies(metrics, copies);
+    NodeReads reads =
+        new NodeReads(mounts, base.store, memory, filling.tiers, filling.fills, copies);
     NodeNamespace namespace =
         new NodeNamespace(
             mounts,
@@ -321,8 +320,7 @@ final class NodeParts implements AutoCloseable {
             resolver,
             cluster::view,
             MountTable.Bound::list);
-    NodeBlocks blocks =
-        new NodeBlocks(base.store, filling.fills, mounts, counters, filling.tiers, filling.copies);
+    NodeBlocks blocks = new NodeBlocks(base.store, filling.fills, mounts, counters);
     return new Reading(
         counters, blocks, resolver, handoff, background, versions, indexes, keys, held, namespace);
   }

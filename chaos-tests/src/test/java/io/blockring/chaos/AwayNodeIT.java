@@ -2,6 +2,7 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
@@ -31,7 +32,8 @@ class AwayNodeIT {
   void nobody_notices_a_killed_or_stopped_node(@TempDir Path directory) throws Exception {
     Seed seed = Seed.of("AwayNodeIT");
     SampleFiles samples = new SampleFiles(seed.value(), SCALE);
-    try (Stage stage = Stage.open(directory, samples.all(), plan -> plan, 1, 2, 3)) {
+    try (Stage stage =
+        Stage.open(directory, samples.all(), ClusterPlan::withoutLocalCopies, 1, 2, 3)) {
       Residency.readAndSettle(stage, samples);
       LocalNode killed = stage.node(3);
       LocalNode stopped = stage.node(2);

@@ -37,7 +37,10 @@ class DrainAndJoinIT {
         Stage.open(
             directory,
             files,
-            plan -> plan.withSetting("memory.size", "4MiB").withSetting("timeouts.peer", "10s"),
+            plan ->
+                plan.withoutLocalCopies()
+                    .withSetting("memory.size", "4MiB")
+                    .withSetting("timeouts.peer", "10s"),
             1,
             1,
             1,

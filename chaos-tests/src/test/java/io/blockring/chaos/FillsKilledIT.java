@@ -42,7 +42,8 @@ class FillsKilledIT {
     Seed seed = Seed.of("FillsKilledIT");
     RandomGenerator choices = seed.choices(-1);
     SampleFiles samples = new SampleFiles(seed.value(), SCALE);
-    try (Stage stage = Stage.open(directory, samples.all(), FillsKilledIT::mounts, 1, 2, 3)) {
+    try (Stage stage =
+        Stage.open(directory, samples.all(), plan -> mounts(plan.withoutLocalCopies()), 1, 2, 3)) {
       for (int round = 0; round < BLOCKS.size(); round++) {
         long moment = choices.nextLong(samples.bytes() / 20, samples.bytes() / 2);
         List<LocalNode> victims =

@@ -63,7 +63,7 @@ class ReplicasIT {
 
   private static ClusterPlan withTwo(ClusterPlan plan) {
     ClusterPlan.MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return plan.withMount(Stage.MOUNT, models.with("replicas", "2"));
+    return plan.withoutLocalCopies().withMount(Stage.MOUNT, models.with("replicas", "2"));
   }
 
   private static long kept(Stage stage) {

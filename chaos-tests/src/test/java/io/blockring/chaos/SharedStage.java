@@ -18,7 +18,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * for the first scenario, stopped after the last test of the JVM; each scenario leaves it healthy
  * and uses keys of its own. The nodes' logs stay in {@code target/chaos-logs}.
  *
- * <p>Memory is small, so that reads meet SSDs and peers. All other limits are the defaults.
+ * <p>Memory is small and only node-1 keeps local copies, so that reads meet SSDs and peers. All
+ * other limits are the defaults.
  */
 final class SharedStage implements ParameterResolver {
   /** Like {@link Stage#MOUNT}, with keys that change. */
@@ -63,6 +64,8 @@ final class SharedStage implements ParameterResolver {
       MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
       return plan.withMount(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
           .withMount(LIVE, models.with("blockBytes", "512KiB").with("freshness", "ttl:1s"))
+          .withoutLocalCopies()
+          .withSetting(1, "store.localCopies", "25%")
           .withSetting("memory.size", "4MiB");
     }
 

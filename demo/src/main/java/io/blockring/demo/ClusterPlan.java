@@ -102,6 +102,30 @@ public record ClusterPlan(
         weights, mounts, environment, put(settings, key, value), storeBudget, jvmFlags, isProxied);
   }
 
+  /** A setting of one node, counted from 1. It overrides the setting of all nodes. */
+  public ClusterPlan withSetting(int node, String key, String value) {
+    return withSetting(node + "/" + key, value);
+  }
+
+  Map<String, String> settingsOf(int node) {
+    String prefix = node + "/";
+    Map<String, String> own = new LinkedHashMap<>();
+    settings.forEach(
+        (key, value) -> {
+          if (key.startsWith(prefix)) {
+            own.put(key.substring(prefix.length()), value);
+          } else if (!key.contains("/")) {
+            own.putIfAbsent(key, value);
+          }
+        });
+    return own;
+  }
+
+  /** Every read meets the block's owner. */
+  public ClusterPlan withoutLocalCopies() {
+    return withSetting("store.localCopies", "0%");
+  }
+
   public ClusterPlan withStoreBudget(String size) {
     return new ClusterPlan(weights, mounts, environment, settings, size, jvmFlags, isProxied);
   }

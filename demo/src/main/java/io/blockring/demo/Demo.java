@@ -140,7 +140,7 @@ public final class Demo implements Callable<Integer> {
                 .read(COLD_MOUNT, entry.key(), offset, length);
     read(reads, origin, Through.S3, List.of(one), _ -> TierName.ORIGIN);
 
-    // Its owner answers from the SSD, the others from the owner and then from their memory.
+    // Its owner answers from the SSD, the others from the owner and then from their local copy.
     out.println("Reading every block through every node, twice: /" + MOUNT);
     List<Reader> all = new ArrayList<>();
     for (int round = 0; round < 2; round++) {

@@ -37,7 +37,8 @@ final class DemoReport {
 
   private void checkTiers() {
     for (TierName tier : List.of(TierName.MEMORY, TierName.SSD, TierName.PEER, TierName.ORIGIN)) {
-      if (table.reads(Through.S3, tier) == 0) {
+      // A node answers the second read of a whole block from its local copy.
+      if (table.reads(tier == TierName.MEMORY ? Through.JAVA : Through.S3, tier) == 0) {
         reads.problem("no read was answered from tier '" + tier.label() + "'");
       }
     }

@@ -29,7 +29,7 @@ final class NodeConfigFile {
     put(root, "ports.blocks", ports.blocks());
     put(root, "ports.control", ports.control());
     put(root, "ports.admin", ports.admin());
-    plan.settings().forEach((key, value) -> put(root, key, value));
+    plan.settingsOf(index + 1).forEach((key, value) -> put(root, key, value));
     plan.mounts().forEach((name, mount) -> putMount(root, name, mount));
     return new Yaml().dump(root);
   }

@@ -22,7 +22,6 @@ class DemoIT {
     String text = printed.toString(StandardCharsets.UTF_8);
     assertThat(status).as(text).isZero();
     assertThat(text)
-        .containsPattern("(?m)^memory +S3 ")
         .containsPattern("(?m)^ssd +S3 ")
         .containsPattern("(?m)^peer +S3 ")
         .containsPattern("(?m)^origin +S3 ")

@@ -26,7 +26,6 @@ public final class ElasticBenchmark {
         .with("slow-link", Failures::slowLink)
         .with("replicas", Failures::replicas)
         .with("rack", Failures::rack)
-        .with("hot", Demand::hot)
         .with("storm", Demand::storm)
         .with("told", Told::told)
         .run(Path.of(arguments[0]), List.of(arguments).subList(1, arguments.length));

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -122,6 +123,13 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   @Override
   public List<Member> previousOwners(long placementHash) {
     return List.of();
+  }
+
+  @Override
+  public Optional<Member> member(String id) {
+    return Optional.ofNullable(view.byId().get(id))
+        .filter(member -> member.getAlive() && !member.getIsolated())
+        .map(this::routed);
   }
 
   @Override

@@ -202,11 +202,9 @@ public final class CacheClient implements Namespace, AutoCloseable {
   /** What memory lacks: from any owner, near and idle ones first, then along the order. */
   private Answer fetch(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     int replicas = cluster.replicasOf(range.version().name().mount());
-    int equals = Math.max(replicas, 1 + peers.spreadOf(range));
     List<Routes.Member> order =
-        peers.inOrder(cluster.candidates(range.placementHash(), replicas), equals, range);
-    return ReadPath.read(
-        peers.tiers(order, BlockWire.Kind.READ, cluster.fingerprint()), range, sink, scope);
+        peers.inOrder(cluster.candidates(range.placementHash(), replicas), replicas, range);
+    return ReadPath.read(peers.tiers(order, BlockWire.Kind.READ, cluster), range, sink, scope);
   }
 
   private static Version version(OpenObject object) throws ReadException {

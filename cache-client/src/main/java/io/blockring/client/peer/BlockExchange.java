@@ -9,6 +9,7 @@ import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** One request and its reply on one connection. */
 final class BlockExchange {
@@ -23,7 +24,8 @@ final class BlockExchange {
   // Whether the connection stands at the start of the next reply.
   private boolean isReplyWhole;
   private long sentNanos;
-  private Spread spread = Spread.NONE;
+  // The peer waited for its bucket or its queue, so the wait does not show that it is slow.
+  private boolean isWaitExplained;
   private boolean mayBeKept;
   private String ring = "";
 
@@ -46,20 +48,20 @@ final class BlockExchange {
   }
 
   /**
-   * @param hasOthers whether somebody else can be asked for what comes too slowly
+   * @param hasCopy called with each member that the peer names; true leaves the peer
    * @throws IOException only what the sink throws
    */
-  Answer run(PeerClient.Question question, boolean isMember, boolean isSuspect, boolean hasOthers)
+  Answer run(
+      PeerClient.Question question, String memberId, boolean isSuspect, Predicate<String> hasCopy)
       throws PeerFault, IOException {
     sentNanos = System.nanoTime();
-    connection.send(request("GET", question, isMember, isSuspect));
-    ReplyHead head = ReplyHead.read(connection, peer, counters);
+    connection.send(request("GET", question, memberId, isSuspect));
+    ReplyHead head = finalHead(hasCopy);
     ring = head.ring();
-    spread = head.spread();
     boolean isLast = head.isLast();
     boolean isPeek = question.kind() == BlockWire.Kind.PEEK;
     PeerLatencies.Usual usual =
-        hasOthers
+        !question.others().isEmpty()
             ? latencies.others(peer)
             : isPeek ? latencies.othersOrBuckets(peer) : PeerLatencies.Usual.UNKNOWN;
     Answer answer = head.isRefusal() ? refused(head) : take(head, usual);
@@ -68,22 +70,38 @@ final class BlockExchange {
   }
 
   /** Whether the peer has the block now; none of its bytes come. */
-  boolean isThere(boolean isMember) throws PeerFault {
+  boolean isThere(String memberId) throws PeerFault {
     PeerClient.Question peek = new PeerClient.Question(peer, BlockWire.Kind.PEEK, List.of(), "");
-    connection.send(request("HEAD", peek, isMember, false));
-    ReplyHead head = ReplyHead.read(connection, peer, counters);
+    connection.send(request("HEAD", peek, memberId, false));
+    ReplyHead head = finalHead(_ -> false);
     mayBeKept = !head.isLast();
     return !head.isRefusal();
+  }
+
+  /** Skips keep-alives. No hedged request is sent once the peer reports a fill or a queue. */
+  private ReplyHead finalHead(Predicate<String> hasCopy) throws PeerFault {
+    while (true) {
+      ReplyHead head = ReplyHead.read(connection, peer);
+      if (!head.isKeepAlive()) {
+        connection.settled();
+        return head;
+      }
+      counters.keepAlives.increment();
+      if (!head.isLoading()) {
+        isWaitExplained = true;
+        connection.settled();
+      }
+      String member = head.memberWithCopy();
+      if (member != null && hasCopy.test(member)) {
+        throw new PeerFault(
+            PeerFault.Kind.COPIED, peer + " named " + member + ", which has a copy");
+      }
+    }
   }
 
   /** For how long the request has waited. */
   long sinceSentNanos() {
     return System.nanoTime() - sentNanos;
-  }
-
-  /** Whom else a reader of this block may ask, as the peer says. */
-  Spread spread() {
-    return spread;
   }
 
   /** Whether another request can be sent on this connection. */
@@ -118,17 +136,17 @@ final class BlockExchange {
 
   private void takeResident(ReplyBody body, long firstNanos, PeerLatencies.Usual usual)
       throws PeerFault, IOException {
-    boolean isForReader = scope.trafficClass().isForReader();
-    connection.expect(isForReader ? usual : PeerLatencies.Usual.UNKNOWN);
+    boolean isJudged = scope.trafficClass().isForReader() && !isWaitExplained;
+    connection.expect(isJudged ? usual : PeerLatencies.Usual.UNKNOWN);
     try {
       body.takeResident();
     } catch (PeerFault fault) {
-      if (isForReader && fault.kind() == PeerFault.Kind.SLOW) {
+      if (isJudged && fault.kind() == PeerFault.Kind.SLOW) {
         latencies.brokeOff(peer, firstNanos, connection.waitedNanos(), connection.receivedBytes());
       }
       throw fault;
     }
-    if (isForReader) {
+    if (isJudged) {
       // Other traffic has a lower priority: its latency says nothing of the peer.
       latencies.waited(peer, firstNanos, connection.waitedNanos(), connection.receivedBytes());
     }
@@ -145,7 +163,7 @@ final class BlockExchange {
   }
 
   private byte[] request(
-      String method, PeerClient.Question question, boolean isMember, boolean isSuspect) {
+      String method, PeerClient.Question question, String memberId, boolean isSuspect) {
     StringBuilder text = new StringBuilder(512).append(method);
     name(text);
     field(text, "host", peer.toString());
@@ -158,8 +176,8 @@ final class BlockExchange {
     if (!question.ringFingerprint().isEmpty()) {
       field(text, BlockWire.RING, question.ringFingerprint());
     }
-    if (isMember) {
-      field(text, BlockWire.MEMBER, "1");
+    if (!memberId.isEmpty()) {
+      field(text, BlockWire.MEMBER, WireText.escapeValue(memberId));
     }
     if (isSuspect) {
       field(text, BlockWire.SUSPECT, "1");

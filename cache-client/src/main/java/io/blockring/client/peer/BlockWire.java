@@ -41,14 +41,8 @@ public final class BlockWire {
   /** Frames of length, checksum, bytes. */
   public static final String FILLING = "filling";
 
-  /**
-   * In a reply: how many members beyond the owner a reader of this block may ask from now on, for a
-   * few seconds; absent means none.
-   */
-  public static final String SPREAD = "x-blockring-spread";
-
-  /** Beside {@link #SPREAD}: for how many of the blocks that follow this one it holds too. */
-  public static final String SPREAD_FOLLOWING = "x-blockring-spread-following";
+  /** In a keep-alive of a queued request: a {@link #MEMBER} that probably has a local copy. */
+  public static final String COPY = "x-blockring-copy";
 
   /** How many empty frames are among a filling reply's frames, in all. */
   public static final String HEARTBEATS = "x-blockring-heartbeats";
@@ -62,7 +56,7 @@ public final class BlockWire {
   /** The fingerprint of the ring the sender believes in. */
   public static final String RING = "x-blockring-ring";
 
-  /** {@code 1} when the asker is a node, who delivers the bytes to somebody else. */
+  /** The id of the node that asks, escaped as {@link WireText#escapeValue}. Clients send none. */
   public static final String MEMBER = "x-blockring-member";
 
   /** {@code 1} when bytes of this block failed their checksums at the reader before. */

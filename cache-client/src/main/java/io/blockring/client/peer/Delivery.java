@@ -27,6 +27,11 @@ final class Delivery {
     return wanted.after(delivered).wholeCells();
   }
 
+  /** Another peer has delivered the next bytes. */
+  void skip(int bytes) {
+    delivered += bytes;
+  }
+
   boolean hasBegun() {
     return delivered > 0;
   }

@@ -18,9 +18,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +42,17 @@ public final class PeerClient implements AutoCloseable {
   /** A try of a peer that is left alone reads this many bytes at most. */
   private static final int PROBE_BYTES = 64 * 1024;
 
+  /** How often a queued read asks a member that the owner names whether it has a copy. */
+  private static final int MOST_COPIES_ASKED = 3;
+
   private final PeerSettings settings;
   private final PeerCredentials credentials;
-  private final boolean isMember;
+  // Empty in a process that is no node.
+  private final String memberId;
   private final OtherRing otherRing;
   private final PeerCounters counters = new PeerCounters();
   private final PeerHealth health;
   private final PeerLatencies latencies;
-  private final Spreads spreads = new Spreads(System::nanoTime);
   private final HedgedRequest.Budget hedges = new HedgedRequest.Budget();
   private final PeerNames names = new PeerNames();
   private final Watchdog watchdog;
@@ -59,24 +65,24 @@ public final class PeerClient implements AutoCloseable {
 
   /** Of an application that keeps the bytes it reads. */
   public PeerClient(PeerSettings settings, OtherRing otherRing) {
-    this(settings, PeerCredentials.none(), otherRing, false);
+    this(settings, PeerCredentials.none(), otherRing, "");
   }
 
   /** Of an application that keeps the bytes it reads, from ports that ask who it is. */
   public PeerClient(PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
-    this(settings, credentials, otherRing, false);
+    this(settings, credentials, otherRing, "");
   }
 
   /** Of a node: what it reads it delivers to others, so its peers do not count it as delivered. */
   public static PeerClient ofMember(
-      PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
-    return new PeerClient(settings, credentials, otherRing, true);
+      String memberId, PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
+    return new PeerClient(settings, credentials, otherRing, memberId);
   }
 
   private PeerClient(
-      PeerSettings settings, PeerCredentials credentials, OtherRing otherRing, boolean isMember) {
+      PeerSettings settings, PeerCredentials credentials, OtherRing otherRing, String memberId) {
     this.credentials = credentials;
-    this.isMember = isMember;
+    this.memberId = memberId;
     this.settings = settings;
     this.otherRing = otherRing;
     this.health = new PeerHealth(settings);
@@ -96,11 +102,6 @@ public final class PeerClient implements AutoCloseable {
   /** Which peers this client leaves alone at the moment. */
   public PeerHealth health() {
     return health;
-  }
-
-  /** How many members beyond those that keep it may be asked for a block, as its owner said. */
-  public int spreadOf(BlockRange range) {
-    return spreads.of(range.key());
   }
 
   /**
@@ -220,9 +221,21 @@ public final class PeerClient implements AutoCloseable {
    * @param others that may have the block too, in the order to ask; while the peer is late they are
    *     asked whether they do, and are read from then. Empty: the peer is waited for
    * @param ringFingerprint of the ring that named this peer, empty when there is none
+   * @param members finds a member that the peer names, as {@link Routes#member}
    */
   public record Question(
-      PeerAddress peer, BlockWire.Kind kind, List<PeerAddress> others, String ringFingerprint) {}
+      PeerAddress peer,
+      BlockWire.Kind kind,
+      List<PeerAddress> others,
+      String ringFingerprint,
+      Function<String, Optional<Routes.Member>> members) {
+
+    /** A question that ignores the members that the peer names. */
+    public Question(
+        PeerAddress peer, BlockWire.Kind kind, List<PeerAddress> others, String ringFingerprint) {
+      this(peer, kind, others, ringFingerprint, _ -> Optional.empty());
+    }
+  }
 
   /**
    * Members as tiers, in this order. While one is late, those behind it are asked whether they have
@@ -230,16 +243,16 @@ public final class PeerClient implements AutoCloseable {
    *
    * @param members without this process
    * @param kind what each is asked for
-   * @param ringFingerprint of the ring that named them
+   * @param routes that named them
    */
-  public List<Tier> tiers(
-      List<Routes.Member> members, BlockWire.Kind kind, String ringFingerprint) {
+  public List<Tier> tiers(List<Routes.Member> members, BlockWire.Kind kind, Routes routes) {
     List<PeerAddress> addresses = members.stream().map(PeerClient::addressOf).toList();
     List<Tier> tiers = new ArrayList<>(members.size());
     for (int i = 0; i < members.size(); i++) {
       Routes.Member member = members.get(i);
       List<PeerAddress> others = addresses.subList(i + 1, addresses.size());
-      Question question = new Question(addresses.get(i), kind, others, ringFingerprint);
+      Question question =
+          new Question(addresses.get(i), kind, others, routes.fingerprint(), routes::member);
       tiers.add(
           new Tier(
               member.id(),
@@ -344,7 +357,7 @@ public final class PeerClient implements AutoCloseable {
           exchange(peer, connection, new Delivery(range, new Discarded(), counters), scope);
       connection.begin(scope);
       try {
-        return exchange.isThere(isMember);
+        return exchange.isThere(memberId);
       } finally {
         finish(connections, connection, exchange);
       }
@@ -435,6 +448,8 @@ public final class PeerClient implements AutoCloseable {
     private final PeerConnections connections;
     private final Delivery delivery;
     private volatile @Nullable PeerAddress foundAt;
+    private @Nullable PeerAddress copyAt;
+    private int copiesAsked;
     private boolean isSuspect;
     private boolean wasStale;
     private boolean hasLagged;
@@ -463,6 +478,9 @@ public final class PeerClient implements AutoCloseable {
           if (fault.kind() == PeerFault.Kind.ELSEWHERE && other != null) {
             return fromElsewhere(other);
           }
+          if (fault.kind() == PeerFault.Kind.COPIED) {
+            readCopy(Objects.requireNonNull(copyAt));
+          }
           Answer end = delivery.isComplete() ? new Answer.Complete() : answerTo(fault);
           if (end != null) {
             return end;
@@ -480,9 +498,8 @@ public final class PeerClient implements AutoCloseable {
         connection.hedgeWith(hedge(connection));
       }
       try {
-        Answer answer = exchange.run(question, isMember, isSuspect, hasOthers);
+        Answer answer = exchange.run(question, memberId, isSuspect, this::hasCopy);
         health.answered(peer);
-        spreads.said(range, exchange.spread());
         reportOtherRing(peer, exchange.ring(), question.ringFingerprint());
         return answer;
       } catch (PeerFault fault) {
@@ -493,6 +510,35 @@ public final class PeerClient implements AutoCloseable {
       } finally {
         finish(connections, connection, exchange);
       }
+    }
+
+    /** Asks a member that the owner named. The request keeps its place in the queue meanwhile. */
+    private boolean hasCopy(String id) {
+      copyAt =
+          question
+              .members()
+              .apply(id)
+              .filter(member -> !member.isSelf() && member.isNear())
+              .map(PeerClient::addressOf)
+              .orElse(null);
+      return copyAt != null
+          && !health.isLeftAlone(copyAt)
+          && copiesAsked++ < MOST_COPIES_ASKED
+          && isThere(copyAt, range, scope);
+    }
+
+    private void readCopy(PeerAddress member) throws IOException {
+      counters.leftQueued.increment();
+      copiesAsked = MOST_COPIES_ASKED;
+      CountedSink counted = new CountedSink(sink);
+      peekForRest(member, counted);
+      delivery.skip((int) counted.delivered());
+    }
+
+    private Answer peekForRest(PeerAddress other, ByteSink target) throws IOException {
+      Question peek =
+          new Question(other, BlockWire.Kind.PEEK, List.of(), question.ringFingerprint());
+      return ask(peek, range.after(delivery.next() - range.offset()), target, scope);
     }
 
     private HedgedRequest hedge(PeerConnection connection) {
@@ -522,10 +568,7 @@ public final class PeerClient implements AutoCloseable {
     /** Reads from the peer that the hedged request found. If that fails, the next tier is asked. */
     private Answer fromElsewhere(PeerAddress other) throws IOException {
       counters.leftLate.increment();
-      Question peek =
-          new Question(other, BlockWire.Kind.PEEK, List.of(), question.ringFingerprint());
-      BlockRange rest = range.after(delivery.next() - range.offset());
-      Answer answer = ask(peek, rest, sink, scope);
+      Answer answer = peekForRest(other, sink);
       return answer instanceof Answer.Complete
           ? answer
           : new Answer.Failed(peer + " was late, and " + other + ": " + answer);
@@ -538,6 +581,10 @@ public final class PeerClient implements AutoCloseable {
           counters.staleConnections.increment();
           wasStale = true;
           return null;
+        }
+        case COPIED -> {
+          return null; // The copy failed. The next candidate would ask the bucket, so the owner is
+          // asked again.
         }
         case LAGGED -> {
           health.answered(peer);

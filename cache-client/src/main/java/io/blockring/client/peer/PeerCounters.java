@@ -40,6 +40,9 @@ public final class PeerCounters {
   /** Reads that broke off because bytes that the peer had came much slower than from others. */
   public final LongAdder leftSlow = new LongAdder();
 
+  /** Reads that left the queue of an owner for a member with a local copy. */
+  public final LongAdder leftQueued = new LongAdder();
+
   /** Requests to peers that are left alone, to learn whether they are well again. */
   public final LongAdder probes = new LongAdder();
 

@@ -18,6 +18,8 @@ final class PeerFault extends Exception {
     SILENT,
     /** It was late, and another peer has the block. */
     ELSEWHERE,
+    /** The request was queued, and a member that the peer named has a copy. */
+    COPIED,
     /** Bytes that it has came much slower than from others. */
     SLOW,
     /** The reader's own deadline, or an interrupt: says nothing about the peer. */

@@ -26,23 +26,17 @@ final class ReplyHead {
     this.status = status(head.startLine());
   }
 
-  /**
-   * Reads the final head; keep-alives before it are counted and passed over. One that does not say
-   * that the block is there means that it is being filled: nobody else is asked then.
-   */
-  static ReplyHead read(PeerConnection connection, PeerAddress peer, PeerCounters counters)
-      throws PeerFault {
-    while (true) {
-      ReplyHead head = new ReplyHead(readOne(connection, peer), peer);
-      if (head.status != PROCESSING) {
-        connection.settled();
-        return head;
-      }
-      counters.keepAlives.increment();
-      if (!BlockWire.RESIDENT.equals(head.value(BlockWire.FORM))) {
-        connection.settled();
-      }
-    }
+  static ReplyHead read(PeerConnection connection, PeerAddress peer) throws PeerFault {
+    return new ReplyHead(readOne(connection, peer), peer);
+  }
+
+  boolean isKeepAlive() {
+    return status == PROCESSING;
+  }
+
+  /** Whether this keep-alive says that the peer has the block and waits for its disk. */
+  boolean isLoading() throws PeerFault {
+    return BlockWire.RESIDENT.equals(value(BlockWire.FORM));
   }
 
   private static HttpHead readOne(PeerConnection connection, PeerAddress peer) throws PeerFault {
@@ -154,14 +148,14 @@ final class ReplyHead {
     }
   }
 
-  /** Who may be asked beside the owner. */
-  Spread spread() throws PeerFault {
-    int members = (int) Math.clamp(number(BlockWire.SPREAD), 0, Spreads.MOST_MEMBERS);
-    return members == 0
-        ? Spread.NONE
-        : new Spread(
-            members,
-            (int) Math.clamp(number(BlockWire.SPREAD_FOLLOWING), 0, Spreads.MOST_FOLLOWING));
+  /** The member that a keep-alive names as having a copy; null when it names none. */
+  @Nullable String memberWithCopy() throws PeerFault {
+    String id = value(BlockWire.COPY);
+    try {
+      return id == null ? null : WireText.unescape(id);
+    } catch (IllegalArgumentException e) {
+      throw broken(BlockWire.COPY + " '" + id + "'");
+    }
   }
 
   Duration retryAfter() throws PeerFault {

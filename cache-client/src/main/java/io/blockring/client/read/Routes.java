@@ -1,6 +1,7 @@
 package io.blockring.client.read;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Whom to ask for a block, as the ring and the liveness of its members say at this moment. Never
@@ -51,6 +52,11 @@ public interface Routes {
    * process.
    */
   List<Member> previousOwners(long placementHash);
+
+  /** A member by its id; empty when it is unknown, away or isolated. */
+  default Optional<Member> member(String id) {
+    return Optional.empty();
+  }
 
   /** Names the ring these answers come from. */
   String fingerprint();

@@ -199,7 +199,7 @@ class PeerClientTest {
 
   private Answer readAsTier(Routes.Member member, Kind kind) throws IOException {
     return client
-        .tiers(List.of(member), kind, "")
+        .tiers(List.of(member), kind, new NoRoutes())
         .getFirst()
         .source()
         .read(WHOLE, new Sinks.Collecting(1 << 20, true), WireReplies.scope(5_000));
@@ -522,6 +522,23 @@ class PeerClientTest {
       new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private record NoRoutes() implements Routes {
+    @Override
+    public List<Member> candidates(long placementHash) {
+      return List.of();
+    }
+
+    @Override
+    public List<Member> previousOwners(long placementHash) {
+      return List.of();
+    }
+
+    @Override
+    public String fingerprint() {
+      return "";
     }
   }
 }

@@ -2,6 +2,7 @@ package io.blockring.node.blockport;
 
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.read.ReadLog;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -95,7 +96,15 @@ public final class BlockPort implements AutoCloseable {
     verifier.allowCoreThreadTimeOut(true);
     this.context =
         new PortContext(
-            settings, admission, service, counters, verifier, ringFingerprint, otherRing);
+            settings,
+            admission,
+            service,
+            counters,
+            verifier,
+            new SendQueue(settings.permitTimeout(), counters.queued),
+            new ReadLog(),
+            ringFingerprint,
+            otherRing);
     this.isEpoll = isEpoll;
     IoHandlerFactory io = isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     this.loops =

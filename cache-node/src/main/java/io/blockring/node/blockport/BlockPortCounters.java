@@ -20,6 +20,9 @@ public final class BlockPortCounters {
   /** Gauge: requests being answered now. */
   public final LongAdder inFlight = new LongAdder();
 
+  /** Gauge: replies that wait in the {@link SendQueue}. */
+  public final LongAdder queued = new LongAdder();
+
   /** 102 replies and empty frames sent. */
   public final LongAdder keepAlives = new LongAdder();
 

@@ -14,6 +14,8 @@ import java.time.Duration;
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
  * @param stallTimeout a reader that takes no byte for this long is reset
+ * @param permitTimeout a reader that takes no chunk for this long loses its {@link SendQueue}
+ *     permit
  * @param plainReplyTime the longest a plain reader may take for one reply; a verified one has its
  *     own deadline
  * @param defaultDeadline for requests that name none
@@ -29,6 +31,7 @@ public record BlockPortSettings(
     Duration idleTimeout,
     Duration headTimeout,
     Duration stallTimeout,
+    Duration permitTimeout,
     Duration plainReplyTime,
     Duration defaultDeadline,
     int verifyThreads,
@@ -53,6 +56,7 @@ public record BlockPortSettings(
         Duration.ofSeconds(60),
         Duration.ofSeconds(5),
         Duration.ofSeconds(30),
+        Duration.ofMillis(250),
         Duration.ofMinutes(5),
         Duration.ofSeconds(30),
         2,
@@ -70,6 +74,7 @@ public record BlockPortSettings(
         idleTimeout,
         headTimeout,
         stallTimeout,
+        permitTimeout,
         plainReplyTime,
         defaultDeadline,
         proofs,

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param named the version
  * @param range as the header has it, null for the whole block
  * @param ring the fingerprint of the reader's ring, empty when it names none
+ * @param member the id of the node that asks, escaped; null for a client
  * @param isSuspect bytes of this block failed their checksums at the reader
  * @param isLast the reader wants no further reply on this connection
  */
@@ -33,13 +34,14 @@ record BlockRequest(
     @Nullable String range,
     ReadScope scope,
     String ring,
-    boolean isMember,
+    @Nullable String member,
     boolean isSuspect,
     boolean isLast) {
 
-  /** Whether another member takes a copy. */
-  boolean isCopy() {
-    return kind == Kind.PEEK && isMember && !isHead && !named.isHeld();
+  @Override
+  public String toString() {
+    return "%s of block %d of %s for %s"
+        .formatted(kind.label(), blockIndex, named, member == null ? "a client" : member);
   }
 
   /**
@@ -77,7 +79,7 @@ record BlockRequest(
         head.value("range"),
         scope(head, defaultDeadline),
         token(head, BlockWire.RING, ""),
-        head.is(BlockWire.MEMBER, "1"),
+        member(head),
         head.is(BlockWire.SUSPECT, "1"),
         connection != null && connection.toLowerCase(Locale.ROOT).contains("close"));
   }
@@ -224,6 +226,16 @@ record BlockRequest(
       throw malformed("no " + BlockWire.IDENTITY);
     }
     return escaped;
+  }
+
+  private static @Nullable String member(HttpHead head)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    String id = head.value(BlockWire.MEMBER);
+    if (id != null && id.length() > BlockWire.MAX_KEY_BYTES) {
+      throw malformed(
+          "a member id of " + id.length() + " bytes, at most " + BlockWire.MAX_KEY_BYTES);
+    }
+    return id;
   }
 
   private static long size(HttpHead head) throws RefusedException, HttpHead.MalformedHeadException {

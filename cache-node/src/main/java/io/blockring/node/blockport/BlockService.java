@@ -5,7 +5,6 @@ import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -40,14 +39,6 @@ public interface BlockService {
   default TierName tierOfResident(BlockKey key) {
     return TierName.SSD;
   }
-
-  /** A reader is about to get a range: returns whom else it may ask from now on. */
-  default Spread spreadAfter(BlockRange range) {
-    return Spread.NONE;
-  }
-
-  /** A member that fills the block for itself has the last byte of it from here. */
-  default void taken(BlockRange range) {}
 
   /**
    * Joins the fill of a block, or starts it: for requests that missed. The caller closes what it

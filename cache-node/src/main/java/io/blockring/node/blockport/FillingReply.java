@@ -3,7 +3,6 @@ package io.blockring.node.blockport;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.netty.buffer.ByteBuf;
@@ -171,17 +170,10 @@ final class FillingReply implements PortExchange.Body {
         request.isVerified()
             ? BlockWire.fillingBytes(range.length(), heartbeatsLeft)
             : range.length(),
-        spread(),
         port.ring().get(),
         exchange.isLast());
     exchange.headLeaves();
     write(head, false);
-  }
-
-  /** Only a crowd: while the bucket is waited for each copy holds a buffer, too. */
-  private Spread spread() {
-    Spread spread = exchange.spreadAfter(range);
-    return spread.isOfCrowd() ? spread : Spread.NONE;
   }
 
   private void sendPieces(int available) {
@@ -275,6 +267,9 @@ final class FillingReply implements PortExchange.Body {
   public void breakOff(Trouble trouble) {
     if (isClosing) {
       return;
+    }
+    if (trouble.refusal() != Refusal.LAGGED) {
+      exchange.failed(trouble.message());
     }
     long left =
         BlockWire.fillingBytes(range.length() - sent, heartbeatsLeft)

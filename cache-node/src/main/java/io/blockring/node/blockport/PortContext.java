@@ -1,6 +1,7 @@
 package io.blockring.node.blockport;
 
 import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.TierName;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -20,6 +21,8 @@ record PortContext(
     BlockService service,
     BlockPortCounters counters,
     Executor verifier,
+    SendQueue queue,
+    ReadLog log,
     Supplier<String> ring,
     Consumer<String> otherRing) {
 
@@ -31,7 +34,7 @@ record PortContext(
   /** Bytes of a reply have been handed to the kernel. */
   void sent(BlockRequest request, TierName tier, long bytes) {
     counters.bytes.add(bytes);
-    if (!request.isMember()) {
+    if (request.member() == null) {
       service.delivered(tier, request.scope().trafficClass(), bytes);
     }
   }

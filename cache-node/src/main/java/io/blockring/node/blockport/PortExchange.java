@@ -3,7 +3,6 @@ package io.blockring.node.blockport;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.TierName;
 import io.blockring.node.blockport.BlockRequest.RefusedException;
@@ -32,6 +31,7 @@ final class PortExchange {
   private @Nullable Body reply;
   private @Nullable Future<?> keepAlives;
   private @Nullable Future<?> deadline;
+  private @Nullable String failure;
   private boolean isHeadSent;
   private boolean isOver;
   private boolean isLast;
@@ -54,7 +54,7 @@ final class PortExchange {
     } catch (RefusedException e) {
       refuse(e.trouble());
     } catch (RuntimeException e) {
-      LOG.error("block port: {} failed", request, e);
+      LOG.error("block port: {} failed, trace {}", request, request.scope().traceId(), e);
       brokeDown(e);
     }
   }
@@ -96,8 +96,7 @@ final class PortExchange {
       missed();
     } else {
       ResidentReply resident =
-          new ResidentReply(
-              this, port, request, resolved, lease, reportedTier(resolved), spreadAfter(resolved));
+          new ResidentReply(this, port, request, resolved, lease, reportedTier(resolved));
       reply = resident;
       resident.start();
     }
@@ -114,10 +113,6 @@ final class PortExchange {
           Refusal.UNKNOWN_MOUNT, "this node does not know mount " + request.named().mount());
     }
     return blockBytes;
-  }
-
-  Spread spreadAfter(BlockRange resolved) {
-    return isRead() ? port.service().spreadAfter(resolved) : Spread.NONE;
   }
 
   private boolean isRead() {
@@ -193,7 +188,10 @@ final class PortExchange {
         reply.keepAlive();
       }
     } else if (connection.channel().isWritable()) {
-      byte[] head = reply instanceof ResidentReply ? ReplyHeads.LOADING : ReplyHeads.PROCESSING;
+      byte[] head =
+          reply instanceof ResidentReply resident
+              ? resident.keepAliveHead()
+              : ReplyHeads.PROCESSING;
       ByteBuf processing = connection.channel().alloc().directBuffer(head.length);
       connection.channel().writeAndFlush(processing.writeBytes(head));
       port.counters().keepAlives.increment();
@@ -224,6 +222,9 @@ final class PortExchange {
       return;
     }
     headLeaves();
+    if (trouble.refusal() != Refusal.ABSENT) {
+      failed(trouble.message());
+    }
     if (trouble.refusal() == Refusal.BUSY) {
       port.counters().shed.increment();
     }
@@ -237,6 +238,15 @@ final class PortExchange {
         request.isHead(),
         isLast());
     write(out, true, this::endIf);
+  }
+
+  /** Notes a failure for the log. The first reason counts. */
+  void failed(String reason) {
+    failure = failure == null ? reason : failure;
+  }
+
+  SendQueue.Ticket ticket(Runnable send) {
+    return port.queue().new Ticket(connection, send);
   }
 
   private void endIf(boolean isWritten) {
@@ -307,12 +317,14 @@ final class PortExchange {
             : now - startedNanos > port.settings().plainReplyTime().toNanos();
     if (isStalled || isTooLong) {
       port.counters().slowReaders.increment();
+      failed("the reader was too slow");
       reset();
     }
   }
 
   /** Bytes that cannot follow a head that has left: the reader sees the connection break. */
   void reset() {
+    failed("the reply broke off");
     port.counters().brokenOff.increment();
     connection.reset();
   }
@@ -345,6 +357,7 @@ final class PortExchange {
 
   private void close() {
     isOver = true;
+    port.log().ended(request.scope(), startedNanos, request, failure);
     port.counters().inFlight.decrement();
     if (keepAlives != null) {
       keepAlives.cancel(false);

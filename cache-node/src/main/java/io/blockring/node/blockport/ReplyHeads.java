@@ -3,7 +3,6 @@ package io.blockring.node.blockport;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.TierName;
 import io.netty.buffer.ByteBuf;
@@ -26,11 +25,15 @@ final class ReplyHeads {
 
   private ReplyHeads() {}
 
+  /** A keep-alive that names a member with a local copy of the block. */
+  static byte[] copyAt(String member) {
+    return ascii("HTTP/1.1 102 Processing\r\n" + BlockWire.COPY + ": " + member + "\r\n\r\n");
+  }
+
   /**
    * A head with bytes to follow.
    *
    * @param form null for a plain reader
-   * @param spread whom else the reader may ask; nobody is not said
    * @param heartbeats with the filling form; else -1
    */
   static void data(
@@ -41,7 +44,6 @@ final class ReplyHeads {
       @Nullable String form,
       int heartbeats,
       long contentLength,
-      Spread spread,
       String ring,
       boolean isLast) {
     StringBuilder head = new StringBuilder(512);
@@ -61,12 +63,6 @@ final class ReplyHeads {
     }
     if (heartbeats >= 0) {
       field(head, BlockWire.HEARTBEATS).append(heartbeats);
-    }
-    if (spread.members() > 0) {
-      field(head, BlockWire.SPREAD).append(spread.members());
-    }
-    if (spread.isOfCrowd()) {
-      field(head, BlockWire.SPREAD_FOLLOWING).append(spread.following());
     }
     field(head, BlockWire.BLOCK)
         .append(request.named().digest())

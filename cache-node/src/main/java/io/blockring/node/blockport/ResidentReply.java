@@ -4,7 +4,6 @@ import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Blocks;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
@@ -41,11 +40,11 @@ final class ResidentReply implements PortExchange.Body {
   private final BlockRange range;
   private final BlockLease lease;
   private final TierName tier;
-  private final Spread spread;
 
   /** Small enough to leave as a copy, in one write with its head. */
   private final boolean isCopied;
 
+  private SendQueue.@Nullable Ticket ticket;
   private boolean isReleased;
   private boolean isAbandoned;
   // Another thread or the kernel uses the lease.
@@ -59,9 +58,7 @@ final class ResidentReply implements PortExchange.Body {
       BlockRequest request,
       BlockRange range,
       BlockLease lease,
-      TierName tier,
-      Spread spread) {
-    this.spread = spread;
+      TierName tier) {
     this.exchange = exchange;
     this.port = port;
     this.request = request;
@@ -100,14 +97,43 @@ final class ResidentReply implements PortExchange.Body {
 
   private void loaded() {
     if (!isProvedHere()) {
-      send(true);
+      sendInOrder();
       return;
     }
     try {
-      await(CompletableFuture.runAsync(this::prove, port.verifier()), () -> send(true));
+      await(CompletableFuture.runAsync(this::prove, port.verifier()), this::sendInOrder);
     } catch (RejectedExecutionException e) {
       failed(e);
     }
+  }
+
+  /**
+   * Half a block counts as a whole one: a reader that lagged behind a fill asks for the rest. A
+   * peek never waits. Background traffic takes no permit, because {@code tc} may slow it down.
+   */
+  private void sendInOrder() {
+    boolean isLarge =
+        range.length() > port.settings().chunkBytes() && range.length() >= range.blockLength() / 2;
+    if (!isLarge
+        || request.kind() == BlockWire.Kind.PEEK
+        || !request.scope().trafficClass().isForReader()) {
+      send(true);
+      return;
+    }
+    ticket = exchange.ticket(() -> send(true));
+    ticket.enter(request.scope());
+    if (ticket.isWaiting()) {
+      exchange.waits();
+    }
+  }
+
+  /** The reader holds a wait for the disk against this node, but not a wait in the queue. */
+  byte[] keepAliveHead() {
+    if (ticket == null) {
+      return ReplyHeads.LOADING;
+    }
+    String member = port.queue().memberWithCopy(range.key());
+    return member == null ? ReplyHeads.PROCESSING : ReplyHeads.copyAt(member);
   }
 
   /** On a thread of the verifier. */
@@ -219,7 +245,6 @@ final class ResidentReply implements PortExchange.Body {
         request.isVerified() ? BlockWire.RESIDENT : null,
         -1,
         (long) checksumBytes() + range.length(),
-        spread,
         port.ring().get(),
         exchange.isLast());
     if (request.isHead()) {
@@ -272,7 +297,7 @@ final class ResidentReply implements PortExchange.Body {
   private void copied(boolean isWritten) {
     if (isWritten) {
       port.sent(request, tier, request.isHead() ? 0 : range.length());
-      end();
+      exchange.end();
     }
   }
 
@@ -315,19 +340,18 @@ final class ResidentReply implements PortExchange.Body {
     }
     sent += chunk;
     port.sent(request, tier, chunk);
+    if (ticket != null) {
+      ticket.moved();
+      if (sent == range.blockLength() && request.member() != null) {
+        port.queue().copied(range.key(), request.member());
+      }
+    }
     if (sent < range.length()) {
       exchange.yieldThen(this::sendChunk);
     } else {
       release();
-      end();
+      exchange.end();
     }
-  }
-
-  private void end() {
-    if (request.isCopy()) {
-      port.service().taken(range);
-    }
-    exchange.end();
   }
 
   @Override
@@ -347,6 +371,9 @@ final class ResidentReply implements PortExchange.Body {
     if (!isReleased) {
       isReleased = true;
       lease.close();
+      if (ticket != null) {
+        ticket.close();
+      }
     }
   }
 

@@ -3,6 +3,7 @@ package io.blockring.node.control;
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.memory.MemoryTier;
+import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
@@ -13,7 +14,6 @@ import io.blockring.node.fill.Fills;
 import io.blockring.node.fill.Fills.FillEnd;
 import io.blockring.node.handoff.Takeover;
 import io.blockring.node.read.OwnResolver;
-import io.blockring.node.read.SpreadCopies;
 import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.BlockStore.KeepAction;
 import io.blockring.node.store.BlockStore.KeepCounts;
@@ -59,7 +59,6 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   private final BlockStore store;
   private final Fills fills;
   private final MemoryTier memory;
-  private final SpreadCopies copies;
   private final Takeover takeover;
   private final ThreadFactory background;
 
@@ -68,7 +67,6 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
 
   /**
    * @param keys says which versions are current
-   * @param copies that readers of the moment left here
    * @param takeover takes blocks over from other members
    */
   public BlockCalls(
@@ -76,14 +74,12 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
       BlockStore store,
       Fills fills,
       MemoryTier memory,
-      SpreadCopies copies,
       Takeover takeover,
       ThreadFactory background) {
     this.keys = keys;
     this.store = store;
     this.fills = fills;
     this.memory = memory;
-    this.copies = copies;
     this.takeover = takeover;
     this.background = background;
     this.smallObjects = new Semaphore(fills.forOthersThanReaders());
@@ -122,10 +118,20 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
         });
   }
 
+  /** Local copies do not count: nobody looks for a block there. */
+  private boolean isOwned(BlockKey key) {
+    return store.contains(key) && !store.isCopy(key);
+  }
+
+  /** A caller that has this node fill a block relies on it, so a local copy becomes owned. */
+  private void own(Version version, int block) {
+    store.setCopy(version.block(block), false);
+  }
+
   private RoaringBitmap residency(Version version) {
     RoaringBitmap blocks = new RoaringBitmap();
     for (int block = 0; block < version.blockCount(); block++) {
-      if (store.contains(version.block(block))) {
+      if (isOwned(version.block(block))) {
         blocks.add(block);
       }
     }
@@ -141,7 +147,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
           RoaringBitmap held = new RoaringBitmap();
           for (int i = 0; i < versions.size(); i++) {
             Version version = versions.get(i);
-            if (version.blockCount() == 1 && store.contains(version.block(0))) {
+            if (version.blockCount() == 1 && isOwned(version.block(0))) {
               held.add(i);
             }
           }
@@ -176,10 +182,11 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
         throw new IllegalArgumentException(
             "block " + block + " of " + version + ", which has " + version.blockCount());
       }
-      if (action == KeepAction.PIN) {
-        copies.keep(version.block(block));
+
+      // Every member is asked to evict every block, so a missing one is no news.
+      if (action != KeepAction.EVICT || store.contains(version.block(block))) {
+        sum = sum.plus(store.keep(action, version.block(block), version.name().mount()));
       }
-      sum = sum.plus(store.keep(action, version.block(block), version.name().mount()));
     }
     return sum;
   }
@@ -203,9 +210,11 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
           for (Version version : ControlWire.versions(request)) {
             // First, so that no reader who comes meanwhile is sent for what is about to go.
             keys.resolver().forget(version.name());
-            for (int block : residency(version)) {
-              store.drop(version.block(block), BlockStore.DropReason.ASKED);
-              sum = sum.plus(new KeepCounts(1, version.blockLength(block), 0, 0, ""));
+            for (int block = 0; block < version.blockCount(); block++) {
+              if (store.contains(version.block(block))) {
+                store.drop(version.block(block), BlockStore.DropReason.ASKED);
+                sum = sum.plus(new KeepCounts(1, version.blockLength(block), 0, 0, ""));
+              }
             }
             memory.forget(version.digest());
           }
@@ -272,6 +281,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
 
   private FillResult object(Version listed, ReadScope scope) {
     if (listed.blockCount() == 1 && store.contains(listed.block(0))) {
+      own(listed, 0);
       return bringInObject(listed, scope);
     }
     try {
@@ -300,7 +310,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
 
   private FillResult bringIn(Version version, int block, ReadScope scope) {
     if (store.contains(version.block(block))) {
-      copies.keep(version.block(block));
+      own(version, block);
       return ControlWire.filled(block, Outcome.RESIDENT_BEFORE, "");
     }
     try {
@@ -323,7 +333,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     } catch (ExecutionException e) {
       return failed(block, String.valueOf(e.getCause()));
     } finally {
-      copies.keep(version.block(block));
+      own(version, block);
     }
   }
 

@@ -9,6 +9,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.blockport.Filling;
 import io.blockring.node.fill.Fills.FillEnd;
+import io.blockring.node.store.BlockStore;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +34,7 @@ final class Fill {
   private final AtomicReference<TrafficClass> trafficClass;
   private final List<Tier> fillers;
   private volatile ByteBudget.@Nullable Loan loan;
+  private volatile BlockStore.@Nullable Reservation reservation;
   // Written by the filling thread alone.
   private volatile boolean cameFromMember;
   private volatile boolean cameFromElsewhere;
@@ -84,7 +86,7 @@ final class Fill {
   }
 
   /** Whether another fill of this node brought the block in. That one counts and keeps it. */
-  boolean isCopy() {
+  boolean isDuplicate() {
     return !fillers.isEmpty() && cameFromElsewhere;
   }
 
@@ -98,10 +100,15 @@ final class Fill {
     return end;
   }
 
-  /** Gives it the buffer it will arrive in. */
-  void begin(ByteBudget.Loan borrowed) {
+  /** Gives the fill its buffer, and its room on disk if the store has any. */
+  void begin(ByteBudget.Loan borrowed, BlockStore.@Nullable Reservation room) {
     loan = borrowed;
+    reservation = room;
     arriving.begin(borrowed.buffer());
+  }
+
+  BlockStore.@Nullable Reservation reservation() {
+    return reservation;
   }
 
   /** One more reference, or null when the last one was released and the bytes may be gone. */

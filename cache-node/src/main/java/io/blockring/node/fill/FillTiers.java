@@ -15,4 +15,7 @@ public interface FillTiers {
 
   /** Whether this node is the first that should fill a block. */
   boolean isFirst(BlockRange block);
+
+  /** Whether this node is among the members that own a block now. */
+  boolean isOwner(BlockRange block);
 }

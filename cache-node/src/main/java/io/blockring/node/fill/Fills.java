@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginSource;
@@ -142,22 +143,63 @@ public final class Fills {
     return (range, sink, scope) -> {
       CountedSink counted = CountedSink.of(sink);
       long before = counted.delivered();
-      Answer answer = stream(range, counted, scope, kind);
+      Answer answer = stream(follow(range, scope, kind), range, counted, scope);
       if (answer instanceof Answer.Absent) {
         answer = slot.read(range.after((int) (counted.delivered() - before)), counted, scope);
         if (answer instanceof Answer.Absent) { // Evicted meanwhile.
           BlockRange rest = range.after((int) (counted.delivered() - before));
-          answer = stream(rest, counted, scope, kind);
+          answer = stream(follow(rest, scope, kind), rest, counted, scope);
         }
       }
       return answer;
     };
   }
 
+  /**
+   * Streams a whole block of other members and keeps it as a local copy. Readers that come
+   * meanwhile share the transfer. Never waits for a buffer or for room on disk.
+   *
+   * @return {@link Answer.Absent} when there is no buffer or no room, or the reader lagged
+   */
+  public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
+    Fill.View view = join(relayed, block.key(), scope);
+    if (view == null) {
+      view = startCopy(block, scope);
+    }
+    return view == null ? new Answer.Absent("no room now") : stream(view, block, sink, scope);
+  }
+
+  private Fill.@Nullable View startCopy(BlockRange block, ReadScope scope) {
+    List<Tier> fillers = tiers.fillers(block);
+    // Replicas and handoffs need spare buffers too, and cannot do without.
+    boolean mayStart = !fillers.isEmpty() && relayed.size() < budget.buffers() / 2;
+    ByteBudget.Loan loan = mayStart ? budget.borrowIfQuiet() : null;
+    if (loan == null) {
+      return null;
+    }
+    Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag());
+    BlockStore.Reservation room = reserve(fill);
+    fill.begin(loan, room);
+    if (room == null || relayed.putIfAbsent(block.key(), fill) != null) {
+      try (room) {
+        fill.letGo();
+      }
+      return join(relayed, block.key(), scope);
+    }
+    Fill.View view = fill.follow();
+    start(fill, null, null, scope);
+    return view;
+  }
+
+  /** Whether the block is on its way into the store. */
+  public boolean isRunning(BlockKey key) {
+    return relayed.containsKey(key) || running.containsKey(key);
+  }
+
   /** Absent when the reader lagged so far that the rest is to be read from the slot. */
-  private Answer stream(BlockRange range, ByteSink sink, ReadScope scope, Kind kind)
+  private Answer stream(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
-    try (Fill.View view = follow(range, scope, kind)) {
+    try (view) {
       view.leaveToSlot();
       int end = range.offset() + range.length();
       for (int at = range.offset(); at < end; ) {
@@ -294,24 +336,16 @@ public final class Fills {
   }
 
   private void run(Fill fill, @Nullable BlockSource first, ReadScope scope) {
-    BlockStore.Reservation reservation = null;
     Answer answer = new Answer.Failed("the filler of " + fill.block() + " broke");
     try {
-      ByteBudget.Loan loan = borrow(fill);
-      if (loan == null) {
+      // A local copy comes with its buffer and its room.
+      if (fill.reservation() == null && !begin(fill)) {
         counters.shed.increment();
         answer =
             new Answer.Busy("no buffer free within " + limits.bufferWait(), limits.bufferWait());
         return;
       }
-      fill.begin(loan);
-      // Before the first byte is asked for: what the store will not take is not waited for later.
-      reservation =
-          store.reserve(
-              fill.block().key(),
-              fill.block().version().name().mount(),
-              fill.block().placementHash(),
-              fill.block().length());
+
       answer = bring(fill, first, scope);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -322,19 +356,34 @@ public final class Fills {
       try {
         notifyListeners(fill, answer);
       } finally {
-        keep(fill, answer, reservation);
+        keep(fill, answer, fill.reservation());
       }
     }
   }
 
-  /** Members that fill for one another must not take all buffers and wait for each other's. */
-  private ByteBudget.@Nullable Loan borrow(Fill fill) throws InterruptedException {
+  /** Returns false when no buffer came free. */
+  private boolean begin(Fill fill) throws InterruptedException {
     long wait = limits.bufferWait().toMillis();
-    return fill.fillers().isEmpty() ? budget.borrow(wait) : budget.borrowSpare(wait);
+    // Members that fill for one another must not take all buffers and wait for each other's.
+    ByteBudget.Loan loan =
+        fill.fillers().isEmpty() ? budget.borrow(wait) : budget.borrowSpare(wait);
+    if (loan != null) {
+      fill.begin(loan, reserve(fill));
+    }
+    return loan != null;
+  }
+
+  /** Before the first byte is asked for: what the store will not take is not waited for later. */
+  private BlockStore.@Nullable Reservation reserve(Fill fill) {
+    BlockRange block = fill.block();
+    MountId mount = block.version().name().mount();
+    return !fill.fillers().isEmpty() && store.keepsCopies() && !tiers.isOwner(block)
+        ? store.reserveCopy(block.key(), mount, block.placementHash(), block.length())
+        : store.reserve(block.key(), mount, block.placementHash(), block.length());
   }
 
   private void notifyListeners(Fill fill, Answer answer) {
-    if (answer instanceof Answer.Complete && !fill.isCopy()) {
+    if (answer instanceof Answer.Complete && !fill.isDuplicate()) {
       countDetour(fill);
       listeners.forEach(listener -> listener.block(fill.block(), fill.ownTier()));
     }
@@ -415,7 +464,7 @@ public final class Fills {
   }
 
   private void count(Fill fill, Answer answer, ReadScope scope) {
-    if (!fill.isCopy()) {
+    if (!fill.isDuplicate()) {
       counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving().arrived());
     }
     switch (answer) {
@@ -433,7 +482,7 @@ public final class Fills {
   private void keep(Fill fill, Answer answer, BlockStore.@Nullable Reservation reservation) {
     boolean isWorthKeeping =
         answer instanceof Answer.Complete
-            && !fill.isCopy()
+            && !fill.isDuplicate()
             && fill.arriving().tier() != TierName.SSD;
     if (reservation == null || !isWorthKeeping) {
       if (isWorthKeeping) {
@@ -451,6 +500,11 @@ public final class Fills {
             (isKept, error) -> {
               if (error != null || !isKept) {
                 counters.unstored.increment();
+              } else {
+                // Only now is the source known, and the ring may have changed meanwhile.
+                store.setCopy(
+                    fill.block().key(),
+                    fill.ownTier() == TierName.PEER && !tiers.isOwner(fill.block()));
               }
               reservation.close();
               end(fill, answer);

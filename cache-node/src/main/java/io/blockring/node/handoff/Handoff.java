@@ -12,6 +12,8 @@ import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.BlockStore.KeepAction;
+import io.blockring.node.store.BlockWalk;
+import io.blockring.node.store.StoreStatistics;
 import io.blockring.ring.Ring;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.HandoffProgress;
@@ -34,8 +36,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Hands blocks over to their owners: blocks that this node no longer owns, and missing replicas.
  * After each change of the members it walks its store and offers, until a walk finds nothing to
- * give; then it says in the cluster state that the slots are handed over. What it has given goes
- * first where room is needed.
+ * give; then it says in the cluster state that the slots are handed over. A block that all its
+ * owners have confirmed stays as a local copy. A local copy that the ring gives to this node
+ * becomes owned.
  *
  * <p>One thread of its own. Which slots are held is in the cluster state, so that a restart goes
  * on.
@@ -182,6 +185,10 @@ public final class Handoff implements AutoCloseable {
     if (block.getPinned() && mount != null) {
       store.keep(KeepAction.UNPIN, key(block), mount.id());
     }
+  }
+
+  /** All owners of the block have confirmed it. */
+  void keepAsCopy(OfferedBlock block) {
     if (!Targets.isOwn(view(), block.getPlacementHash(), replicasOf(block.getMount()))) {
       store.setCopy(key(block), true);
     }
@@ -213,6 +220,7 @@ public final class Handoff implements AutoCloseable {
       try {
         Situation now = Situation.of(view());
         if (!now.equals(known)) {
+          ownCopies();
           known = now;
           phase = Phase.IDLE;
           account = new Account(expectedBytes());
@@ -227,6 +235,21 @@ public final class Handoff implements AutoCloseable {
       } catch (RuntimeException e) {
         LOG.error("handing blocks over failed; trying again", e);
         LockSupport.parkNanos(limits.retry().toNanos());
+      }
+    }
+  }
+
+  /** Runs before the handoff, which offers these blocks to their other owners. */
+  private void ownCopies() {
+    if (store.statistics().copyBlocks() == 0) {
+      return;
+    }
+    BlockWalk walk = store.walk();
+    for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
+      if (block.isCopy()
+          && Targets.isOwnByRing(
+              view(), block.home().placementHash(), replicasOf(block.home().mount()))) {
+        store.setCopy(block.key(), false);
       }
     }
   }
@@ -314,7 +337,9 @@ public final class Handoff implements AutoCloseable {
     ClusterView view = view();
     long held = cluster.heldSlots().getLongCardinality();
     long own = view.ring().slotsOf(view.selfId()).getLongCardinality();
-    long bytes = store.statistics().bytes();
+    StoreStatistics stored = store.statistics();
+    double copies = (double) stored.copyBytes() / Math.max(1, stored.usedBytes());
+    long bytes = Math.round(stored.bytes() * (1 - copies));
     return held + own == 0 ? bytes : Math.round((double) bytes * held / (held + own));
   }
 

@@ -1,7 +1,10 @@
 package io.blockring.node.handoff;
 
+import static io.blockring.client.cluster.ControlWire.key;
+
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.namespace.BlockKey;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.store.BlockWalk;
@@ -15,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.roaringbitmap.RoaringBitmap;
@@ -41,6 +45,11 @@ final class HandoffWalk {
 
   /** Members that answered badly: not asked again in this walk. */
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
+
+  /**
+   * For each block on offer, how many owners have yet to confirm it. A failure removes the block.
+   */
+  private final Map<BlockKey, AtomicInteger> unconfirmed = new ConcurrentHashMap<>();
 
   private final AtomicLong doneBytes = new AtomicLong();
   private final AtomicLong movedBytes = new AtomicLong();
@@ -78,7 +87,9 @@ final class HandoffWalk {
     for (BlockWalk.KeptBlock block = blocks.next();
         block != null && !isStopped.getAsBoolean();
         block = blocks.next()) {
-      offer(block);
+      if (!block.isCopy()) {
+        offer(block);
+      }
     }
     for (Batch batch : batches.values()) {
       send(batch);
@@ -145,14 +156,16 @@ final class HandoffWalk {
       return;
     }
     List<Member> targets = Targets.of(view, hash, replicas);
+    int others = owners.size() - (isKept ? 1 : 0);
+    if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
+      left(offered(block, false), true, "an owner of block " + block.key() + " is away");
+    } else if (!targets.isEmpty()) {
+      unconfirmed.put(block.key(), new AtomicInteger(targets.size()));
+    }
     for (Member target : targets) {
       // One pin in the cluster is enough.
       boolean isPinned = block.isPinned() && !isKept && target.equals(targets.getFirst());
       offer(block, isPinned, target);
-    }
-    int others = owners.size() - (isKept ? 1 : 0);
-    if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
-      left(offered(block, false), true, "an owner of block " + block.key() + " is away");
     }
   }
 
@@ -251,12 +264,20 @@ final class HandoffWalk {
         movedBytes.addAndGet(block.getLength());
       }
       handoff.given(block, outcome);
+      AtomicInteger owners = unconfirmed.get(key(block));
+      if (owners != null && owners.decrementAndGet() == 0) {
+        unconfirmed.remove(key(block));
+        handoff.keepAsCopy(block);
+      }
     } else if (handoff.isHere(block)) {
       left(block, outcome != Outcome.REFUSED, reason);
+    } else {
+      unconfirmed.remove(key(block));
     }
   }
 
   private void left(OfferedBlock block, boolean isRetriable, String reason) {
+    unconfirmed.remove(key(block));
     leftBlocks.incrementAndGet();
     leftBytes.addAndGet(block.getLength());
     if (isRetriable) {

@@ -187,7 +187,7 @@ public final class Takeover {
       }
       try {
         if (store.contains(key(block))) {
-          // Who offers it relies on this copy from now on.
+          // The previous owner relies on this node from now on.
           store.setCopy(key(block), false);
           return Outcome.HAD;
         }

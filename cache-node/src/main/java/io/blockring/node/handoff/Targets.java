@@ -22,9 +22,13 @@ final class Targets {
    * away.
    */
   static boolean isOwn(ClusterView view, long placementHash, int replicas) {
-    int slot = view.ring().slotOf(placementHash);
-    return owners(view.ring(), slot, replicas).contains(view.selfId())
+    return isOwnByRing(view, placementHash, replicas)
         || asked(view, placementHash, replicas).anyMatch(Member::isSelf);
+  }
+
+  /** Whether the ring names this node as an owner, no matter which members are alive. */
+  static boolean isOwnByRing(ClusterView view, long placementHash, int replicas) {
+    return owners(view.ring(), view.ring().slotOf(placementHash), replicas).contains(view.selfId());
   }
 
   /**

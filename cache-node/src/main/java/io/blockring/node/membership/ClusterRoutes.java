@@ -4,6 +4,7 @@ import io.blockring.client.read.Routes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -67,5 +68,13 @@ public final class ClusterRoutes implements Routes {
   @Override
   public String fingerprint() {
     return view.get().ring().fingerprint();
+  }
+
+  @Override
+  public Optional<Routes.Member> member(String id) {
+    ClusterView now = view.get();
+    return now.member(id)
+        .filter(member -> member.isAsked())
+        .map(member -> member.route(now.isNear(member)));
   }
 }

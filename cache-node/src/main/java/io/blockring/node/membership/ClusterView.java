@@ -164,12 +164,6 @@ public final class ClusterView {
     return List.copyOf(previousOwners);
   }
 
-  /** Whether this node may have blocks of a slot that it has yet to hand over. */
-  public boolean isPreviousOwner(long placementHash) {
-    RoaringBitmap slots = held.get(selfId);
-    return slots != null && slots.contains(ring.slotOf(placementHash));
-  }
-
   private void addPreviousOwner(String id, Set<Member> previousOwners) {
     Member member = members.get(id);
     if (member != null && member.isAsked() && !member.isSelf()) {

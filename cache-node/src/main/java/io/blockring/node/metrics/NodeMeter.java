@@ -294,10 +294,14 @@ public enum NodeMeter {
       Type.COUNTER,
       "blockring_peer_cross_zone_bytes",
       "Block bytes read from members in other zones."),
-  SPREAD_COPIES(
+  LOCAL_COPIES_PENDING(
       Type.GAUGE,
-      "blockring_spread_copies",
-      "Copies of other members' blocks kept here until nobody has read them for 30 s."),
+      "blockring_local_copies_pending",
+      "Blocks that were read completely here and wait to be stored as local copies."),
+  LOCAL_COPIES_SKIPPED(
+      Type.COUNTER,
+      "blockring_local_copies_skipped",
+      "Local copies given up: 4,096 were waiting, or no buffer, room or owner was found in 10 s."),
   REPLICA_COPIES(
       Type.COUNTER,
       "blockring_replica_copies",
@@ -313,7 +317,7 @@ public enum NodeMeter {
       Type.COUNTER,
       "blockring_peer_left",
       "Reads that left a peer for another: late with the first byte of a block that the other has,"
-          + " slow with bytes it has.",
+          + " slow with bytes it has, queued while the other has a local copy.",
       "because"),
   PEER_PROBES(
       Type.COUNTER,
@@ -334,6 +338,10 @@ public enum NodeMeter {
       Type.GAUGE, "blockring_block_port_connections", "Connections open on the block port."),
   BLOCK_PORT_IN_FLIGHT(
       Type.GAUGE, "blockring_block_port_in_flight", "Requests being answered on the block port."),
+  BLOCK_PORT_QUEUED(
+      Type.GAUGE,
+      "blockring_block_port_queued",
+      "Requests that wait because the block port is sending 16 whole blocks."),
   BLOCK_PORT_SHED(
       Type.COUNTER,
       "blockring_block_port_shed",

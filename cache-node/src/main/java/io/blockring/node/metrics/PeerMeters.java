@@ -3,8 +3,8 @@ package io.blockring.node.metrics;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerCounters;
 import io.blockring.node.blockport.BlockPortCounters;
+import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReplicaCopies;
-import io.blockring.node.read.SpreadCopies;
 
 /** Block bytes between nodes: what this one asked for, and what it was asked. */
 public final class PeerMeters {
@@ -27,19 +27,25 @@ public final class PeerMeters {
     metrics.counter(NodeMeter.PEER_HEDGED_REQUESTS, counters.hedges::sum);
     metrics.counter(NodeMeter.PEER_LEFT, counters.leftLate::sum, "late");
     metrics.counter(NodeMeter.PEER_LEFT, counters.leftSlow::sum, "slow");
+    metrics.counter(NodeMeter.PEER_LEFT, counters.leftQueued::sum, "queued");
     metrics.counter(NodeMeter.PEER_PROBES, counters.probes::sum);
     metrics.gauge(NodeMeter.PEERS_ASKED_LAST, () -> peers.health().leftAlone().size());
     metrics.counter(NodeMeter.PEER_SHED, () -> counters.shed.sum() + counters.paused.sum());
   }
 
   /** What blocks that several members keep cost. */
-  public static void bindReplicas(Metrics metrics, ReplicaCopies copies, SpreadCopies spread) {
-    metrics.gauge(NodeMeter.SPREAD_COPIES, spread::count);
+  public static void bindReplicas(Metrics metrics, ReplicaCopies copies) {
     metrics.counter(NodeMeter.REPLICA_COPIES, copies::asked, "asked");
     metrics.counter(NodeMeter.REPLICA_COPIES, copies::dropped, "dropped");
   }
 
+  public static void bindCopies(Metrics metrics, LocalCopies copies) {
+    metrics.gauge(NodeMeter.LOCAL_COPIES_PENDING, copies::pending);
+    metrics.counter(NodeMeter.LOCAL_COPIES_SKIPPED, copies::skipped);
+  }
+
   public static void bindPort(Metrics metrics, BlockPortCounters counters) {
+    metrics.gauge(NodeMeter.BLOCK_PORT_QUEUED, counters.queued::sum);
     metrics.counter(NodeMeter.BLOCK_PORT_BYTES, counters.bytes::sum);
     metrics.gauge(NodeMeter.BLOCK_PORT_CONNECTIONS, counters.openConnections::sum);
     metrics.gauge(NodeMeter.BLOCK_PORT_IN_FLIGHT, counters.inFlight::sum);

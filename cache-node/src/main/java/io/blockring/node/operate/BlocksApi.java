@@ -236,10 +236,15 @@ public final class BlocksApi {
         continue;
       }
       RoaringBitmap held = tally.ask(member, node -> control.residency(node, version, left(scope)));
-      if (held != null && RoaringBitmap.intersects(held, blocks)) {
-        held.and(blocks);
-        tally.keep(member, node -> control.keepBlocks(node, version, held, action, left(scope)));
-        missing.andNot(held);
+      if (held == null) {
+        continue;
+      }
+      held.and(blocks);
+      missing.andNot(held);
+      // Residency leaves local copies out, and an eviction must reach them too.
+      RoaringBitmap asked = action == Action.EVICT ? blocks : held;
+      if (!asked.isEmpty()) {
+        tally.keep(member, node -> control.keepBlocks(node, version, asked, action, left(scope)));
       }
     }
     tally.absent(missing.getCardinality());

@@ -3,10 +3,15 @@ package io.blockring.node.read;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerClient;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadPath;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
 import io.blockring.node.fill.FillTiers;
 import io.blockring.node.store.BlockStore;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -64,12 +69,12 @@ public final class BlockTiers implements FillTiers {
       List<Routes.Member> owners = order.subList(0, Math.min(replicas, order.size()));
       Routes.Member nearest = peers.inOrder(owners, replicas, block).getFirst();
       if (!nearest.isSelf() && !nearest.equals(ahead.getFirst())) {
-        tiers.addAll(peers.tiers(List.of(nearest), Kind.PEEK, routes.fingerprint()));
+        tiers.addAll(peers.tiers(List.of(nearest), Kind.PEEK, routes));
       }
     }
     List<Routes.Member> fillers = peers.inOrder(ahead, 1, block);
     int most = Math.min(Math.max(MOST_FILLERS, replicas + 1), fillers.size());
-    tiers.addAll(peers.tiers(fillers.subList(0, most), Kind.FILL, routes.fingerprint()));
+    tiers.addAll(peers.tiers(fillers.subList(0, most), Kind.FILL, routes));
     return tiers;
   }
 
@@ -89,7 +94,7 @@ public final class BlockTiers implements FillTiers {
         routes.previousOwners(block.placementHash()).stream()
             .filter(member -> peers.isWorthAPeek(member, block))
             .toList();
-    tiers.addAll(peers.tiers(previous, Kind.PEEK, routes.fingerprint()));
+    tiers.addAll(peers.tiers(previous, Kind.PEEK, routes));
     tiers.addAll(mount.buckets());
     return tiers;
   }
@@ -100,7 +105,17 @@ public final class BlockTiers implements FillTiers {
     return !owners.isEmpty() && owners.getFirst().isSelf();
   }
 
-  /** Whether this node is among the members that keep a block. */
+  /** Reads what the block's owners have stored. Causes no fill. */
+  public Answer peekAtOwners(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
+    List<Routes.Member> others = owners(range).stream().filter(owner -> !owner.isSelf()).toList();
+    return ReadPath.read(
+        peers.tiers(peers.inOrder(others, others.size(), range), Kind.PEEK, routes),
+        range,
+        sink,
+        scope);
+  }
+
+  @Override
   public boolean isOwner(BlockRange block) {
     return owners(block).stream().anyMatch(Routes.Member::isSelf);
   }
@@ -113,6 +128,8 @@ public final class BlockTiers implements FillTiers {
   }
 
   private int replicas(BlockRange block) {
-    return mounts.of(block.version()).mount().replicas();
+    // A fill or a copy may outlive its mount.
+    MountTable.Bound bound = mounts.byId(block.version().name().mount());
+    return bound == null ? 1 : bound.mount().replicas();
   }
 }

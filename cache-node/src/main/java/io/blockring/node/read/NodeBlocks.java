@@ -5,7 +5,6 @@ import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire.Kind;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -30,25 +29,11 @@ public final class NodeBlocks implements BlockService {
   private final Fills fills;
   private final MountTable mounts;
   private final ReadCounters counters;
-  private final BlockTiers tiers;
-  private final HotBlocks hot = new HotBlocks(System::nanoTime);
-  private final SpreadCopies copies;
   // More suspicions than this at once are dropped: readers that meet a bad block again will say so
   // again.
   private final Semaphore checks = new Semaphore(8);
 
-  /**
-   * @param copies of blocks that this node does not own
-   */
-  public NodeBlocks(
-      BlockStore store,
-      Fills fills,
-      MountTable mounts,
-      ReadCounters counters,
-      BlockTiers tiers,
-      SpreadCopies copies) {
-    this.tiers = tiers;
-    this.copies = copies;
+  public NodeBlocks(BlockStore store, Fills fills, MountTable mounts, ReadCounters counters) {
     this.counters = counters;
     this.store = store;
     this.fills = fills;
@@ -81,17 +66,6 @@ public final class NodeBlocks implements BlockService {
     // Where nothing can be kept each read would cost the bucket a block: the next in the order
     // fills.
     return kind == Kind.FILL && !store.isWritable() ? null : fills.fill(wanted, scope, kind);
-  }
-
-  @Override
-  public Spread spreadAfter(BlockRange range) {
-    copies.read(range);
-    return hot.spreadAfter(range, tiers.isFirst(range));
-  }
-
-  @Override
-  public void taken(BlockRange range) {
-    copies.taken(range);
   }
 
   @Override

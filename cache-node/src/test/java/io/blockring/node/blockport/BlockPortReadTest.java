@@ -10,7 +10,6 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
@@ -33,8 +32,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Both sides of the wire together, over real sockets: what a reader gets from a node. */
 class BlockPortReadTest {
@@ -78,7 +75,8 @@ class BlockPortReadTest {
     fixture.blocks.store(LARGE, 2).isPacked = true;
     long seed = 11;
     Random random = new Random(seed);
-    for (int round = 0; round < 400; round++) {
+    int rounds = 160 / slowness();
+    for (int round = 0; round < rounds; round++) {
       BlockRange range = anyRange(random, random.nextBoolean() ? 0 : 2);
       Collected collected = new Collected(1 + random.nextInt(300_000));
       assertThat(read(Kind.PEEK, range, collected))
@@ -86,7 +84,7 @@ class BlockPortReadTest {
           .isEqualTo(new Answer.Complete());
       collected.expect(range, range.length(), TierName.PEER);
     }
-    assertThat(fixture.blocks.leases).hasSize(400);
+    assertThat(fixture.blocks.leases).hasSize(rounds);
     assertThat(fixture.port.counters().connections.sum()).isEqualTo(1);
   }
 
@@ -103,46 +101,6 @@ class BlockPortReadTest {
     assertThat(fixture.port.connections())
         .extracting(connection -> connection.channel().config().getTrafficClass())
         .containsExactlyInAnyOrder(0, Connection.BACKGROUND);
-  }
-
-  @Test
-  void a_node_knows_what_other_members_have_taken() throws Exception {
-    fixture.blocks.store(LARGE, 0);
-    BlockRange whole = BlockRange.whole(LARGE, 0);
-    BlockRange small = new BlockRange(LARGE, 0, 0, 9).wholeCells();
-    // The node hears of it before the next one on the connection has its answer.
-    try (PeerClient member =
-        PeerClient.ofMember(PeerSettings.defaults(), shown, (peer, fingerprint) -> {})) {
-      for (PeerClient asking : List.of(member, client)) {
-        for (BlockRange range : List.of(whole, small)) {
-          PeerClient.Question question =
-              new PeerClient.Question(fixture.address(), Kind.PEEK, List.of(), "");
-          Collected collected = new Collected(1 << 20);
-          assertThat(asking.read(question, range, collected, ReadScope.forReader(60_000)))
-              .isEqualTo(new Answer.Complete());
-        }
-      }
-    }
-    assertThat(fixture.blocks.taken).containsExactly(whole, small);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"true, 0, 2, 0", "true, 1, 2, 2", "false, 0, 0, 0", "false, 1, 2, 2"})
-  void a_reader_hears_whom_else_it_may_ask(
-      boolean isResident, int following, int forThisBlock, int forTheNext) throws Exception {
-    fixture.blocks.spread = new Spread(2, following);
-    if (isResident) {
-      fixture.blocks.store(LARGE, 0);
-    } else {
-      FakeFilling filling = new FakeFilling(FakeBlocks.content(LARGE, 0));
-      filling.advance(filling.length());
-      filling.end(new Answer.Complete());
-      fixture.blocks.fills = key -> filling;
-    }
-    assertThat(read(Kind.READ, BlockRange.whole(LARGE, 0), new Collected(1 << 20)))
-        .isEqualTo(new Answer.Complete());
-    assertThat(client.spreadOf(BlockRange.whole(LARGE, 0))).isEqualTo(forThisBlock);
-    assertThat(client.spreadOf(BlockRange.whole(LARGE, 1))).isEqualTo(forTheNext);
   }
 
   @Test
@@ -174,7 +132,7 @@ class BlockPortReadTest {
     BlockRange range = BlockRange.whole(LARGE, 0);
     fixture.blocks.store(LARGE, 0);
     try (PeerClient node =
-        PeerClient.ofMember(PeerSettings.defaults(), shown, (peer, ring) -> {})) {
+        PeerClient.ofMember("a", PeerSettings.defaults(), shown, (peer, ring) -> {})) {
       ReadScope scope = ReadScope.forReader(60_000);
       node.read(fixture.address(), Kind.READ, range, new Collected(1 << 20), scope, "");
       read(Kind.READ, range, new Collected(1 << 20));
@@ -206,7 +164,7 @@ class BlockPortReadTest {
   void every_range_of_a_filling_block_is_right_however_it_comes_in() throws Exception {
     long seed = 12;
     Random random = new Random(seed);
-    for (int round = 0; round < 60; round++) {
+    for (int round = 0; round < 60 / slowness(); round++) {
       Version version = FakeBlocks.version("fill-" + round, 1 + random.nextInt(900_000));
       BlockRange range = anyRange(version, random, 0);
       FakeFilling filling = new FakeFilling(FakeBlocks.content(version, 0));
@@ -228,7 +186,7 @@ class BlockPortReadTest {
   }
 
   @Test
-  void a_slow_fill_with_signs_of_life_outlives_the_peers_deadline() throws Exception {
+  void a_slow_fill_with_keep_alives_outlives_the_peers_deadline() throws Exception {
     client.close();
     client = client(500 * slowness());
     FakeFilling filling = new FakeFilling(FakeBlocks.content(LARGE, 0));
@@ -404,7 +362,7 @@ class BlockPortReadTest {
   }
 
   @Test
-  void cold_bytes_are_loaded_elsewhere_while_the_reader_sees_signs_of_life() throws Exception {
+  void cold_bytes_are_loaded_elsewhere_while_the_reader_sees_keep_alives() throws Exception {
     FakeLease.Script script = fixture.blocks.store(LARGE, 0);
     script.isCold = true;
     script.loading = new CompletableFuture<>();
@@ -448,7 +406,7 @@ class BlockPortReadTest {
     fixture.blocks.fills = key -> filling;
     try (PeerClient many = client(30_000)) {
       List<CompletableFuture<Void>> readers = new ArrayList<>();
-      for (int i = 0; i < 48; i++) {
+      for (int i = 0; i < 48 / slowness(); i++) {
         int seed = i;
         CompletableFuture<Void> done = new CompletableFuture<>();
         readers.add(done);

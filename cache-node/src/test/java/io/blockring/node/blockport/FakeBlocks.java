@@ -7,7 +7,6 @@ import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire;
-import io.blockring.client.peer.Spread;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -44,11 +43,9 @@ final class FakeBlocks implements BlockService, AutoCloseable {
   final Map<BlockKey, FakeFilling> running = new ConcurrentHashMap<>();
   final List<FakeLease> leases = new CopyOnWriteArrayList<>();
   final List<BlockKey> suspects = new CopyOnWriteArrayList<>();
-  final List<BlockRange> taken = new CopyOnWriteArrayList<>();
   final List<BlockWire.Kind> kinds = new CopyOnWriteArrayList<>();
   final List<ReadScope> scopes = new CopyOnWriteArrayList<>();
   volatile @Nullable Function<BlockKey, FakeFilling> fills;
-  volatile Spread spread = Spread.NONE;
   private final Map<BlockKey, FileChannel> files = new ConcurrentHashMap<>();
   private final Path folder;
 
@@ -119,16 +116,6 @@ final class FakeBlocks implements BlockService, AutoCloseable {
       throw new IllegalStateException("no fill was expected of " + wanted);
     }
     return running.computeIfAbsent(wanted.key(), made).opened();
-  }
-
-  @Override
-  public Spread spreadAfter(BlockRange range) {
-    return spread;
-  }
-
-  @Override
-  public void taken(BlockRange range) {
-    taken.add(range);
   }
 
   @Override

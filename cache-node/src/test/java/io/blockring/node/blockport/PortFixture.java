@@ -56,6 +56,22 @@ final class PortFixture implements AutoCloseable {
 
   static BlockPortSettings settings(
       int connections, int idleMillis, int headMillis, int stallMillis, int verifyQueue) {
+    return settings(
+        connections,
+        idleMillis,
+        headMillis,
+        stallMillis,
+        verifyQueue,
+        BlockPortSettings.defaults().permitTimeout());
+  }
+
+  static BlockPortSettings settings(
+      int connections,
+      int idleMillis,
+      int headMillis,
+      int stallMillis,
+      int verifyQueue,
+      Duration permitTimeout) {
     BlockPortSettings defaults = BlockPortSettings.defaults();
     return new BlockPortSettings(
         1,
@@ -65,6 +81,7 @@ final class PortFixture implements AutoCloseable {
         Duration.ofMillis(idleMillis),
         Duration.ofMillis(headMillis),
         Duration.ofMillis(stallMillis),
+        permitTimeout,
         defaults.plainReplyTime(),
         defaults.defaultDeadline(),
         1,

@@ -41,7 +41,6 @@ import io.blockring.node.membership.StateAlone;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.OwnResolver;
-import io.blockring.node.read.SpreadCopies;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.security.Certificates;
 import io.blockring.node.state.ClusterState;
@@ -171,7 +170,6 @@ class ControlPortTest {
             store,
             fills,
             new MemoryTier(1 << 20, 1 << 16),
-            new SpreadCopies(store, block -> false, System::nanoTime),
             takeover,
             Thread.ofVirtual().factory()));
   }

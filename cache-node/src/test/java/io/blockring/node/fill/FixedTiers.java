@@ -20,4 +20,9 @@ public record FixedTiers(List<Tier> fillers, List<Tier> own) implements FillTier
   public boolean isFirst(BlockRange block) {
     return fillers.isEmpty();
   }
+
+  @Override
+  public boolean isOwner(BlockRange block) {
+    return true;
+  }
 }

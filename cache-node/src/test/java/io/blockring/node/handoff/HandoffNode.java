@@ -83,7 +83,8 @@ final class HandoffNode implements AutoCloseable {
     store = SsdBlockStore.open(storeSettings());
     ControlClient client = new ControlClient();
     PeerClient peers =
-        PeerClient.ofMember(PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
+        PeerClient.ofMember(
+            plan.id(), PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
     BlockPort port =
         new BlockPort(
             BlockPortSettings.defaults(),

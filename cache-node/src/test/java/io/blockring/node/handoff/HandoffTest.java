@@ -36,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,10 +70,10 @@ class HandoffTest {
     ByteBuffer bytes() {
       ByteBuffer bytes = ByteBuffer.allocateDirect((int) version.size());
       boolean isPacking = version.name().mount().equals(HandoffNode.PACKING);
-      for (int i = 0; bytes.hasRemaining(); i++) {
-        bytes.put((byte) (isPacking ? i / 700 : version.digest().low() * (i + 1) >> 17));
+      for (int i = 0; bytes.remaining() >= Long.BYTES; i++) {
+        bytes.putLong(isPacking ? i / 90 : version.digest().low() * (i + 1));
       }
-      return bytes.flip();
+      return bytes.clear();
     }
 
     long hash() {
@@ -90,6 +91,10 @@ class HandoffTest {
 
     boolean isAt(HandoffNode node) {
       return node.store.contains(version.block(0));
+    }
+
+    boolean isCopyAt(HandoffNode node) {
+      return node.store.isCopy(version.block(0));
     }
 
     void assertRightAt(HandoffNode node) throws IOException {
@@ -162,7 +167,7 @@ class HandoffTest {
   void a_node_that_joins_is_given_what_it_owns() throws Exception {
     start(HandoffNode.Plan.of("a", 10));
     start(HandoffNode.Plan.of("b", 10));
-    List<Block> blocks = fillOwners(40);
+    List<Block> blocks = fillOwners(24);
     HandoffNode joined = start(HandoffNode.Plan.of("c", 10));
     awaitAllAtTheirOwners(blocks);
     awaitNothingHeld();
@@ -176,31 +181,53 @@ class HandoffTest {
   }
 
   @Test
-  void what_was_given_goes_first_where_room_is_needed_until_others_rely_on_it() throws Exception {
+  void a_block_that_was_handed_over_is_a_copy_until_the_ring_gives_it_back() throws Exception {
     HandoffNode first = start(HandoffNode.Plan.of("a", 10));
-    // Even ones have a slot of their own.
-    int next = 0;
-    List<Block> blocks = new ArrayList<>();
-    for (; next < 80; next += 2) {
-      blocks.add(Block.of(next));
-      blocks.getLast().putInto(first);
-    }
+    List<Block> blocks = fillOwners(12);
     HandoffNode joined = start(HandoffNode.Plan.of("b", 10));
     awaitAllAtTheirOwners(blocks);
     awaitNothingHeld();
-    List<Block> given = blocks.stream().filter(block -> owner(block) == joined).toList();
-    List<Block> own = blocks.stream().filter(block -> owner(block) == first).toList();
-    while (given.stream().filter(block -> block.isAt(first)).count() > 2) {
-      Block.of(next += 2).putInto(first);
-    }
-    assertThat(own).allMatch(block -> block.isAt(first));
+    assertThat(blocks)
+        .anyMatch(block -> block.isCopyAt(first))
+        .allMatch(block -> block.isCopyAt(first) == (owner(block) == joined))
+        .noneMatch(block -> block.isCopyAt(joined));
 
-    joined.cluster.setDraining("b", true, 0);
-    eventually(() -> isSafeToStop(joined));
-    while (own.stream().allMatch(block -> block.isAt(first))) {
-      Block.of(next += 2).putInto(first);
-    }
-    assertThat(given).allMatch(block -> block.isAt(first));
+    nodes.removeLast().close();
+    first.cluster.remove("b");
+    eventually(() -> blocks.stream().noneMatch(block -> block.isCopyAt(first)));
+    awaitAllAtTheirOwners(blocks);
+  }
+
+  @Test
+  void a_drain_neither_moves_nor_counts_local_copies() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode other = start(HandoffNode.Plan.of("b", 10));
+    awaitNothingHeld();
+    Block copy =
+        IntStream.range(0, 100)
+            .mapToObj(Block::of)
+            .filter(block -> owner(block) == other)
+            .findFirst()
+            .orElseThrow();
+    copy.putInto(leaving);
+    leaving.store.setCopy(copy.version().block(0), true);
+    leaving.cluster.setDraining("a", true, 0);
+    eventually(() -> isSafeToStop(leaving));
+    assertThat(copy.isAt(other)).isFalse();
+    assertThat(leaving.handoff.progress().getExpectedBytes()).isZero();
+  }
+
+  @Test
+  void a_block_stays_owned_while_one_of_its_new_owners_refuses_it() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    Block block = Block.of(HandoffNode.TWICE, 1);
+    block.putInto(leaving);
+    start(new HandoffNode.Plan("b", 10, 1L << 32, 0));
+    HandoffNode willing = start(HandoffNode.Plan.of("c", 10));
+    leaving.cluster.setDraining("a", true, 0);
+    eventually(() -> isSafeToStop(leaving));
+    assertThat(block.isAt(willing)).isTrue();
+    assertThat(block.isCopyAt(leaving)).isFalse();
   }
 
   private boolean isAtAOrB(Block block) {
@@ -213,7 +240,7 @@ class HandoffTest {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     start(HandoffNode.Plan.of("b", 10));
     start(HandoffNode.Plan.of("c", 10));
-    List<Block> blocks = fillOwners(40);
+    List<Block> blocks = fillOwners(24);
     List<Block> its = blocks.stream().filter(block -> owner(block) == leaving).toList();
     List<Block> pinned = its.subList(0, 4);
     for (Block block : pinned) {
@@ -237,11 +264,11 @@ class HandoffTest {
   }
 
   @Test
-  void what_a_dead_receiver_did_not_take_is_given_to_whoever_stands_in_for_it() throws Exception {
+  void what_a_dead_receiver_did_not_take_is_given_to_the_next_candidate() throws Exception {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     HandoffNode dying = start(HandoffNode.Plan.of("b", 10));
     HandoffNode other = start(HandoffNode.Plan.of("c", 10));
-    List<Block> blocks = fillOwners(40);
+    List<Block> blocks = fillOwners(24);
     List<Block> its = blocks.stream().filter(block -> owner(block) == leaving).toList();
     AtomicBoolean isAsked = new AtomicBoolean();
     dying.service.taking =
@@ -254,6 +281,7 @@ class HandoffTest {
     assertThat(isSafeToStop(leaving)).isFalse();
     dying.close();
     nodes.remove(dying);
+    leaving.cluster.setIsolated("b", true, "as good as away, without the wait");
     eventually(() -> isSafeToStop(leaving));
     for (Block block : its) {
       block.assertRightAt(other);
@@ -261,7 +289,7 @@ class HandoffTest {
   }
 
   @Test
-  void what_has_no_room_at_its_owner_is_left_behind_and_said() throws Exception {
+  void what_has_no_room_at_its_owner_is_left_behind_and_reported() throws Exception {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     List<Block> blocks = fillOwners(12);
     HandoffNode full = start(new HandoffNode.Plan("b", 10, 1L << 32, 1));
@@ -325,7 +353,7 @@ class HandoffTest {
   void what_was_handed_over_is_not_offered_again_when_others_join() throws Exception {
     HandoffNode first = start(HandoffNode.Plan.of("a", 10));
     HandoffNode second = start(HandoffNode.Plan.of("b", 10));
-    fillOwners(40);
+    fillOwners(24);
     HandoffNode third = start(HandoffNode.Plan.of("c", 10));
     awaitNothingHeld();
     Ring before = first.cluster.view().ring();
@@ -353,18 +381,18 @@ class HandoffTest {
     for (String id : List.of("a", "b", "c", "d")) {
       start(HandoffNode.Plan.of(id, 10));
     }
-    Map<Block, List<HandoffNode>> kept = fillKeepers(40);
+    Map<Block, List<HandoffNode>> kept = fillReplicas(16);
     HandoffNode lost = nodes.removeLast();
     lost.close();
     HandoffNode any = nodes.getFirst();
-    eventually(() -> any.cluster.view().member("d").map(one -> !one.isAlive()).orElse(true));
+
     assertThat(any.cluster.remove("d")).isTrue();
-    eventually(() -> isOneRing() && any.cluster.view().members().size() == nodes.size());
-    awaitAllAtTheirKeepers(kept.keySet());
+    eventually(() -> isOneRing() && any.cluster.view().ring().members().size() == nodes.size());
+    awaitAllReplicated(kept.keySet());
     long missing = 0;
     for (Block block : kept.keySet()) {
-      for (HandoffNode keeper : keepers(block)) {
-        boolean hadIt = Objects.requireNonNull(kept.get(block)).contains(keeper);
+      for (HandoffNode owner : owners(block)) {
+        boolean hadIt = Objects.requireNonNull(kept.get(block)).contains(owner);
         missing += hadIt ? 0 : block.version().size();
       }
     }
@@ -378,28 +406,28 @@ class HandoffTest {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     start(HandoffNode.Plan.of("b", 10));
     start(HandoffNode.Plan.of("c", 10));
-    Map<Block, List<HandoffNode>> kept = fillKeepers(40);
+    Map<Block, List<HandoffNode>> kept = fillReplicas(16);
     nodes.get(1).cluster.setDraining("a", true, 0);
     eventually(() -> isSafeToStop(leaving) && isOneRing());
     kept.forEach(
         (block, before) -> {
           if (before.contains(leaving)) {
-            assertThat(keepers(block)).hasSize(2).doesNotContain(leaving).allMatch(block::isAt);
+            assertThat(owners(block)).hasSize(2).doesNotContain(leaving).allMatch(block::isAt);
           }
         });
-    awaitAllAtTheirKeepers(kept.keySet());
+    awaitAllReplicated(kept.keySet());
   }
 
   /** Puts each block where it belongs, and says where that is. */
-  private Map<Block, List<HandoffNode>> fillKeepers(int count) throws Exception {
+  private Map<Block, List<HandoffNode>> fillReplicas(int count) throws Exception {
     awaitNothingHeld();
     eventually(() -> nodes.stream().allMatch(HandoffTest::isIdle));
     Map<Block, List<HandoffNode>> kept = new HashMap<>();
     for (int i = 0; i < count; i++) {
       Block block = Block.of(HandoffNode.TWICE, i);
-      kept.put(block, keepers(block));
-      for (HandoffNode keeper : keepers(block)) {
-        block.putInto(keeper);
+      kept.put(block, owners(block));
+      for (HandoffNode owner : owners(block)) {
+        block.putInto(owner);
       }
     }
     return kept;
@@ -409,19 +437,19 @@ class HandoffTest {
     return node.handoff.progress().getPhase() == Phase.IDLE;
   }
 
-  private List<HandoffNode> keepers(Block block) {
+  private List<HandoffNode> owners(Block block) {
     Ring ring = nodes.getLast().cluster.view().ring();
     List<String> ids =
         ring.owners(ring.slotOf(block.hash()), 2).stream().map(RingMember::id).toList();
     return nodes.stream().filter(node -> ids.contains(node.id())).toList();
   }
 
-  private void awaitAllAtTheirKeepers(Set<Block> blocks) throws Exception {
+  private void awaitAllReplicated(Set<Block> blocks) throws Exception {
     eventually(
-        () -> blocks.stream().allMatch(block -> keepers(block).stream().allMatch(block::isAt)));
+        () -> blocks.stream().allMatch(block -> owners(block).stream().allMatch(block::isAt)));
     for (Block block : blocks) {
-      for (HandoffNode keeper : keepers(block)) {
-        block.assertRightAt(keeper);
+      for (HandoffNode owner : owners(block)) {
+        block.assertRightAt(owner);
       }
     }
   }

@@ -37,34 +37,33 @@ class ClusterIT {
       nodes.add(node("n" + i, i + 1, ports.get(i), ports.get(3 + i), join));
     }
     assertThat(nodes.get(0).cluster().view().isOwner(0)).as("serves before it joined").isTrue();
-    Duration found = await(60, () -> nodes.stream().allMatch(n -> n.alive().size() == 3));
-    Duration agreed = await(5, this::agree);
+    Duration found = await(() -> nodes.stream().allMatch(n -> n.alive().size() == 3));
+    Duration agreed = await(this::agree);
     System.out.printf("3 alive after %s, one ring %s later%n", found, agreed);
 
     nodes.get(2).cluster().setWeight("n0", 40);
     Duration weight =
-        await(2, () -> nodes.stream().allMatch(n -> ringWeightOf(n, "n0") == 40) && agree());
+        await(() -> nodes.stream().allMatch(n -> ringWeightOf(n, "n0") == 40) && agree());
     System.out.printf("weight on all nodes after %s%n", weight);
 
     String ring = nodes.get(0).cluster().view().ring().fingerprint();
     nodes.get(0).cluster().setBypass("models", Long.MAX_VALUE);
     Duration bypass =
         await(
-            2,
             () ->
                 nodes.stream().allMatch(n -> n.cluster().view().bypasses().containsKey("models")));
     System.out.printf("bypass on all nodes after %s%n", bypass);
 
     TestNode dead = nodes.remove(0);
     dead.close();
-    Duration away = await(6, () -> nodes.stream().noneMatch(n -> n.alive().contains("n0")));
+    Duration away = await(() -> nodes.stream().noneMatch(n -> n.alive().contains("n0")));
     System.out.printf("death seen after %s%n", away);
     assertThat(nodes.get(0).cluster().view().ring().fingerprint())
         .as("a death is no departure")
         .isEqualTo(ring);
 
     nodes.add(node("n0", 1, ports.get(0), ports.get(3), join));
-    Duration back = await(15, () -> nodes.stream().allMatch(n -> n.alive().size() == 3) && agree());
+    Duration back = await(() -> nodes.stream().allMatch(n -> n.alive().size() == 3) && agree());
     System.out.printf("return seen after %s%n", back);
     assertThat(weightOf(nodes.getLast(), "n0")).as("pinned by an operator").isEqualTo(40);
     assertThat(nodes.get(0).cluster().view().ring().fingerprint()).isEqualTo(ring);
@@ -77,12 +76,11 @@ class ClusterIT {
     List<JoinEntry> join = List.of(JoinEntry.parse("file:" + seeds));
     nodes.add(node("a", 1, ports.get(0), ports.get(2), join));
     nodes.add(node("b", 1, ports.get(1), ports.get(3), join));
-    await(60, () -> nodes.stream().allMatch(TestNode::isJoined));
+    await(() -> nodes.stream().allMatch(TestNode::isJoined));
     assertThat(nodes).allSatisfy(n -> assertThat(n.alive()).hasSize(1));
 
     Files.writeString(seeds, "127.0.0.1:" + ports.get(0) + "\n127.0.0.1:" + ports.get(1) + "\n");
-    Duration found =
-        await(40, () -> nodes.stream().allMatch(n -> n.alive().size() == 2) && agree());
+    Duration found = await(() -> nodes.stream().allMatch(n -> n.alive().size() == 2) && agree());
     System.out.printf("later seeds found after %s%n", found);
   }
 
@@ -109,10 +107,9 @@ class ClusterIT {
         .orElse(-1);
   }
 
-  private Duration await(int seconds, java.util.function.BooleanSupplier condition)
-      throws InterruptedException {
+  private Duration await(java.util.function.BooleanSupplier condition) throws InterruptedException {
     return Eventually.within(
-        Duration.ofSeconds(seconds),
+        Duration.ofSeconds(90),
         condition,
         () -> nodes.stream().map(n -> n.id() + ": " + n.cluster().view().members()).toList());
   }

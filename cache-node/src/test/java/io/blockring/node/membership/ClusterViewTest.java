@@ -97,15 +97,6 @@ class ClusterViewTest {
   }
 
   @Test
-  void this_node_is_a_previous_owner_of_what_the_cluster_state_says_it_holds() {
-    RoaringBitmap one = RoaringBitmap.bitmapOf(RING.slotOf(1));
-    assertThat(view(List.of(), Map.of("a", one), alive("a")).isPreviousOwner(1)).isTrue();
-    assertThat(view(List.of(), Map.of("a", one), alive("a")).isPreviousOwner(-1)).isFalse();
-    assertThat(view(List.of(), Map.of("b", one), alive("a"), alive("b")).isPreviousOwner(1))
-        .isFalse();
-  }
-
-  @Test
   void a_draining_member_has_no_part_of_the_ring_and_keeps_its_weight() {
     Member draining = member("b", Liveness.ALIVE, true, false);
     assertThat(draining.ringWeight()).isZero();

@@ -20,6 +20,7 @@ import io.blockring.client.origin.file.FileOrigin;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -51,10 +52,10 @@ import io.blockring.node.operate.EmptyCluster;
 import io.blockring.node.operate.Mirrors;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.Warmups;
+import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
-import io.blockring.node.read.SpreadCopies;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.store.BlockLease;
 import io.blockring.node.store.StoreStatistics;
@@ -130,8 +131,12 @@ class MetricsTest {
         ClusterRoutes routes = new ClusterRoutes(cluster::view, SECOND, System::nanoTime);
         try (ReplicaCopies copies =
             new ReplicaCopies(new MountTable(List.of()), routes, client::fill)) {
-          SpreadCopies spread = new SpreadCopies(new FakeStore(), block -> false, System::nanoTime);
-          PeerMeters.bindReplicas(metrics, copies, spread);
+          PeerMeters.bindReplicas(metrics, copies);
+        }
+        try (LocalCopies copies =
+            new LocalCopies(
+                new FakeStore(), new ByteBudget(4, 1), (_, _, _) -> new Answer.Absent(""))) {
+          PeerMeters.bindCopies(metrics, copies);
         }
 
         assertThat(families(metrics.scrape())).isEqualTo(listed());

@@ -1,0 +1,71 @@
+package io.blockring.client.read;
+
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs failed and slow steps of reads with their trace id, so that one search finds a read on every
+ * node. A read whose id starts with {@code debug} is logged however it ends. Lines per second are
+ * limited, because an outage fails many reads at once. Safe for many threads.
+ */
+public final class ReadLog {
+  private static final Logger LOG = LoggerFactory.getLogger(ReadLog.class);
+  private static final long SECOND_NANOS = 1_000_000_000;
+  private static final long SLOW_NANOS = SECOND_NANOS;
+  private static final int LINES_PER_SECOND = 10;
+  private static final int DEBUG_LINES_PER_SECOND = 1_000;
+  private static final String DEBUG = "debug";
+
+  private final Consumer<String> out;
+  private final LongSupplier nanoTime;
+  // All guarded by this.
+  private long secondStartNanos;
+  private int lines;
+  private long suppressed;
+
+  public ReadLog() {
+    this(LOG::info, System::nanoTime);
+  }
+
+  ReadLog(Consumer<String> out, LongSupplier nanoTime) {
+    this.out = out;
+    this.nanoTime = nanoTime;
+    this.secondStartNanos = nanoTime.getAsLong();
+  }
+
+  /**
+   * A step has ended. Its text is made only when it is logged.
+   *
+   * @param failure null when the step succeeded
+   */
+  public void ended(ReadScope scope, long begunNanos, Object step, @Nullable Object failure) {
+    long now = nanoTime.getAsLong();
+    if (failure != null || now - begunNanos >= SLOW_NANOS || scope.traceId().startsWith(DEBUG)) {
+      write(scope, now, (now - begunNanos) / 1_000_000, step, failure);
+    }
+  }
+
+  private synchronized void write(
+      ReadScope scope, long now, long millis, Object step, @Nullable Object failure) {
+    if (now - secondStartNanos >= SECOND_NANOS) {
+      secondStartNanos = now;
+      lines = 0;
+    }
+    if (lines >= (scope.traceId().startsWith(DEBUG) ? DEBUG_LINES_PER_SECOND : LINES_PER_SECOND)) {
+      suppressed++;
+      return;
+    }
+    lines++;
+    String outcome =
+        failure == null ? "took " + millis + " ms" : "failed after " + millis + " ms: " + failure;
+    String gap = suppressed == 0 ? "" : " (" + suppressed + " earlier lines suppressed)";
+    suppressed = 0;
+    // Keys come from readers, and must not forge lines.
+    out.accept(
+        ("trace " + scope.traceId() + ": " + step + " " + outcome + gap)
+            .replaceAll("\\p{Cntrl}", "?"));
+  }
+}

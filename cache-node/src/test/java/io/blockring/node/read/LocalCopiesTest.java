@@ -1,0 +1,257 @@
+package io.blockring.node.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.memory.ByteBudget;
+import io.blockring.client.memory.MemoryTier;
+import io.blockring.client.namespace.BlockKey;
+import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.namespace.MountId;
+import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.peer.PeerClient;
+import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.CountedSink;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.blockport.BlockPort;
+import io.blockring.node.blockport.BlockPortSettings;
+import io.blockring.node.fill.FakeOrigin;
+import io.blockring.node.fill.FillCounters;
+import io.blockring.node.fill.Fills;
+import io.blockring.node.membership.Eventually;
+import io.blockring.node.resolve.Resolver;
+import io.blockring.node.store.BlockStore;
+import io.blockring.node.store.SsdBlockStore;
+import io.blockring.node.store.StoreSettings;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A node reads blocks of another member. Stores and the block port are real. */
+class LocalCopiesTest {
+  private static final int BLOCK = 256 * 1024;
+  private static final int PART = 10_000;
+  private static final Namespace.Mount MOUNT =
+      new Namespace.Mount("models", MountId.of("s3://b", "", BLOCK, "etag"), BLOCK);
+  private static final Routes.Member SELF = new Routes.Member("self", "127.0.0.1", 1, 1, true);
+  private static final byte[] CONTENT = FakeOrigin.content(1, BLOCK);
+
+  @TempDir Path folder;
+  private final FakeOrigin bucket = new FakeOrigin();
+  private final MountTable mounts =
+      new MountTable(List.of(MountTable.bind(MOUNT, bucket, Resolver.IMMUTABLE)));
+  private final PeerClient peers =
+      new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), (_, _) -> {});
+  private final ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private BlockStore ownersStore;
+  private BlockPort port;
+  private BlockStore store;
+  private BlockTiers tiers;
+  private Fills fills;
+  private LocalCopies copies;
+  private NodeReads reads;
+  private BlockRange block;
+
+  @BeforeEach
+  void start() throws Exception {
+    bucket.put("k", "1", CONTENT);
+    block = BlockRange.whole(bucket.version(new ObjectName(MOUNT.id(), "k"), BLOCK), 0);
+    ownersStore = store("owner");
+    Fills ownersFills =
+        fills(
+            new ByteBudget(4L * BLOCK, BLOCK),
+            ownersStore,
+            new BlockTiers(new FixedRoutes(SELF), peers, mounts, ownersStore));
+    assertThat(
+            ownersFills.bringIn(block.version(), 0, ReadScope.forReader(60_000)).get().isResident())
+        .isTrue();
+    port =
+        new BlockPort(
+            BlockPortSettings.defaults(),
+            PeerAdmission.everyone(),
+            new NodeBlocks(ownersStore, ownersFills, mounts, new ReadCounters(_ -> _ -> {})),
+            () -> "",
+            _ -> {});
+    parts.push(port);
+    parts.push(peers);
+    Routes.Member owner =
+        new Routes.Member("owner", "127.0.0.1", port.bind("127.0.0.1", 0), 1, false);
+    store = store("reader");
+    tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, mounts, store);
+    fills = fills(budget, store, tiers);
+    useMemory(0);
+  }
+
+  private void useMemory(int bytes) {
+    MemoryTier memory = new MemoryTier(bytes, 16_384);
+    copies =
+        new LocalCopies(
+            store,
+            budget,
+            (range, sink, scope) -> memory.read(tiers::peekAtOwners, range, sink, scope));
+    parts.push(copies);
+    reads = new NodeReads(mounts, store, memory, tiers, fills, copies);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable part : parts) {
+      part.close();
+    }
+  }
+
+  @Test
+  void a_block_read_whole_crosses_the_network_once() throws Exception {
+    assertThat(read(block)).isEqualTo(TierName.PEER);
+    expectCopy();
+    assertThat(peers.counters().bytes.sum()).isEqualTo(BLOCK);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1048576, 1", "0, 2"})
+  void a_block_is_kept_when_its_last_part_was_read_in_any_order(int memoryBytes, int transfers)
+      throws Exception {
+    useMemory(memoryBytes);
+    List<BlockRange> ranges = new ArrayList<>();
+    for (int at = 0; at < BLOCK; at += PART) {
+      ranges.add(new BlockRange(block.version(), 0, at, Math.min(PART, BLOCK - at)));
+    }
+    Collections.shuffle(ranges, new Random(7));
+    BlockRange last = ranges.removeLast();
+    for (BlockRange range : ranges) {
+      read(range);
+    }
+    awaitIdle();
+    assertThat(store.contains(block.key())).isFalse();
+    read(last);
+    expectCopy();
+    assertThat(peers.counters().bytes.sum()).isEqualTo((long) transfers * BLOCK);
+  }
+
+  @Test
+  void the_same_bytes_read_twice_do_not_add_up_to_a_block() throws Exception {
+    read(block.after(1));
+    read(block.after(1));
+    awaitIdle();
+    assertThat(store.contains(block.key())).isFalse();
+  }
+
+  @Test
+  void a_reader_does_not_wait_for_a_buffer_and_the_copy_follows() throws Exception {
+    List<ByteBudget.Loan> loans = new ArrayList<>();
+    for (var loan = budget.borrowIfQuiet(); loan != null; loan = budget.borrowIfQuiet()) {
+      loans.add(loan);
+    }
+    assertThat(read(block)).isEqualTo(TierName.PEER);
+    loans.forEach(ByteBudget.Loan::close);
+    expectCopy();
+  }
+
+  @Test
+  void a_full_disk_takes_the_copy() throws Exception {
+    ByteBuffer bytes = ByteBuffer.allocateDirect(BLOCK);
+    for (int written = 0; store.statistics().blocks() == written; written++) {
+      Eventually.within(Duration.ofMinutes(1), () -> !store.isBehind(), store::statistics);
+      BlockKey other = new BlockKey(block.key().version(), written + 1);
+      try (var room = Objects.requireNonNull(store.reserve(other, MOUNT.id(), 0, BLOCK))) {
+        assertThat(room.commit(bytes.clear()).get()).isTrue();
+      }
+    }
+    read(block);
+    expectCopy();
+  }
+
+  @Test
+  void making_a_copy_never_asks_the_bucket() throws Exception {
+    ownersStore.drop(block.key(), BlockStore.DropReason.ASKED);
+    copies.onRead(block);
+    Eventually.within(
+        Duration.ofMinutes(1), () -> peers.counters().absent.sum() >= 2, copies::pending);
+    assertThat(bucket.gets).hasValue(1);
+  }
+
+  @Test
+  void background_reads_leave_no_copy() throws Exception {
+    read(block, TrafficClass.MIRROR);
+    awaitIdle();
+    assertThat(store.contains(block.key())).isFalse();
+  }
+
+  @Test
+  void a_block_from_the_bucket_counts_as_owned() throws Exception {
+    parts.remove(port);
+    port.close();
+    assertThat(read(block)).isEqualTo(TierName.ORIGIN);
+    awaitIdle();
+    assertThat(store.contains(block.key())).isTrue();
+    assertThat(store.isCopy(block.key())).isFalse();
+  }
+
+  private void expectCopy() throws Exception {
+    awaitIdle();
+    assertThat(store.isCopy(block.key())).isTrue();
+    assertThat(read(block)).isEqualTo(TierName.SSD);
+    assertThat(bucket.gets).hasValue(1);
+  }
+
+  private void awaitIdle() throws InterruptedException {
+    Eventually.within(
+        Duration.ofMinutes(1),
+        () -> fills.inFlight() == 0 && copies.pending() == 0 && budget.bytesInFlight() == 0,
+        budget::bytesInFlight);
+  }
+
+  private TierName read(BlockRange range) throws IOException {
+    return read(range, TrafficClass.READ);
+  }
+
+  private TierName read(BlockRange range, TrafficClass trafficClass) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocateDirect(range.length());
+    CountedSink sink = new CountedSink(new ByteSink.IntoBuffer(bytes));
+    ReadScope scope = new ReadScope("t", trafficClass, System.nanoTime() + 60_000_000_000L);
+    assertThat(reads.read(range, sink, scope)).isEqualTo(new Answer.Complete());
+    assertThat(bytes.flip()).isEqualTo(ByteBuffer.wrap(CONTENT, range.offset(), range.length()));
+    return sink.deepest();
+  }
+
+  private BlockStore store(String name) throws Exception {
+    var disk =
+        new StoreSettings.DiskSettings(
+            folder.resolve(name), new StoreSettings.Budget.Bytes(64L << 20), 0);
+    BlockStore opened = SsdBlockStore.open(StoreSettings.of(List.of(disk)));
+    parts.push(opened);
+    return opened;
+  }
+
+  private static Fills fills(ByteBudget budget, BlockStore store, BlockTiers tiers) {
+    Duration minute = Duration.ofMinutes(1);
+    return new Fills(
+        budget,
+        store,
+        tiers,
+        new Fills.Limits(8, minute, minute, minute),
+        new FillCounters(),
+        List.of());
+  }
+}
