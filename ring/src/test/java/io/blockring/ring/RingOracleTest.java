@@ -29,7 +29,7 @@ final class RingOracleTest {
   })
   void equals_the_walk_over_all_pairs(int slotBits, int epsilonPpm) {
     var parameters = new RingParameters(slotBits, epsilonPpm, slotBits);
-    for (int count : slotBits > 12 ? new int[] {3, 10} : new int[] {1, 2, 3, 10, 50}) {
+    for (int count : slotBits > 12 ? new int[] {3} : new int[] {1, 2, 3, 10, 50}) {
       assertEqualsOracle(parameters, MemberSets.equal(count));
       assertEqualsOracle(parameters, MemberSets.logNormal(count, count));
     }

@@ -294,7 +294,7 @@ class PeerClientTest {
   }
 
   @Test
-  void signs_of_life_keep_a_reader_patient_beyond_the_peers_deadline() throws Exception {
+  void keep_alives_keep_a_reader_patient_beyond_the_peers_deadline() throws Exception {
     byte[] reply = WireReplies.filling(WHOLE, CONTENT);
     try (ScriptedPeer peer =
         new ScriptedPeer(

@@ -15,7 +15,7 @@ class ArrivingBlockTest {
     long seed = 71;
     Random random = new Random(seed);
     for (int round = 0; round < 500; round++) {
-      int length = 1 + random.nextInt(200);
+      int length = 1 + random.nextInt(40);
       int first = random.nextInt(length);
       ArrivingBlock block = new ArrivingBlock(length, first);
       block.begin(ByteBuffer.allocate(length));

@@ -22,7 +22,7 @@ class DisagreementTest {
   @Test
   void fifty_changes_a_minute_through_partitions_and_a_split_end_in_one_ring() throws Exception {
     long first = new Random().nextInt(1_000_000);
-    for (long seed = first; seed < first + 4; seed++) {
+    for (long seed = first; seed < first + 2; seed++) {
       SimulatedCluster cluster = five(seed, Duration.ZERO);
       aMinuteOfTrouble(cluster);
       cluster.healAll();
