@@ -29,9 +29,9 @@ public record Trouble(
   }
 
   /**
-   * What a source's no is called on the wire.
+   * The wire form of a source's refusal.
    *
-   * @throws IllegalArgumentException when it is a yes
+   * @throws IllegalArgumentException when the answer is complete
    */
   public static Trouble of(Answer no) {
     return switch (no) {
