@@ -448,6 +448,19 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringMirrorBehind"}'
             value: 1
+  - name: BlockringBucketOutage
+    interval: 1m
+    input_series:
+      - series: 'blockring_origin_outage{cluster="c",instance="n1",mount="m",cause="unreachable"}'
+        values: '1x200'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",source="origin",outcome="unavailable"}'
+        values: '0+12x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringBucketOutage"}'
+            value: 1
   - name: BlockringMirrorBucketLeftAlone
     interval: 1m
     input_series:

@@ -81,9 +81,20 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the reads of {{ $labels.cluster }} fail'
           description: 'Readers get errors that are not the object''s own.'
           runbook_url: docs/operate/runbook.md#blockringreadsfailing
+      - alert: BlockringBucketOutage
+        expr: >-
+          max by (cluster, mount, cause) (blockring_origin_outage) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The bucket of {{ $labels.mount }} has an outage: {{ $labels.cause }}'
+          description: 'Cached files stay readable for staleIfError. Other files fail.'
+          runbook_url: docs/operate/runbook.md#blockringbucketoutage
       - alert: BlockringOriginThrottled
         expr: >-
           sum by (cluster, mount) (rate(blockring_origin_requests_total{outcome="throttled"}[5m])) / (sum by (cluster, mount) (rate(blockring_origin_requests_total[5m])) > 0) > 0.05
+          unless on (cluster, mount) min_over_time(blockring_origin_outage[1m]) == 1
         for: 10m
         labels:
           severity: warning
@@ -94,6 +105,7 @@ groups:
       - alert: BlockringOriginUnavailable
         expr: >-
           sum by (cluster, mount) (rate(blockring_origin_requests_total{outcome=~"unavailable|broken"}[5m])) / (sum by (cluster, mount) (rate(blockring_origin_requests_total[5m])) > 0) > 0.1
+          unless on (cluster, mount) min_over_time(blockring_origin_outage[1m]) == 1
         for: 5m
         labels:
           severity: critical
@@ -104,6 +116,7 @@ groups:
       - alert: BlockringOriginDenied
         expr: >-
           sum by (cluster, mount) (increase(blockring_origin_requests_total{outcome=~"denied|no-bucket"}[5m])) > 0
+          unless on (cluster, mount) min_over_time(blockring_origin_outage[1m]) == 1
         for: 2m
         labels:
           severity: critical

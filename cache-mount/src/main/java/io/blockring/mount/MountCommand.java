@@ -145,7 +145,10 @@ final class MountCommand implements Callable<Integer> {
             "/" + options.mount() + "/" + options.prefix() + ": no such directory");
       }
     } catch (ReadException e) {
-      throw new MountFailure(MountFailure.UNAVAILABLE, String.valueOf(e.getMessage()), e);
+      if (e.kind() == ReadException.Kind.DENIED) {
+        throw new MountFailure(MountFailure.UNAVAILABLE, String.valueOf(e.getMessage()), e);
+      }
+      log.warn("mounting without a listing; cached files may still be read: {}", e.getMessage());
     }
   }
 

@@ -15,11 +15,13 @@ import io.blockring.node.metrics.OriginMeters;
 import io.blockring.node.operate.Mirrors;
 import io.blockring.node.operate.StatusApi;
 import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.BucketHealth;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Problem.Health;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -106,9 +108,19 @@ final class LiveMounts implements AutoCloseable {
     return open == null ? settings.mounts().get(mount) : open.settings();
   }
 
-  /** Declared mounts that are not open here as they were declared. */
+  /** Declared mounts that are not open here as they were declared, and outages of buckets. */
   List<Problem> problems() {
-    return List.copyOf(problems.values());
+    List<Problem> all = new ArrayList<>(problems.values());
+    for (MountTable.Bound bound : table.all()) {
+      BucketHealth bucket = bound.health();
+      BucketHealth.Outage outage = bucket.outage();
+      if (outage != null) {
+        Health severity = bucket.isStaleAllowed() ? Health.DEGRADED : Health.READERS_AFFECTED;
+        String code = "bucket_" + outage.cause().label();
+        all.add(StatusApi.problem(severity, code, bound.mount().name(), bucket.describe(outage)));
+      }
+    }
+    return all;
   }
 
   /** Opens what the cluster state has now, and follows it until the result is closed. */
@@ -269,20 +281,19 @@ final class LiveMounts implements AutoCloseable {
   }
 
   private void mirror(MountBindings.Open open) {
-    MountTable.Mirror mirror = open.bound().mirror();
-    if (mirror == null) {
+    if (!open.settings().isMirror()) {
       mirroring.mirrors().remove(open.name());
       return;
     }
     Copies writer = bindings.writer(open.settings());
     if (writer == null) {
-      mirroring.mirrors().add(open.bound(), mirror, open.settings());
+      mirroring.mirrors().add(open.bound(), open.settings());
     } else {
-      mirroring.mirrors().add(open.bound(), mirror, open.settings(), writer, mirroring.namespace());
+      mirroring.mirrors().add(open.bound(), open.settings(), writer, mirroring.namespace());
     }
     if (shownMirrors.add(open.name())) {
       OriginMeters.bindMirror(
-          mirroring.metrics(), mirroring.mirrors(), open.name(), mirror.own() != null);
+          mirroring.metrics(), mirroring.mirrors(), open.name(), open.bound().copies() != null);
     }
   }
 

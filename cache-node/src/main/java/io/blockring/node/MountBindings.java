@@ -12,8 +12,6 @@ import io.blockring.client.origin.OriginSettings;
 import io.blockring.client.read.TierName;
 import io.blockring.mirror.Breaker;
 import io.blockring.mirror.OwnBucket;
-import io.blockring.mirror.SourceRegion;
-import io.blockring.mirror.StandIn;
 import io.blockring.node.config.CredentialSettings;
 import io.blockring.node.config.MountOrigin;
 import io.blockring.node.config.MountSettings;
@@ -22,6 +20,7 @@ import io.blockring.node.config.StartException;
 import io.blockring.node.metrics.Metrics;
 import io.blockring.node.metrics.OriginMeters;
 import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.BucketHealth;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,11 +33,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens mounts: connects them to the buckets and directories behind them. Those of the settings are
- * open as long as this is.
+ * Opens mounts: connects them to the buckets and directories behind them, and probes those. The
+ * mounts of the settings are open as long as this is.
  */
 final class MountBindings implements AutoCloseable {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
@@ -75,14 +77,21 @@ final class MountBindings implements AutoCloseable {
 
   private final Set<String> shownBudgets = ConcurrentHashMap.newKeySet();
   private final List<Open> own;
-  private final MountTable table;
+  private final MountTable table = new MountTable(List.of());
+  private final ScheduledExecutorService probes =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("probes").factory());
 
   MountBindings(NodeSettings settings, Budgets budgets, Metrics metrics) throws StartException {
     this.settings = settings;
     this.budgets = budgets;
     this.metrics = metrics;
     this.own = openOwn();
-    this.table = new MountTable(own.stream().map(Open::bound).toList());
+    own.forEach(open -> table.put(open.bound()));
+    probes.scheduleWithFixedDelay(
+        () -> table.all().forEach(bound -> bound.health().probeIfDue()),
+        0,
+        250,
+        TimeUnit.MILLISECONDS);
   }
 
   /** The mounts of the settings. */
@@ -97,6 +106,7 @@ final class MountBindings implements AutoCloseable {
 
   @Override
   public void close() {
+    probes.shutdownNow();
     own.forEach(Open::close);
   }
 
@@ -139,6 +149,7 @@ final class MountBindings implements AutoCloseable {
         old.origin().equals(set.origin())
             && old.source().equals(set.source())
             && old.mirror().equals(set.mirror())
+            && old.staleIfError().equals(set.staleIfError())
             && old.id().equals(set.id());
     if (!areSame) {
       return null;
@@ -151,7 +162,9 @@ final class MountBindings implements AutoCloseable {
             bound.origin(),
             set.freshness().longest(),
             bound.buckets(),
-            bound.mirror()),
+            bound.tier(),
+            bound.copies(),
+            bound.health()),
         set,
         before.closings());
   }
@@ -161,20 +174,24 @@ final class MountBindings implements AutoCloseable {
   }
 
   private MountTable.Bound bind(String name, MountSettings set, Deque<Runnable> closings) {
-    if (set.isMirror()) {
-      return MountTable.bind(
-          mount(name, set), mirror(name, set, closings), set.freshness().longest());
-    }
-    Origin origin = open(name, set, set.origin(), TierName.ORIGIN, closings);
-    return MountTable.bind(mount(name, set), origin, set.freshness().longest());
-  }
-
-  private Origin open(
-      String name, MountSettings set, MountOrigin place, TierName tier, Deque<Runnable> closings) {
+    TierName tier = set.isMirror() ? TierName.SOURCE_REGION : TierName.ORIGIN;
     OriginCounters counted = counted(name, tier);
-    Origin origin = Origins.open(settings(place, set), counted);
+    Origin origin = Origins.open(settings(set.truth(), set), counted);
     closings.push(origin::close);
-    return new BudgetedOrigin(origin, budget(name, set, counted));
+    // The probe is a GET, because the answer to a HEAD has no error code.
+    BucketHealth health =
+        new BucketHealth(
+            name,
+            deadlineNanos -> origin.getFirst(BucketHealth.PROBE_KEY, 1, deadlineNanos).close(),
+            () -> counted.succeeded.sum() + counted.bytes.sum(),
+            set.isMirror() ? set.mirror().sourcePatience() : BucketHealth.PROBE_TIMEOUT,
+            set.staleIfError(),
+            System::nanoTime);
+    OwnBucket copies =
+        set.isMirror() && set.origin().isGiven() ? ownBucket(name, set, closings) : null;
+    Origin budgeted = new BudgetedOrigin(origin, budget(name, set, counted));
+    return MountTable.bind(
+        mount(name, set), budgeted, set.freshness().longest(), tier, copies, health);
   }
 
   private OriginBudget budget(String name, MountSettings set, OriginCounters counted) {
@@ -187,16 +204,9 @@ final class MountBindings implements AutoCloseable {
         budgets.open(name, set.id(), (int) set.blockBytes().bytes(), limits, counted);
     if (shownBudgets.add(name)) {
       OriginMeters.bindBudget(metrics, name, budget);
+      OriginMeters.bindOutage(metrics, name, table);
     }
     return budget;
-  }
-
-  private MountTable.Mirror mirror(String name, MountSettings set, Deque<Runnable> closings) {
-    Origin opened = open(name, set, set.source(), TierName.SOURCE_REGION, closings);
-    SourceRegion source =
-        new SourceRegion(opened, breaker(), set.mirror().sourcePatience(), System::nanoTime);
-    OwnBucket own = set.origin().isGiven() ? ownBucket(name, set, closings) : null;
-    return new MountTable.Mirror(own, source, new StandIn(source, own, set.mirror().staleFor()));
   }
 
   /** Asked once and given up soon: there is another bucket to ask. */
@@ -214,7 +224,11 @@ final class MountBindings implements AutoCloseable {
             usual.withLimits(limits), settings(set.source(), set), counted(name, TierName.ORIGIN));
     closings.push(copies::close);
     return new OwnBucket(
-        copies, breaker(), patience, set.origin().maxConcurrentRequests(), System::nanoTime);
+        copies,
+        new Breaker(FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime),
+        patience,
+        set.origin().maxConcurrentRequests(),
+        System::nanoTime);
   }
 
   /**
@@ -230,10 +244,6 @@ final class MountBindings implements AutoCloseable {
     OriginLimits limits = settings.limits().withMaxConcurrentRequests(WRITES);
     return Origins.openCopies(
         settings.withLimits(limits), settings(set.source(), set), new OriginCounters());
-  }
-
-  private static Breaker breaker() {
-    return new Breaker(FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime);
   }
 
   private synchronized OriginCounters counted(String mount, TierName tier) {

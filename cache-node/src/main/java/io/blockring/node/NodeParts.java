@@ -6,7 +6,6 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.memory.MemoryTier;
 import io.blockring.client.namespace.Blocks;
-import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.object.ObjectReads;
 import io.blockring.client.object.Opens;
@@ -31,7 +30,6 @@ import io.blockring.node.handoff.Takeover;
 import io.blockring.node.host.Background;
 import io.blockring.node.http.admin.ListingApi;
 import io.blockring.node.http.admin.Route;
-import io.blockring.node.listing.ChangedKeys;
 import io.blockring.node.listing.Imports;
 import io.blockring.node.listing.ListingIndexes;
 import io.blockring.node.listing.NodeListings;
@@ -72,6 +70,7 @@ import io.blockring.node.read.NodeReads;
 import io.blockring.node.read.OwnResolver;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
+import io.blockring.node.resolve.KnownVersions;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.security.NodeSecurity;
 import io.blockring.node.state.ClusterState;
@@ -140,12 +139,14 @@ final class NodeParts implements AutoCloseable {
     Filling filling = filling(base, mounted);
     Reading reading = reading(base, mounted, filling);
     Operating operating = operating(base, mounted, filling, reading);
+    reading.indexes.openStored();
+    reading.versions.start();
     MemberAddress address = openPorts(base, mounted, reading, operating);
     base.cluster.start(OwnWeight.of(settings, base.store), settings.node().zone(), address);
     operating.mirrors.start();
     operating.warmups.start(SETTLING, reading.background);
     operating.imports.start();
-    operating.changedKeys.start();
+
     closing(reading.handoff).start();
     greeting = greeting(base, address);
   }
@@ -254,17 +255,7 @@ final class NodeParts implements AutoCloseable {
       ListingIndexes indexes,
       OwnResolver keys,
       BlockCalls held,
-      NodeNamespace namespace) {
-
-    /** Keys changed: the next open of each asks the bucket, as the next listing does. */
-    void forget(MountId mount, List<String> keys) {
-      if (keys.isEmpty()) {
-        resolver.forgetAll(mount);
-      }
-      keys.forEach(key -> resolver.forget(new ObjectName(mount, key)));
-      indexes.changed(mount);
-    }
-  }
+      NodeNamespace namespace) {}
 
   private Reading reading(Base base, Mounted mounted, Filling filling) throws StartException {
     Cluster cluster = base.cluster;
@@ -274,8 +265,18 @@ final class NodeParts implements AutoCloseable {
     StoreMeters.bindMemory(metrics, memory, filling.buffers);
     ReadCounters counters = new ReadCounters(tier -> ReadMeters.latency(metrics, tier));
     ReadMeters.bind(metrics, counters, filling.counters);
-    Resolver resolver = resolver(base, filling.fills);
-    VersionHandover versions = new VersionHandover(resolver, base.control, cluster::view);
+    ListingIndexes indexes =
+        closing(
+            new ListingIndexes(
+                base.state.path().resolve("listing-indexes"),
+                settings.limits().listingIndex().bytes(),
+                base.clusterState,
+                mounts,
+                cluster,
+                base.control));
+    Resolver resolver = resolver(base, filling.fills, indexes);
+    VersionHandover versions =
+        closing(new VersionHandover(resolver.versions(), mounts, base.control, cluster::view));
     cluster.onChange(versions::follow);
     Handoff handoff = handoff(cluster, base.store, mounts, base.control, versions);
     Takeover takeover =
@@ -290,15 +291,6 @@ final class NodeParts implements AutoCloseable {
             handoff.counters(),
             TAKEOVER_PATIENCE);
     ThreadFactory background = new Background(settings.limits().threads(Pool.BACKGROUND)).threads();
-    ListingIndexes indexes =
-        closing(
-            new ListingIndexes(
-                base.state.path().resolve("listing-indexes"),
-                settings.limits().listingIndex().bytes(),
-                base.clusterState,
-                mounts,
-                cluster,
-                base.control));
     OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
     BlockCalls held = new BlockCalls(keys, base.store, filling.fills, memory, takeover, background);
     LocalCopies copies =
@@ -317,7 +309,7 @@ final class NodeParts implements AutoCloseable {
             new Opens(filling.routes, base.control, keys::resolve, filling.peers.health()),
             new ObjectReads(reads, filling.buffers, READ_AHEAD_BLOCKS, PARALLEL_BLOCKS),
             counters,
-            resolver,
+            resolver.versions(),
             cluster::view,
             MountTable.Bound::list);
     NodeBlocks blocks = new NodeBlocks(base.store, filling.fills, mounts, counters);
@@ -325,23 +317,24 @@ final class NodeParts implements AutoCloseable {
         counters, blocks, resolver, handoff, background, versions, indexes, keys, held, namespace);
   }
 
-  private Resolver resolver(Base base, Fills fills) {
+  private Resolver resolver(Base base, Fills fills, ListingIndexes indexes) {
     Cluster cluster = base.cluster;
-    Resolver resolver =
-        new Resolver(
-            fills,
-            settings.timeouts().read(),
-            name -> mayBeHeld(cluster.view(), name),
-            System::nanoTime);
-    resolver.follow(cluster.view().ring());
-    cluster.onChange(view -> resolver.follow(view.ring()));
+    KnownVersions versions = new KnownVersions(indexes::changed, System::nanoTime);
+    versions.follow(cluster.view().ring());
+    cluster.onChange(view -> versions.follow(view.ring()));
     closing(
         new PeriodicSave(
             base.state.path().resolve("versions"),
-            resolver::restore,
-            resolver::snapshot,
+            versions::restore,
+            versions::snapshot,
             "each key costs one more request to its bucket"));
-    return resolver;
+    return new Resolver(
+        versions,
+        name -> indexes.known(name.mount(), name.key(), "", "", 1),
+        fills,
+        settings.timeouts().read(),
+        name -> mayBeHeld(cluster.view(), name),
+        System::nanoTime);
   }
 
   /** What people do with the cluster, and what it says of itself. */
@@ -352,7 +345,6 @@ final class NodeParts implements AutoCloseable {
       OwnerCalls owners,
       Warmups warmups,
       Imports imports,
-      ChangedKeys changedKeys,
       DeclaredObjects declared,
       SampleHistory history,
       Gatherer gatherer) {}
@@ -402,11 +394,8 @@ final class NodeParts implements AutoCloseable {
     WarmupMeters.bind(metrics, warmups);
     Imports imports =
         closing(new Imports(reading.indexes, mounted.table, cluster, live::settingsOf));
-    ChangedKeys changedKeys =
-        closing(
-            new ChangedKeys(
-                mounted.table, live::settingsOf, cluster, base.control, reading::forget));
-    WarmupMeters.bindListings(metrics, reading.indexes, imports, changedKeys);
+
+    WarmupMeters.bindListings(metrics, reading.indexes, imports, reading.versions);
     DeclaredObjects declared =
         new DeclaredObjects(
             base.clusterState,
@@ -423,7 +412,6 @@ final class NodeParts implements AutoCloseable {
         owners,
         warmups,
         imports,
-        changedKeys,
         declared,
         history,
         gatherer);
@@ -446,7 +434,7 @@ final class NodeParts implements AutoCloseable {
                 operating.figures::figures,
                 reading.indexes::list),
             reading.held,
-            new ListingCalls(reading.indexes, reading::forget));
+            new ListingCalls(reading.indexes));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);
     int s3Port = ports.startS3(security, reading.namespace.with(reading.indexes::list));
     int adminPort = ports.startAdmin(security, adminApi(base, mounted, reading, operating));
@@ -461,7 +449,12 @@ final class NodeParts implements AutoCloseable {
     OwnerCalls owners = operating.owners;
     NodeListings listings =
         new NodeListings(
-            reading.indexes, operating.imports, operating.changedKeys, base.security.events());
+            reading.indexes,
+            operating.imports,
+            mounted.table,
+            operating.mounts::settingsOf,
+            reading.resolver.versions(),
+            base.security.events());
     RingApi ring = new RingApi(cluster, gatherer, settings.handoff().rate().bytes());
     return Stream.of(
             new StatusApi(

@@ -16,8 +16,8 @@ final class PeriodicSave implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeriodicSave.class);
   private static final Duration EVERY = Duration.ofSeconds(5);
 
-  /** A larger file is written less often: about a mebibyte a second at most. */
-  private static final int BYTES_PER_SECOND = 1 << 20;
+  /** A larger file is written less often: 256 KiB a second at most. */
+  private static final int BYTES_PER_SECOND = 256 << 10;
 
   /** Takes up what a file has; throws when it cannot, with nothing taken. */
   @FunctionalInterface

@@ -101,11 +101,11 @@ class ClearErrorsIT {
   @Test
   void a_bucket_that_breaks_while_the_cluster_runs() throws Exception {
     assertThat(get("/models/file.bin", "bytes=0-99").statusCode()).isEqualTo(206);
-    stage.bucket().proxy().breakWith(_ -> new OriginFault.Hang());
+    stage.bucket().proxy().breakExceptProbes(new OriginFault.Hang());
     assertTold("the bucket hangs", get("/slow/other.bin", ""));
-    stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(503));
+    stage.bucket().proxy().breakExceptProbes(new OriginFault.Refuse(503));
     assertTold("the bucket throttles", get("/models/other.bin", ""));
-    stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(500));
+    stage.bucket().proxy().breakExceptProbes(new OriginFault.Refuse(500));
     assertTold("the bucket fails", get("/models/other.bin", ""));
     assertThat(get("/models/file.bin", "bytes=0-99").statusCode())
         .as("what the cluster has it still serves")

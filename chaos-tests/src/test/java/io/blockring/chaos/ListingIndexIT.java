@@ -92,7 +92,7 @@ class ListingIndexIT {
       for (SampleFile file : files) {
         survives(first, file);
       }
-      proxy.breakWith(_ -> new OriginFault.Refuse(500));
+      proxy.breakExceptProbes(new OriginFault.Refuse(500));
       for (LocalNode node : cluster.nodes()) {
         answersWithoutTheBucket(node);
       }

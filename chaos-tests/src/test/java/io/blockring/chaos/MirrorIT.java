@@ -98,7 +98,11 @@ class MirrorIT {
     assertRight(LARGE, stage.get(1, LARGE.path()));
     MirrorStage.Got unknown = stage.get(1, "never-seen.bin");
     assertThat(unknown.status()).as("a key that nobody can ask for").isEqualTo(503);
-    assertThat(bucket("sourceState")).contains("left_alone");
+    long deadline = System.nanoTime() + WITHIN.toNanos();
+    while (!bucket("sourceState").contains("left_alone")) {
+      assertThat(deadline - System.nanoTime()).as("a probe fails").isPositive();
+      Thread.sleep(100);
+    }
     assertThat(stage.linkBytes()).as("bytes over the link").isEqualTo(BYTES);
   }
 

@@ -35,6 +35,9 @@ final class RepeatedRequests {
   }
 
   private OriginFault noted(OriginRequest request) {
+    if (request.operation() == OriginRequest.Operation.PROBE) {
+      return OriginFault.NONE;
+    }
     long millis = (System.nanoTime() - start) / 1_000_000;
     requests
         .computeIfAbsent(same.apply(request), _ -> new ConcurrentLinkedQueue<>())

@@ -141,11 +141,13 @@ final class Scenario implements AutoCloseable {
         fault.heal().run();
         load.awaitGoodReads(after, RECOVERED);
         stage.awaitOneRing();
+        stage.awaitBucket();
       }
       Duration recovery = Duration.ofNanos(System.nanoTime() - after);
       Storm.read(readers, STORM_THREADS, 1, Stream.of(warm, cold).flatMap(List::stream).toList());
       Outcome.Marks marks = new Outcome.Marks(quiet, faulty, after, System.nanoTime());
       load.stop();
+      stage.awaitBucket(); // A probe that began before the healing may have failed since.
       OriginTraffic asked = stage.settledTraffic().since(before);
       return new Outcome(load.samples(), readers, marks, recovery, asked, needed());
     }

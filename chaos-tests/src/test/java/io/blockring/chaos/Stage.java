@@ -138,6 +138,20 @@ final class Stage implements AutoCloseable {
     ClusterStatus.awaitOneRing(cluster, READY);
   }
 
+  /** Returns when no node sees an outage of a bucket. */
+  void awaitBucket() throws InterruptedException {
+    Await.until(
+        "the probes of all nodes reach the bucket",
+        READY,
+        () -> {
+          try {
+            return sum("blockring_origin_outage") == 0 ? null : "a node sees an outage";
+          } catch (IOException e) {
+            return e.toString();
+          }
+        });
+  }
+
   /** What a node says of itself. */
   static Json status(LocalNode node) throws CommandFailure {
     Address address = new Address(node.host().bound(), node.ports().admin());

@@ -80,4 +80,10 @@ public final class CountingProxy implements AutoCloseable {
   InetSocketAddress bucket() {
     return bucket;
   }
+
+  /** Breaks every request but the nodes' probes, so that no node sees an outage. */
+  public void breakExceptProbes(OriginFault fault) {
+    breakWith(
+        request -> request.operation() == OriginRequest.Operation.PROBE ? OriginFault.NONE : fault);
+  }
 }

@@ -7,8 +7,16 @@ public sealed interface OriginFault {
   /** Nothing. */
   OriginFault NONE = new Delay(Duration.ZERO);
 
-  /** The bucket answers this status at once, with no body; 503 is what throttling looks like. */
-  record Refuse(int status) implements OriginFault {}
+  /**
+   * The bucket answers this status at once; 503 is what throttling looks like.
+   *
+   * @param code of the S3 error document, such as ExpiredToken; empty for no body
+   */
+  record Refuse(int status, String code) implements OriginFault {
+    public Refuse(int status) {
+      this(status, "");
+    }
+  }
 
   /** The answer starts later; it is right. */
   record Delay(Duration time) implements OriginFault {}

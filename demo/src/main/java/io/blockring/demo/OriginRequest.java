@@ -1,5 +1,6 @@
 package io.blockring.demo;
 
+import io.blockring.node.resolve.BucketHealth;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,8 @@ public record OriginRequest(
     HEAD,
     LIST,
     PUT,
+    /** The request by which each node checks its bucket every 5 s. */
+    PROBE,
     OTHER
   }
 
@@ -36,7 +39,7 @@ public record OriginRequest(
     return switch (method) {
       case "GET" -> {
         if (isObject) {
-          yield Operation.GET;
+          yield path.endsWith("/" + BucketHealth.PROBE_KEY) ? Operation.PROBE : Operation.GET;
         }
         yield query.contains("list-type=") || query.contains("prefix=")
             ? Operation.LIST

@@ -47,8 +47,8 @@ final class ProxiedConnection implements AutoCloseable {
   private boolean answer(HttpHead head, OriginRequest request, OriginFault fault)
       throws IOException {
     switch (fault) {
-      case OriginFault.Refuse(int status) -> {
-        refuse(status);
+      case OriginFault.Refuse(int status, String code) -> {
+        refuse(status, request.method().equals("HEAD") ? "" : code);
         return false;
       }
       case OriginFault.Hang() -> {
@@ -157,10 +157,12 @@ final class ProxiedConnection implements AutoCloseable {
     return true;
   }
 
-  private void refuse(int status) throws IOException {
+  private void refuse(int status, String code) throws IOException {
+    String body = code.isEmpty() ? "" : "<Error><Code>" + code + "</Code></Error>";
     send(
         toReader,
-        "HTTP/1.1 %d Refused\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".formatted(status));
+        "HTTP/1.1 %d Refused\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s"
+            .formatted(status, body.length(), body));
     toReader.flush();
   }
 

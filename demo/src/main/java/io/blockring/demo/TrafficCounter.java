@@ -25,7 +25,8 @@ final class TrafficCounter {
   private static Map<Operation, Long> sums(AtomicLongArray counters) {
     Map<Operation, Long> sums = new EnumMap<>(Operation.class);
     for (Operation operation : Operation.values()) {
-      sums.put(operation, counters.get(operation.ordinal()));
+      // Probes come with time, not with reads.
+      sums.put(operation, operation == Operation.PROBE ? 0 : counters.get(operation.ordinal()));
     }
     return sums;
   }

@@ -18,7 +18,6 @@ import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ForgetKnownRequest;
-import io.blockring.wire.v1.ForgetVersionsRequest;
 import io.blockring.wire.v1.IndexPartRequest;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
@@ -49,6 +48,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -114,6 +114,17 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
+   * The version that this process last got for a key.
+   *
+   * @param askedNanos when the process asked, on {@link System#nanoTime}'s clock
+   */
+  public record LastAnswer(ObjectMetadata metadata, long askedNanos) {
+    public long ageMillis() {
+      return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - askedNanos);
+    }
+  }
+
+  /**
    * Asks which version of a key is current; to be sent to the key's resolver.
    *
    * @param isFresh whether the bucket is asked whatever the freshness says
@@ -125,9 +136,10 @@ public final class ControlClient implements AutoCloseable {
       String key,
       Namespace.Intent intent,
       boolean isFresh,
+      @Nullable LastAnswer last,
       ReadScope scope)
       throws ControlException, OriginException {
-    OpenRequest request =
+    OpenRequest.Builder request =
         OpenRequest.newBuilder()
             .setMountId(mount.toString())
             .setKey(key)
@@ -139,8 +151,12 @@ public final class ControlClient implements AutoCloseable {
             .setFresh(isFresh)
             .setTraceId(scope.traceId())
             .setDeadlineMillis((int) scope.remainingMillis())
-            .setTrafficClass(scope.trafficClass().label())
-            .build();
+            .setTrafficClass(scope.trafficClass().label());
+    if (last != null) {
+      request
+          .setLastAnswer(ControlWire.wire(last.metadata()))
+          .setLastAnswerAgeMillis(last.ageMillis());
+    }
     OpenReply reply =
         call(
             node,
@@ -149,7 +165,7 @@ public final class ControlClient implements AutoCloseable {
                 PatientOpen.ask(
                     ControlGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline()),
-                    request,
+                    request.build(),
                     known.contains(node) ? silence : firstSilence));
     known.add(node);
     return ControlWire.metadata(key, reply);
@@ -396,15 +412,6 @@ public final class ControlClient implements AutoCloseable {
       part.writeTo(target);
       offset += part.size();
     } while (part.size() == PART_BYTES);
-  }
-
-  /** Lets a node ask the bucket for these keys again; its next open of each does. */
-  public void forgetVersions(
-      ControlAddress node, MountId mount, List<String> keys, Duration deadline)
-      throws ControlException {
-    ForgetVersionsRequest request =
-        ForgetVersionsRequest.newBuilder().setMountId(mount.toString()).addAllKeys(keys).build();
-    call(node, deadline, ListingGrpc::newBlockingStub, stub -> stub.forgetVersions(request));
   }
 
   private static ObjectList objectList(List<Version> versions, ReadScope scope) {

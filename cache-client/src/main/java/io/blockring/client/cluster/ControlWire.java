@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.roaringbitmap.RoaringBitmap;
 
 /** Between the messages of the control port and the values of the product, both ways. */
@@ -53,19 +54,20 @@ public final class ControlWire {
 
   /** An open's reply. */
   public static OpenReply wire(MountId mount, String key, int blockBytes, ObjectMetadata metadata) {
-    Identity identity = metadata.identity();
     return OpenReply.newBuilder()
         .setVersion(
-            io.blockring.wire.v1.Version.newBuilder()
-                .setMountId(mount.toString())
-                .setKey(key)
-                .setIdentity(identity == null ? "" : identity.toString())
-                .setSize(metadata.size())
-                .setBlockBytes(blockBytes)
-                .setLastModifiedEpochMillis(metadata.lastModifiedEpochMillis())
-                .setEtag(metadata.etag())
-                .setContentType(metadata.contentType()))
+            wire(metadata).setMountId(mount.toString()).setKey(key).setBlockBytes(blockBytes))
         .build();
+  }
+
+  /** A version without its name. */
+  public static io.blockring.wire.v1.Version.Builder wire(ObjectMetadata metadata) {
+    return io.blockring.wire.v1.Version.newBuilder()
+        .setIdentity(Objects.toString(metadata.identity(), ""))
+        .setSize(metadata.size())
+        .setLastModifiedEpochMillis(metadata.lastModifiedEpochMillis())
+        .setEtag(metadata.etag())
+        .setContentType(metadata.contentType());
   }
 
   /**
@@ -86,7 +88,7 @@ public final class ControlWire {
     };
   }
 
-  private static ObjectMetadata metadata(io.blockring.wire.v1.Version wire) {
+  public static ObjectMetadata metadata(io.blockring.wire.v1.Version wire) {
     Identity identity = wire.getIdentity().isEmpty() ? null : Identity.parse(wire.getIdentity());
     return new ObjectMetadata(
         identity,
@@ -126,7 +128,10 @@ public final class ControlWire {
   }
 
   public static ListReply wire(ListPage page) {
-    ListReply.Builder reply = ListReply.newBuilder().setNextStartAfter(page.nextStartAfter());
+    ListReply.Builder reply =
+        ListReply.newBuilder()
+            .setNextStartAfter(page.nextStartAfter())
+            .setAsOfEpochMillis(page.asOfEpochMillis());
     for (ListPage.Entry entry : page.entries()) {
       reply.addEntries(
           Entry.newBuilder()
@@ -154,7 +159,7 @@ public final class ControlWire {
                         e.getEtag(),
                         e.getLastModifiedEpochMillis()))
             .toList();
-    return new ListPage(entries, reply.getNextStartAfter());
+    return new ListPage(entries, reply.getNextStartAfter(), reply.getAsOfEpochMillis());
   }
 
   public static ObjectList.Builder wire(List<Version> versions) {

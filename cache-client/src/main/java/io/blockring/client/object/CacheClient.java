@@ -1,6 +1,8 @@
 package io.blockring.client.object;
 
 import io.blockring.client.Namespace;
+import io.blockring.client.Namespace.Intent;
+import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ClusterWatch;
@@ -123,7 +125,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
     int count = (int) Math.min(target.remaining(), Math.max(0, object.size() - position));
     if (count > 0) {
       ByteBuffer part = target.slice(target.position(), count);
-      reads.bulk(version(object), position, part, scope);
+      try {
+        reads.bulk(version(object), position, part, scope);
+      } catch (ReadException e) {
+        opens.readFailed(object, e, scope);
+        throw e;
+      }
       target.position(target.position() + count);
     }
     return count;
@@ -152,7 +159,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
   @Override
   public TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
       throws ReadException, IOException {
-    return reads.stream(version(object), offset, length, sink, scope);
+    try {
+      return reads.stream(version(object), offset, length, sink, scope);
+    } catch (ReadException e) {
+      opens.readFailed(object, e, scope);
+      throw e;
+    }
   }
 
   @Override

@@ -1,10 +1,13 @@
 package io.blockring.client.object;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ObjectMetadata;
@@ -22,18 +25,23 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a key's resolver, the owner of its block 0, and asks it which version is current. When it
- * is away the next in line resolves; what the bucket said to one member is not asked of another.
+ * Finds a key's resolver, the owner of its block 0, and asks it which version is current. When the
+ * resolver is away, the next candidate resolves. An answer of the bucket is final. Each request
+ * carries the last answer for its key, for a new resolver that cannot reach the bucket.
  *
  * <p>A member that hangs is alive as far as anybody knows, and each open that meets it waits for
- * its silence to end. So one that has not answered lately is asked after the others.
+ * its silence to end. So one that has not answered recently is asked after the others.
  */
 public final class Opens {
   /** Resolving in this process. */
   @FunctionalInterface
   public interface Self {
     ObjectMetadata resolve(
-        ObjectName name, Namespace.Intent intent, boolean isFresh, ReadScope scope)
+        ObjectName name,
+        Namespace.Intent intent,
+        boolean isFresh,
+        @Nullable LastAnswer last,
+        ReadScope scope)
         throws OriginException;
   }
 
@@ -41,6 +49,11 @@ public final class Opens {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
+  private static final int MOST_REMEMBERED = 20_000;
+  private static final Duration REOPEN_DEADLINE = Duration.ofSeconds(5);
+
+  private final Cache<ObjectName, LastAnswer> lastAnswers =
+      Caffeine.newBuilder().maximumSize(MOST_REMEMBERED).executor(Runnable::run).build();
   private final Routes routes;
   private final ControlClient control;
   private final @Nullable Self self;
@@ -72,12 +85,12 @@ public final class Opens {
     }
     ObjectName name = new ObjectName(mount.id(), key);
     StringJoiner refusals = new StringJoiner("; ");
-    Deque<Routes.Member> line = new ArrayDeque<>(routes.candidates(name.placement().hash(0)));
+    Deque<Routes.Member> candidates = new ArrayDeque<>(routes.candidates(name.placement().hash(0)));
     Set<String> postponed = new HashSet<>();
-    while (!line.isEmpty() && !scope.isExpired() && !Thread.currentThread().isInterrupted()) {
-      Routes.Member member = line.remove();
+    while (!candidates.isEmpty() && !scope.isExpired() && !Thread.currentThread().isInterrupted()) {
+      Routes.Member member = candidates.remove();
       if (!mayAsk(member) && postponed.add(member.id())) {
-        line.add(member);
+        candidates.add(member);
         continue;
       }
       try {
@@ -89,18 +102,36 @@ public final class Opens {
         }
         refusals.add(member.id() + ": " + e.getMessage());
       } catch (OriginException e) {
+        if (e.kind() == OriginException.Kind.NOT_FOUND) {
+          lastAnswers.invalidate(name);
+        }
         throw refusal(mount, key, e);
       }
     }
     throw new ReadException(
         ReadException.Kind.UNAVAILABLE,
-        "/"
-            + mount.name()
-            + "/"
-            + key
-            + ": no member could say which version is current ("
-            + refusals
-            + ")");
+        "/%s/%s: no member could say which version is current (%s)"
+            .formatted(mount.name(), key, refusals));
+  }
+
+  /** If a read found its version replaced, has the resolver ask the bucket. Does not block. */
+  public void readFailed(OpenObject object, ReadException failure, ReadScope scope) {
+    if (failure.kind() != ReadException.Kind.CHANGED) {
+      return;
+    }
+    lastAnswers.invalidate(object.name());
+    ReadScope own =
+        new ReadScope(
+            scope.traceId(), scope.trafficClass(), System.nanoTime() + REOPEN_DEADLINE.toNanos());
+    Runnable reopen =
+        () -> {
+          try {
+            open(object.mount(), object.name().key(), Namespace.Intent.STAT, true, own);
+          } catch (ReadException e) {
+            // The next open meets the same error, and has a reader to report it to.
+          }
+        };
+    Thread.ofVirtual().name("reopen-" + scope.traceId()).start(reopen);
   }
 
   private ObjectMetadata ask(
@@ -110,13 +141,16 @@ public final class Opens {
       boolean isFresh,
       ReadScope scope)
       throws ControlException, OriginException {
+    LastAnswer last = lastAnswers.getIfPresent(name);
     if (member.isSelf() && self != null) {
-      return self.resolve(name, intent, isFresh, scope);
+      return self.resolve(name, intent, isFresh, last, scope);
     }
     ControlAddress address = ControlAddress.of(member);
     try {
+      long askedNanos = System.nanoTime();
       ObjectMetadata metadata =
-          control.open(address, name.mount(), name.key(), intent, isFresh, scope);
+          control.open(address, name.mount(), name.key(), intent, isFresh, last, scope);
+      lastAnswers.put(name, new LastAnswer(metadata, askedNanos));
       health.answered(port(member));
       return metadata;
     } catch (ControlException e) {

@@ -1,6 +1,7 @@
 package io.blockring.client.read;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** An origin did not answer a request as asked. */
 public final class OriginException extends Exception {
@@ -29,9 +30,15 @@ public final class OriginException extends Exception {
     BROKEN
   }
 
+  private enum Culprit {
+    ORIGIN,
+    CREDENTIALS,
+    CALLER
+  }
+
   private final Kind kind;
   private final Duration retryAfter;
-  private final boolean isOfOrigin;
+  private final Culprit culprit;
 
   /**
    * @param message what happened, to what, with values and limits; no credentials
@@ -41,37 +48,36 @@ public final class OriginException extends Exception {
   }
 
   public OriginException(
-      Kind kind,
-      String message,
-      Duration retryAfter,
-      @org.jspecify.annotations.Nullable Throwable cause) {
-    this(kind, message, retryAfter, cause, true);
+      Kind kind, String message, Duration retryAfter, @Nullable Throwable cause) {
+    this(kind, message, retryAfter, cause, Culprit.ORIGIN);
   }
 
   private OriginException(
-      Kind kind,
-      String message,
-      Duration retryAfter,
-      @org.jspecify.annotations.Nullable Throwable cause,
-      boolean isOfOrigin) {
+      Kind kind, String message, Duration retryAfter, @Nullable Throwable cause, Culprit culprit) {
     super(message, cause);
     this.kind = kind;
     this.retryAfter = retryAfter;
-    this.isOfOrigin = isOfOrigin;
+    this.culprit = culprit;
   }
 
   /** The caller was interrupted, or got no permit: that says nothing about the origin. */
   public static OriginException ofCaller(
-      Kind kind,
-      String message,
-      Duration retryAfter,
-      @org.jspecify.annotations.Nullable Throwable cause) {
-    return new OriginException(kind, message, retryAfter, cause, false);
+      Kind kind, String message, Duration retryAfter, @Nullable Throwable cause) {
+    return new OriginException(kind, message, retryAfter, cause, Culprit.CALLER);
+  }
+
+  /** DENIED because the credentials are missing, expired or invalid; not because of a policy. */
+  public static OriginException ofCredentials(String message, @Nullable Throwable cause) {
+    return new OriginException(Kind.DENIED, message, Duration.ZERO, cause, Culprit.CREDENTIALS);
+  }
+
+  public boolean isOfCredentials() {
+    return culprit == Culprit.CREDENTIALS;
   }
 
   /** Whether it shows how the origin is; else the caller left, or this process did not ask. */
   public boolean isOfOrigin() {
-    return isOfOrigin;
+    return culprit != Culprit.CALLER;
   }
 
   public Kind kind() {

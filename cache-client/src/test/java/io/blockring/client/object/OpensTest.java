@@ -48,7 +48,7 @@ class OpensTest {
           new Opens(
               routes(List.of(hangs, self)),
               control,
-              (name, intent, isFresh, scope) -> METADATA,
+              (name, intent, isFresh, last, scope) -> METADATA,
               blockPorts);
       assertThat(nanosOfOpen(opens)).isGreaterThanOrEqualTo(SILENCE.toNanos());
       assertThat(blockPorts.mayAsk(new PeerAddress("127.0.0.1", 1)))
@@ -72,7 +72,7 @@ class OpensTest {
           new Opens(
               routes(List.of(slow, self)),
               control,
-              (name, intent, isFresh, scope) -> {
+              (name, intent, isFresh, last, scope) -> {
                 isSelfAsked.set(true);
                 return METADATA;
               },
@@ -107,7 +107,8 @@ class OpensTest {
     line.add(new Routes.Member("self", "127.0.0.1", 1, 1, true));
     try (ControlClient control = new ControlClient()) {
       Opens opens =
-          new Opens(routes(line), control, (name, intent, isFresh, scope) -> METADATA, blockPorts);
+          new Opens(
+              routes(line), control, (name, intent, isFresh, last, scope) -> METADATA, blockPorts);
       OpenObject object =
           opens.open(MOUNT, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
       assertThat(object.size()).isEqualTo(METADATA.size());

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
+import io.blockring.client.ReadException;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -11,8 +12,14 @@ import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.Stamp;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +32,26 @@ final class Directories {
 
   private static final long REMEMBERED_NAMES = 300_000;
 
+  private static final long REMEMBERED_DIRECTORIES = 100_000;
+
+  /** How long the look-up of a known directory waits for a bucket that may hang. */
+  private static final Duration DIRECTORY_WAIT = Duration.ofSeconds(2);
+
+  /**
+   * @param isFromBucket false for the listing index, which lacks names that came after its import
+   */
+  record Listing(Map<String, Children.Child> names, boolean isFromBucket) {}
+
+  /** Paths that were directories when last seen. In an outage they still lead to their files. */
+  private final Set<String> knownDirectories =
+      Collections.newSetFromMap(
+          Caffeine.newBuilder()
+              .maximumSize(REMEMBERED_DIRECTORIES)
+              .<String, Boolean>build()
+              .asMap());
+
   private final Namespace cluster;
-  private final Cache<Inode.Directory, Map<String, Children.Child>> listed;
+  private final Cache<Inode.Directory, Listing> listed;
 
   /**
    * @param remembered how long a listing answers for its names
@@ -37,7 +62,7 @@ final class Directories {
         Caffeine.newBuilder()
             .expireAfterWrite(remembered)
             .maximumWeight(REMEMBERED_NAMES)
-            .weigher((Inode.Directory d, Map<String, Children.Child> names) -> 1 + names.size())
+            .weigher((Inode.Directory d, Listing listing) -> 1 + listing.names().size())
             .executor(Runnable::run)
             .build();
   }
@@ -58,8 +83,49 @@ final class Directories {
     if (parent.isListOfMounts()) {
       return cluster.mount(name) == null ? null : new Children.Child(name, null);
     }
-    Map<String, Children.Child> names = listed.getIfPresent(parent);
-    return names != null ? names.get(name) : ask(parent, name, scope);
+    Listing listing = listed.getIfPresent(parent);
+    if (listing != null && (listing.isFromBucket() || listing.names().containsKey(name))) {
+      return seen(parent, name, listing.names().get(name));
+    }
+    Namespace.Mount mount = mount(parent.mount());
+    return knownDirectories.contains(path(parent, name))
+        ? checkDirectory(mount, parent, name, scope)
+        : ErrnoException.<Children.@Nullable Child>retrying(
+            scope, () -> ask(mount, parent, name, scope));
+  }
+
+  /** Notes whether a name is a directory, and returns the child. */
+  Children.@Nullable Child seen(
+      Inode.Directory parent, String name, Children.@Nullable Child child) {
+    if (child != null && child.isDirectory()) {
+      knownDirectories.add(path(parent, name));
+    } else {
+      knownDirectories.remove(path(parent, name));
+    }
+    return child;
+  }
+
+  private static String path(Inode.Directory parent, String name) {
+    return parent.mount() + "/" + parent.prefix() + name;
+  }
+
+  /**
+   * A known directory stays one until the cluster says otherwise. Its files are checked on their
+   * own.
+   */
+  private Children.@Nullable Child checkDirectory(
+      Namespace.Mount mount, Inode.Directory parent, String name, ReadScope scope) {
+    FutureTask<Children.@Nullable Child> answer =
+        new FutureTask<>(() -> ask(mount, parent, name, scope));
+    Thread.ofVirtual().name("look-up").start(answer);
+    try {
+      return answer.get(DIRECTORY_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      return new Children.Child(name, null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new Children.Child(name, null);
+    }
   }
 
   /** A stream of all names. */
@@ -69,9 +135,9 @@ final class Directories {
           cluster.mounts().stream().map(mount -> new Children.Child(mount.name(), null)).toList();
       return DirectoryStream.of(mounts);
     }
-    Map<String, Children.Child> names = listed.getIfPresent(directory);
-    return names != null
-        ? DirectoryStream.of(List.copyOf(names.values()))
+    Listing listing = listed.getIfPresent(directory);
+    return listing != null
+        ? DirectoryStream.of(List.copyOf(listing.names().values()))
         : new DirectoryStream(this, directory);
   }
 
@@ -83,8 +149,8 @@ final class Directories {
         scope, () -> cluster.list(mount, directory.prefix(), "/", startAfter, 1_000, scope));
   }
 
-  void remember(Inode.Directory directory, Map<String, Children.Child> names) {
-    listed.put(directory, names);
+  void remember(Inode.Directory directory, Listing listing) {
+    listed.put(directory, listing);
   }
 
   /** Something in a listing proved to be old. */
@@ -106,23 +172,26 @@ final class Directories {
   }
 
   /** A key first, then keys below it: the same rule as {@code Children} has for listings. */
-  private Children.@Nullable Child ask(Inode.Directory parent, String name, ReadScope scope)
-      throws ErrnoException {
-    Namespace.Mount mount = mount(parent.mount());
+  private Children.@Nullable Child ask(
+      Namespace.Mount mount, Inode.Directory parent, String name, ReadScope scope)
+      throws ReadException {
     String key = parent.prefix() + name;
     try {
-      OpenObject found =
-          ErrnoException.retrying(
-              scope, () -> cluster.open(mount, key, Namespace.Intent.STAT, scope));
-      return new Children.Child(name, Stamp.of(found));
-    } catch (ErrnoException e) {
-      if (e.errno() != Errno.ENOENT) {
+      OpenObject found = cluster.open(mount, key, Namespace.Intent.STAT, scope);
+      return seen(parent, name, new Children.Child(name, Stamp.of(found)));
+    } catch (ReadException e) {
+      boolean isMissing = e.kind() == ReadException.Kind.NOT_FOUND;
+      // In an outage the listing index can show a directory, but not that a name is missing.
+      boolean isOutage =
+          e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED;
+      if ((isMissing || isOutage)
+          && !cluster.list(mount, key + "/", ListPage.ANY_NAME, "", 1, scope).entries().isEmpty()) {
+        return seen(parent, name, new Children.Child(name, null));
+      }
+      if (!isMissing) {
         throw e;
       }
+      return seen(parent, name, null);
     }
-    ListPage below =
-        ErrnoException.retrying(
-            scope, () -> cluster.list(mount, key + "/", ListPage.ANY_NAME, "", 1, scope));
-    return below.entries().isEmpty() ? null : new Children.Child(name, null);
   }
 }

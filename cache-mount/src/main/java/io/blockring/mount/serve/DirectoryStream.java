@@ -21,6 +21,7 @@ final class DirectoryStream {
   private long pageStart;
   private String startAfter = "";
   private boolean isLastPage;
+  private boolean isFromBucket = true;
   private @Nullable Map<String, Children.Child> all;
 
   DirectoryStream(Directories source, Inode.Directory directory) {
@@ -73,13 +74,17 @@ final class DirectoryStream {
     ListPage listed = source.page(directory, startAfter, scope);
     pageStart += page.size();
     page = rules.of(listed);
+    for (Children.Child child : page) {
+      source.seen(directory, child.name(), child);
+    }
+    isFromBucket &= listed.asOfEpochMillis() == 0;
     startAfter = listed.nextStartAfter();
     isLastPage = listed.isLast();
     if (all != null) {
       page.forEach(this::remember);
     }
     if (isLastPage && all != null) {
-      source.remember(directory, all);
+      source.remember(directory, new Directories.Listing(all, isFromBucket));
       all = null;
     }
   }

@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import io.blockring.client.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
+import org.jspecify.annotations.Nullable;
 
 /** A request that is answered with an error number. */
 final class ErrnoException extends Exception {
@@ -45,7 +46,7 @@ final class ErrnoException extends Exception {
 
   /** Something that may fail for a while. */
   @FunctionalInterface
-  interface Question<T> {
+  interface Question<T extends @Nullable Object> {
     T ask() throws ReadException;
   }
 
@@ -54,7 +55,8 @@ final class ErrnoException extends Exception {
    * again later". Retries until the deadline when the cluster or the bucket is busy, and a few
    * times when no member answered.
    */
-  static <T> T retrying(ReadScope scope, Question<T> question) throws ErrnoException {
+  static <T extends @Nullable Object> T retrying(ReadScope scope, Question<T> question)
+      throws ErrnoException {
     int unavailable = 0;
     long pause = FIRST_PAUSE_MILLIS;
     while (true) {

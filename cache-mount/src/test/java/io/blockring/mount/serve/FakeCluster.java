@@ -1,6 +1,8 @@
 package io.blockring.mount.serve;
 
 import io.blockring.client.Namespace;
+import io.blockring.client.Namespace.Intent;
+import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.namespace.Identity;
@@ -49,6 +51,11 @@ final class FakeCluster implements Namespace {
   /** The bucket refuses its key. */
   volatile boolean isDenied;
 
+  /** The bucket is away: no key is called missing, and listings need {@link #hasIndex}. */
+  volatile boolean isOutage;
+
+  volatile boolean hasIndex;
+
   /** While it is not zero, reads wait for it. */
   volatile CountDownLatch hang = new CountDownLatch(0);
 
@@ -80,7 +87,9 @@ final class FakeCluster implements Namespace {
     }
     Stored stored = objects.get(key);
     if (stored == null) {
-      throw new ReadException(ReadException.Kind.NOT_FOUND, key + ": no such key");
+      throw new ReadException(
+          isOutage ? ReadException.Kind.UNAVAILABLE : ReadException.Kind.NOT_FOUND,
+          key + ": no such key");
     }
     ObjectName name = new ObjectName(mount.id(), key);
     Version version =
@@ -129,13 +138,12 @@ final class FakeCluster implements Namespace {
 
   @Override
   public ListPage list(
-      Mount mount,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope) {
+      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      throws ReadException {
     lists.incrementAndGet();
+    if (isOutage && !hasIndex) {
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, "no index");
+    }
     List<ListPage.Entry> entries = new ArrayList<>();
     for (Map.Entry<String, Stored> object : objects.entrySet()) {
       String key = object.getKey();
@@ -152,6 +160,6 @@ final class FakeCluster implements Namespace {
         entries.add(new ListPage.Entry(name, slash >= 0, stored.size(), stored.etag(), 1_234));
       }
     }
-    return new ListPage(entries, "");
+    return new ListPage(entries, "", isOutage ? 1 : 0);
   }
 }

@@ -253,4 +253,29 @@ class FileSystemTest {
     assertThat(answer.getLong(16)).as("available blocks").isEqualTo(answer.getLong(0));
     assertThat(answer.getLong(24)).as("inodes").isPositive();
   }
+
+  @Test
+  void in_an_outage_known_directories_lead_to_their_files_and_nothing_is_called_missing()
+      throws Exception {
+    cluster.put("seen/f", 5, "1");
+    cluster.put("unseen/f", 5, "1");
+    long seen = kernel.lookUp(ROOT, "seen").inode();
+    cluster.isOutage = true;
+    assertThat(kernel.lookUp(ROOT, "seen").inode()).isEqualTo(seen);
+    assertThat(kernel.open(kernel.lookUp(seen, "f").inode()).errno()).isZero();
+    assertThat(kernel.lookUp(ROOT, "unseen").errno()).isEqualTo(Errno.EIO);
+    assertThat(readDirectory(seen).errno()).isEqualTo(Errno.EIO);
+
+    cluster.hasIndex = true;
+    assertThat(kernel.lookUp(ROOT, "unseen").inode()).isPositive();
+    assertThat(readDirectory(seen).errno()).isZero();
+    cluster.put("seen/newer-than-the-index", 5, "1");
+    assertThat(kernel.lookUp(seen, "newer-than-the-index").inode()).isPositive();
+    assertThat(kernel.lookUp(seen, "missing").errno()).isEqualTo(Errno.EIO);
+  }
+
+  private ScriptedKernel.Answer readDirectory(long inode) throws InterruptedException {
+    long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(inode))).handle();
+    return kernel.ask(new FuseRequest.ReadDirectory(kernel.header(inode), handle, 0, 4_096, true));
+  }
 }

@@ -24,6 +24,7 @@ public record MountSettings(
     Mirror mirror,
     IdentityMode identity,
     Freshness freshness,
+    Duration staleIfError,
     Budget budget,
     ByteSize blockBytes,
     Compression compression,
@@ -37,8 +38,7 @@ public record MountSettings(
       ByteSize rate,
       Duration interval,
       Duration ownPatience,
-      Duration sourcePatience,
-      Duration staleFor) {
+      Duration sourcePatience) {
 
     public Mirror {
       check(rate.bytes() >= 1 << 20, "rate", rate, "at least 1MiB");

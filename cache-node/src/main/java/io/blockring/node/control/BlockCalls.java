@@ -209,7 +209,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
           KeepCounts sum = KeepCounts.NONE;
           for (Version version : ControlWire.versions(request)) {
             // First, so that no reader who comes meanwhile is sent for what is about to go.
-            keys.resolver().forget(version.name());
+            keys.resolver().versions().forget(version.name());
             for (int block = 0; block < version.blockCount(); block++) {
               if (store.contains(version.block(block))) {
                 store.drop(version.block(block), BlockStore.DropReason.ASKED);
@@ -286,10 +286,11 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     }
     try {
       // One request returns the version and the bytes.
-      ObjectMetadata current = keys.resolve(listed.name(), Namespace.Intent.READ, false, scope);
+      ObjectMetadata current =
+          keys.resolve(listed.name(), Namespace.Intent.READ, false, null, scope);
       if (!current.etag().equals(listed.identity().value())) {
         // What was known here is older than the listing.
-        current = keys.resolve(listed.name(), Namespace.Intent.READ, true, scope);
+        current = keys.resolve(listed.name(), Namespace.Intent.READ, true, null, scope);
       }
       if (current.identity() == null
           || current.size() == 0

@@ -1,6 +1,7 @@
 package io.blockring.node.control;
 
 import io.blockring.client.Namespace;
+import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
@@ -177,9 +178,15 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
         };
     ReadScope scope =
         scope(request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis());
+    long askedNanos =
+        System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(request.getLastAnswerAgeMillis());
+    LastAnswer last =
+        request.hasLastAnswer()
+            ? new LastAnswer(ControlWire.metadata(request.getLastAnswer()), askedNanos)
+            : null;
     try {
       ObjectMetadata current =
-          keys.resolve(new ObjectName(mount.id(), key), intent, request.getFresh(), scope);
+          keys.resolve(new ObjectName(mount.id(), key), intent, request.getFresh(), last, scope);
       return ControlWire.wire(mount.id(), key, mount.blockBytes(), current);
     } catch (OriginException e) {
       return e.kind() == OriginException.Kind.NOT_FOUND
@@ -222,6 +229,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
           MountPath path = new MountPath(mount, request.getPrefix());
           return ControlWire.wire(
                   keys.resolver()
+                      .versions()
                       .forget(
                           name -> name.mount().equals(mount.id()) && path.holds(name.key()),
                           mount.blockBytes(),

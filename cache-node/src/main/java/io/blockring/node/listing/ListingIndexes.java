@@ -1,6 +1,7 @@
 package io.blockring.node.listing;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.origin.ListPage;
@@ -9,6 +10,7 @@ import io.blockring.node.config.StartException;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
 import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.BucketHealth.LastKnown;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.RecordKey;
@@ -38,6 +40,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,9 +50,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The listing indexes of this node's mounts, and who answers a listing: the index while it is
- * younger than the mount's freshness, else the bucket. The cluster state names the index file of
- * each mount by its SHA-256; a node that lacks it copies it from another member. Safe for many
- * threads.
+ * younger than the mount's freshness, else the bucket, and in an outage a complete index of any
+ * age. The cluster state names the index file of each mount by its SHA-256; a node that lacks it
+ * copies it from another member. Safe for many threads.
  */
 public final class ListingIndexes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListingIndexes.class);
@@ -125,7 +130,43 @@ public final class ListingIndexes implements AutoCloseable {
         return known;
       }
     }
-    return mount.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+    FutureTask<ListPage> request =
+        new FutureTask<>(() -> mount.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
+    Supplier<Future<ListPage>> start =
+        () -> {
+          Thread.ofVirtual().name("list").start(request);
+          return request;
+        };
+    Supplier<@Nullable LastKnown<ListPage>> lastKnown =
+        () -> {
+          MountId id = mount.mount().id();
+          Open index = open.get(id);
+          boolean isComplete = index != null && index.record().getIsComplete();
+          ListPage page = isComplete ? known(id, prefix, delimiter, startAfter, maxKeys) : null;
+          return page == null ? null : new LastKnown<>(page, 0);
+        };
+    try {
+      return mount.health().ask(start, lastKnown, deadlineNanos);
+    } finally {
+      request.cancel(true);
+    }
+  }
+
+  /**
+   * Opens the indexes on this disk: a node that starts in an outage needs them for its first
+   * reader.
+   */
+  public void openStored() {
+    for (Namespace.Mount mount : mounts.mounts()) {
+      IndexRecord record = record(mount.id());
+      try {
+        if (Files.isRegularFile(folder.resolve(record.getSha256()))) {
+          use(mount.id(), record);
+        }
+      } catch (IOException e) {
+        log.info("the index of /{} will be copied again: {}", mount.name(), e.getMessage());
+      }
+    }
   }
 
   private boolean isFresh(MountTable.Bound mount) {

@@ -1,22 +1,37 @@
 package io.blockring.node.listing;
 
 import io.blockring.client.Namespace;
+import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ListPage;
+import io.blockring.client.origin.OriginLocation;
+import io.blockring.node.config.MountSettings;
 import io.blockring.node.http.admin.BucketEvents.ChangedObject;
 import io.blockring.node.http.admin.ListingOperations;
 import io.blockring.node.http.admin.OperationException;
+import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.KnownVersions;
 import io.blockring.node.security.EventSecret;
 import io.blockring.wire.v1.Import;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the admin API asks of this node's listing indexes, imports and changed keys.
+ * What the admin API asks of this node's listing indexes, imports and known versions.
  *
  * @param secret that events are signed with
  */
 public record NodeListings(
-    ListingIndexes indexes, Imports imports, ChangedKeys changedKeys, EventSecret secret)
+    ListingIndexes indexes,
+    Imports imports,
+    MountTable mounts,
+    Function<String, @Nullable MountSettings> settingsOf,
+    KnownVersions versions,
+    EventSecret secret)
     implements ListingOperations {
 
   @Override
@@ -52,6 +67,36 @@ public record NodeListings(
 
   @Override
   public void changed(List<ChangedObject> objects) throws OperationException {
-    changedKeys.add(objects);
+    Set<ObjectName> names = new LinkedHashSet<>();
+    for (ChangedObject object : objects) {
+      names.addAll(names(object));
+    }
+    names.forEach(versions::announceReplaced);
+  }
+
+  /**
+   * The names that an object of a bucket has in mounts; none when it is outside of their prefix.
+   */
+  private Set<ObjectName> names(ChangedObject object) throws OperationException {
+    Set<ObjectName> names = new HashSet<>();
+    Set<String> buckets = new TreeSet<>();
+    for (MountTable.Bound bound : mounts.all()) {
+      MountSettings settings = settingsOf.apply(bound.mount().name());
+      if (settings != null
+          && settings.truth().location() instanceof OriginLocation.Bucket(var bucket, var prefix)) {
+        buckets.add(bucket);
+        if (bucket.equals(object.bucket())
+            && object.key().startsWith(prefix)
+            && object.key().length() > prefix.length()) {
+          names.add(new ObjectName(bound.mount().id(), object.key().substring(prefix.length())));
+        }
+      }
+    }
+    if (!buckets.contains(object.bucket())) {
+      throw new OperationException(
+          OperationException.Kind.NOT_FOUND,
+          "no mount is of bucket '" + object.bucket() + "'; there are mounts of " + buckets);
+    }
+    return names;
   }
 }

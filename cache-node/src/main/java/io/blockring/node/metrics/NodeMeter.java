@@ -161,10 +161,16 @@ public enum NodeMeter {
           + " and then.",
       "mount",
       "source"),
-  MIRROR_STALE_ANSWERS(
+  ORIGIN_OUTAGE(
+      Type.GAUGE,
+      "blockring_origin_outage",
+      "1 while this node cannot use a mount's bucket: unreachable, credentials or throttling.",
+      "mount",
+      "cause"),
+  STALE_ANSWERS(
       Type.COUNTER,
-      "blockring_mirror_stale_answers",
-      "Versions that this node named without the source region, because that did not answer.",
+      "blockring_stale_answers",
+      "Opens and listings that got the last known answer, because the bucket gave none.",
       "mount"),
 
   MEMORY_BYTES(Type.GAUGE, "blockring_memory_bytes", "Bytes kept in the memory tier."),
@@ -419,11 +425,11 @@ public enum NodeMeter {
   CHANGED_KEYS_WAITING(
       Type.GAUGE,
       "blockring_changed_keys_waiting",
-      "Keys that events named to this node and that were not sent to the members yet."),
+      "New versions and replaced keys that this node has yet to send to other members."),
   CHANGED_KEYS(
       Type.COUNTER,
       "blockring_changed_keys",
-      "Keys that events named to this node and that were sent to the members."),
+      "Keys that this node saw replaced, in an event or at the bucket, and sent to other members."),
 
   HEAP_USED_BYTES(Type.GAUGE, "jvm_heap_used_bytes", "Java heap in use."),
   HEAP_MAX_BYTES(Type.GAUGE, "jvm_heap_max_bytes", "Largest Java heap allowed."),

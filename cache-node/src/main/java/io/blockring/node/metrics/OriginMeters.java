@@ -5,7 +5,11 @@ import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
 import io.blockring.node.operate.Mirrors;
+import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.BucketHealth;
 import io.blockring.wire.v1.MirrorStatus;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /** What a mount's buckets were asked, and their answers. */
@@ -76,12 +80,26 @@ public final class OriginMeters {
           mount,
           "origin");
     }
-    metrics.gauge(
-        NodeMeter.MIRROR_BUCKET_LEFT_ALONE,
-        () -> mirrors.isSourceLeftAlone(mount) ? 1 : 0,
-        mount,
-        "source-region");
-    metrics.counter(NodeMeter.MIRROR_STALE_ANSWERS, () -> mirrors.staleAnswers(mount), mount);
+  }
+
+  /** Shows outages of a mount's bucket; the mount may be gone and come back. */
+  public static void bindOutage(Metrics metrics, String mount, MountTable mounts) {
+    Supplier<Optional<BucketHealth>> health =
+        () -> Optional.ofNullable(mounts.byName(mount)).map(MountTable.Bound::health);
+    for (BucketHealth.Cause cause : BucketHealth.Cause.values()) {
+      metrics.gauge(
+          NodeMeter.ORIGIN_OUTAGE,
+          () ->
+              health.get().map(BucketHealth::outage).filter(now -> now.cause() == cause).isPresent()
+                  ? 1
+                  : 0,
+          mount,
+          cause.label());
+    }
+    metrics.counter(
+        NodeMeter.STALE_ANSWERS,
+        () -> health.get().map(BucketHealth::staleAnswers).orElse(0L),
+        mount);
   }
 
   private static void own(

@@ -1,8 +1,8 @@
 package io.blockring.node.metrics;
 
-import io.blockring.node.listing.ChangedKeys;
 import io.blockring.node.listing.Imports;
 import io.blockring.node.listing.ListingIndexes;
+import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.operate.Warmups;
 import io.blockring.warmup.WarmSetRecords;
 import io.blockring.wire.v1.Import;
@@ -38,7 +38,7 @@ public final class WarmupMeters {
 
   /** Shows listing indexes, imports and changed keys on this node. */
   public static void bindListings(
-      Metrics metrics, ListingIndexes indexes, Imports imports, ChangedKeys changed) {
+      Metrics metrics, ListingIndexes indexes, Imports imports, VersionHandover changed) {
     metrics.gauge(NodeMeter.LISTING_INDEX_BYTES, indexes::bytes);
     metrics.gauge(NodeMeter.LISTING_INDEXES_MISSING, indexes::missing);
     for (Import.State state :
@@ -46,6 +46,6 @@ public final class WarmupMeters {
       metrics.counter(NodeMeter.IMPORTS, () -> imports.ended(state), ReadMeters.label(state));
     }
     metrics.gauge(NodeMeter.CHANGED_KEYS_WAITING, changed::waiting);
-    metrics.counter(NodeMeter.CHANGED_KEYS, changed::told);
+    metrics.counter(NodeMeter.CHANGED_KEYS, changed::sent);
   }
 }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Mirrors implements AutoCloseable {
   static final String KIND = "mirror";
 
-  /** Of which nobody has said anything yet. */
+  /** The status before the first report. */
   private static final MirrorStatus STARTING =
       MirrorStatus.newBuilder().setState(MirrorStatus.State.STARTING).build();
 
@@ -42,10 +42,7 @@ public final class Mirrors implements AutoCloseable {
   private static final Duration SETTLING = Duration.ofSeconds(5);
 
   private record One(
-      MountTable.Bound mount,
-      MountTable.Mirror mirror,
-      MountSettings settings,
-      @Nullable Replicator replicator) {}
+      MountTable.Bound mount, MountSettings settings, @Nullable Replicator replicator) {}
 
   private final Cluster cluster;
   private final ClusterState clusterState;
@@ -65,18 +62,16 @@ public final class Mirrors implements AutoCloseable {
       if (!records.contains(key(one.mount()))) {
         continue;
       }
-      OwnBucket own = one.mirror().own();
+      OwnBucket own = one.mount().copies();
       if (own != null) {
         own.forgetMissing();
       }
-      long heard = report(one).getComparedEpochMillis();
-      one.mirror().source().heardElsewhere(Duration.ofMillis(System.currentTimeMillis() - heard));
     }
   }
 
   /** Adds a mount with a source of which nothing is copied. */
-  public void add(MountTable.Bound mount, MountTable.Mirror mirror, MountSettings settings) {
-    add(new One(mount, mirror, settings, null));
+  public void add(MountTable.Bound mount, MountSettings settings) {
+    add(new One(mount, settings, null));
   }
 
   private synchronized void add(One one) {
@@ -101,13 +96,10 @@ public final class Mirrors implements AutoCloseable {
    * @param writer of its own bucket; belongs to this from now on
    */
   public void add(
-      MountTable.Bound mount,
-      MountTable.Mirror mirror,
-      MountSettings settings,
-      Copies writer,
-      Namespace namespace) {
+      MountTable.Bound mount, MountSettings settings, Copies writer, Namespace namespace) {
+
     Replicator replicator = replicator(mount, settings, writer, namespace);
-    add(new One(mount, mirror, settings, replicator));
+    add(new One(mount, settings, replicator));
   }
 
   private Replicator replicator(
@@ -179,20 +171,8 @@ public final class Mirrors implements AutoCloseable {
     return own != null && own.isOpen();
   }
 
-  /** Whether this node's questions are kept away from a mount's source region. */
-  public boolean isSourceLeftAlone(String mount) {
-    One one = byMount.get(mount);
-    return one != null && one.mirror().source().breaker().isOpen();
-  }
-
-  /** Versions that this node named without the source. */
-  public long staleAnswers(String mount) {
-    One one = byMount.get(mount);
-    return one == null ? 0 : one.mirror().standIn().answers();
-  }
-
   private static @Nullable Breaker ownBreaker(One one) {
-    OwnBucket own = one.mirror().own();
+    OwnBucket own = one.mount().copies();
     return own == null ? null : own.breaker();
   }
 
@@ -215,8 +195,11 @@ public final class Mirrors implements AutoCloseable {
         .setCopied(report.getCopied()) // Nothing yet is 0, not null.
         .setRateBytesPerSecond(one.settings().mirror().rate().bytes())
         .setOriginState(bucket(ownBreaker(one)))
-        .setSourceState(bucket(one.mirror().source().breaker()))
-        .setStaleAnswers(one.mirror().standIn().answers())
+        .setSourceState(
+            one.mount().health().outage() == null
+                ? MirrorStatus.Bucket.ANSWERS
+                : MirrorStatus.Bucket.LEFT_ALONE)
+        .setStaleAnswers(one.mount().health().staleAnswers())
         .build();
   }
 
@@ -241,14 +224,7 @@ public final class Mirrors implements AutoCloseable {
                 "its own bucket is left alone, misses come from the source region: "
                     + own.reason()));
       }
-      Breaker source = one.mirror().source().breaker();
-      if (source.isOpen()) {
-        problems.add(
-            StatusApi.degraded(
-                "source_down",
-                mount,
-                "the source region does not answer, known versions stand in: " + source.reason()));
-      }
+
       MirrorStatus report = report(one);
       if (!report.getTrouble().isEmpty() && one.replicator() != null) {
         problems.add(StatusApi.degraded("mirror_failing", mount, report.getTrouble()));

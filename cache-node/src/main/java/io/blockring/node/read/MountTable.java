@@ -7,12 +7,12 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginSource;
 import io.blockring.client.origin.PersistentSource;
+import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.mirror.OwnBucket;
-import io.blockring.mirror.SourceRegion;
-import io.blockring.mirror.StandIn;
+import io.blockring.node.resolve.BucketHealth;
 import io.blockring.node.resolve.Resolver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,19 +35,22 @@ public final class MountTable {
    *
    * @param origin whose versions count: of a mirror the source region
    * @param buckets where bytes are, in the order to ask
-   * @param mirror null for a mount without a source region
+   * @param tier of the origin's bytes
+   * @param copies a mirror's bucket; else null
+   * @param health of the origin
    */
   public record Bound(
       Namespace.Mount mount,
       Origin origin,
       Duration freshness,
       List<Tier> buckets,
-      @Nullable Mirror mirror) {
+      TierName tier,
+      @Nullable OwnBucket copies,
+      BucketHealth health) {
 
     /** What resolving needs. */
     public Resolver.Mounted mounted() {
-      return new Resolver.Mounted(
-          origin, mount.blockBytes(), freshness, tier(), mirror == null ? null : mirror.standIn());
+      return new Resolver.Mounted(origin, mount.blockBytes(), freshness, tier, copies, health);
     }
 
     /** One page of names, asked of the bucket now: see {@link Origin#list}. */
@@ -57,19 +60,7 @@ public final class MountTable {
       return origin.list(
           prefix, delimiter, startAfter.isEmpty() ? null : startAfter, maxKeys, deadlineNanos);
     }
-
-    /** Of the origin's bytes. */
-    public TierName tier() {
-      return mirror == null ? TierName.ORIGIN : TierName.SOURCE_REGION;
-    }
   }
-
-  /**
-   * What a mount has more when there is a source region behind it.
-   *
-   * @param own null when it has no bucket of its own
-   */
-  public record Mirror(@Nullable OwnBucket own, SourceRegion source, StandIn standIn) {}
 
   /** Says which names a mount has: its bucket, or who knows what that said. */
   @FunctionalInterface
@@ -132,26 +123,33 @@ public final class MountTable {
     contents = contents(contents.byName(), left);
   }
 
-  /** Binds a mount to its origin. */
+  /** Binds a mount to an origin that is never probed. */
   public static Bound bind(Namespace.Mount mount, Origin origin, Duration freshness) {
-    return new Bound(
-        mount, origin, freshness, List.of(bucket("bucket", origin, TierName.ORIGIN)), null);
+    return bind(mount, origin, freshness, TierName.ORIGIN, null, BucketHealth.unwatched());
   }
 
-  /** Binds a mount to its own bucket, if it has one, and to the source region behind it. */
-  public static Bound bind(Namespace.Mount mount, Mirror mirror, Duration freshness) {
-    List<Tier> buckets = new ArrayList<>();
-    OwnBucket own = mirror.own();
-    if (own != null) {
-      buckets.add(new Tier("bucket", own::read));
-    }
-    buckets.add(bucket("source region", mirror.source(), TierName.SOURCE_REGION));
-    return new Bound(mount, mirror.source(), freshness, List.copyOf(buckets), mirror);
-  }
-
-  /** An origin as a tier that does not give up at the first trouble. */
-  private static Tier bucket(String name, Origin origin, TierName tier) {
-    return new Tier(name, new PersistentSource(new OriginSource(origin, tier), origin.retries()));
+  /** Binds a mount to its buckets; see {@link Bound}. */
+  public static Bound bind(
+      Namespace.Mount mount,
+      Origin origin,
+      Duration freshness,
+      TierName tier,
+      @Nullable OwnBucket copies,
+      BucketHealth health) {
+    BlockSource source = new PersistentSource(new OriginSource(origin, tier), origin.retries());
+    // Fills that wait for a hanging bucket would hold the buffers that resident blocks need.
+    BlockSource guarded =
+        (range, sink, scope) -> {
+          try {
+            health.refuseInTotalOutage();
+          } catch (OriginException e) {
+            return OriginSource.answer(e);
+          }
+          return source.read(range, sink, scope);
+        };
+    Tier last = new Tier(tier == TierName.ORIGIN ? "bucket" : "source region", guarded);
+    List<Tier> buckets = copies == null ? List.of(last) : List.of(new Tier("bucket", copies), last);
+    return new Bound(mount, origin, freshness, buckets, tier, copies, health);
   }
 
   public @Nullable Bound byName(String name) {

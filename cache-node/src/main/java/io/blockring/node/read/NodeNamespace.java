@@ -1,6 +1,8 @@
 package io.blockring.node.read;
 
 import io.blockring.client.Namespace;
+import io.blockring.client.Namespace.Intent;
+import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.namespace.ObjectName;
@@ -16,7 +18,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.membership.ClusterView;
-import io.blockring.node.resolve.Resolver;
+import io.blockring.node.resolve.KnownVersions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -35,12 +37,12 @@ public final class NodeNamespace implements Namespace {
   private final Opens opens;
   private final ObjectReads reads;
   private final ReadCounters counters;
-  private final Resolver resolver;
+  private final KnownVersions versions;
   private final Supplier<ClusterView> cluster;
   private final MountTable.Listings listings;
 
   /**
-   * @param resolver of this node, asked first
+   * @param versions of this node, asked first
    * @param cluster the present one
    * @param listings says which names there are
    */
@@ -49,10 +51,10 @@ public final class NodeNamespace implements Namespace {
       Opens opens,
       ObjectReads reads,
       ReadCounters counters,
-      Resolver resolver,
+      KnownVersions versions,
       Supplier<ClusterView> cluster,
       MountTable.Listings listings) {
-    this.resolver = resolver;
+    this.versions = versions;
     this.cluster = cluster;
     this.mounts = mounts;
     this.opens = opens;
@@ -63,7 +65,7 @@ public final class NodeNamespace implements Namespace {
 
   /** The same namespace with other listings. */
   public NodeNamespace with(MountTable.Listings others) {
-    return new NodeNamespace(mounts, opens, reads, counters, resolver, cluster, others);
+    return new NodeNamespace(mounts, opens, reads, counters, versions, cluster, others);
   }
 
   @Override
@@ -81,7 +83,7 @@ public final class NodeNamespace implements Namespace {
   public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
       throws ReadException {
     OpenObject current =
-        key.isEmpty() ? null : resolver.current(mount, new ObjectName(mount.id(), key));
+        key.isEmpty() ? null : versions.current(mount, new ObjectName(mount.id(), key));
     if (current != null) {
       return current;
     }
@@ -90,7 +92,7 @@ public final class NodeNamespace implements Namespace {
       OpenObject open = opens.open(mount, key, intent, false, scope);
       long home = open.name().placement().hash(0);
       if (now.isOwner(home) && !now.isStandIn(home)) {
-        resolver.opened(open, bound(mount).freshness(), now.ring());
+        versions.opened(open, bound(mount).freshness(), now.ring());
       }
       return open;
     } catch (ReadException e) {
@@ -119,9 +121,7 @@ public final class NodeNamespace implements Namespace {
       return tier;
     } catch (ReadException e) {
       counters.onFailure(e, scope, counted.delivered());
-      if (e.kind() == ReadException.Kind.CHANGED) {
-        learnNewVersion(object, scope);
-      }
+      opens.readFailed(object, e, scope);
       throw e;
     } finally {
       counters.onDelivered(counted.deepest(), scope.trafficClass(), counted.delivered());
@@ -138,23 +138,6 @@ public final class NodeNamespace implements Namespace {
     } catch (OriginException e) {
       throw Opens.refusal(mount, prefix, e);
     }
-  }
-
-  /** So that the next open, by anyone, gets the version that took the old one's place. */
-  private void learnNewVersion(OpenObject object, ReadScope scope) {
-    Thread.ofVirtual()
-        .name("reopen-" + scope.traceId())
-        .start(
-            () -> {
-              try {
-                ReadScope own =
-                    new ReadScope(
-                        scope.traceId(), scope.trafficClass(), System.nanoTime() + 5_000_000_000L);
-                openAnew(object.mount(), object.name().key(), own);
-              } catch (ReadException e) {
-                // The next open will meet the same, and say so to someone who asked.
-              }
-            });
   }
 
   /**

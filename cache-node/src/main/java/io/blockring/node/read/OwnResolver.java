@@ -1,6 +1,7 @@
 package io.blockring.node.read;
 
 import io.blockring.client.Namespace;
+import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.OriginException;
@@ -8,10 +9,11 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.resolve.Resolver;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Says which versions are current of the keys that this node resolves, or stands in for their
- * resolver. Never asks another node.
+ * Says which versions are current of the keys that this node resolves, also in place of an absent
+ * member. Never asks another node.
  */
 public record OwnResolver(MountTable mounts, Resolver resolver, Supplier<ClusterView> view) {
 
@@ -22,17 +24,22 @@ public record OwnResolver(MountTable mounts, Resolver resolver, Supplier<Cluster
    * @throws OriginException what the bucket says, NOT_FOUND included
    */
   public ObjectMetadata resolve(
-      ObjectName name, Namespace.Intent intent, boolean isFresh, ReadScope scope)
+      ObjectName name,
+      Namespace.Intent intent,
+      boolean isFresh,
+      @Nullable LastAnswer last,
+      ReadScope scope)
       throws OriginException {
     MountTable.Bound mount = mounts.byId(name.mount());
     if (mount == null) {
       throw new OriginException(
           OriginException.Kind.NO_BUCKET, "this node has no mount " + name.mount());
     }
-    // Where others keep the bytes too, a stand-in need not fetch them with the key: they are here
+    // Where others keep the bytes too, the next candidate need not fetch them with the key: they
+    // are here
     // or at the next owner.
     boolean isKept = mount.mount().replicas() > 1 && view.get().isStandIn(name.placement().hash(0));
     Namespace.Intent needed = isKept ? Namespace.Intent.STAT : intent;
-    return resolver.resolve(name, mount.mounted(), needed, isFresh, scope);
+    return resolver.resolve(name, mount.mounted(), needed, isFresh, last, scope);
   }
 }

@@ -1,114 +1,360 @@
 package io.blockring.node.resolve;
 
-import io.blockring.client.namespace.Identity;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.ring.Ring;
+import io.blockring.wire.v1.KnownVersion;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.zip.CRC32C;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import java.util.zip.Deflater;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a resolver knew when its node stopped. After a restart it lets the first open of a key ask
- * with HEAD instead of fetching a block that lies on the SSD already; it is never believed longer
- * than the mount's freshness allows. Losing the file, or part of it, costs a request for each key.
+ * The versions that this node knows, and the keys that any member saw replaced. Both survive a
+ * restart, and members send them to each other. A version from a file or from another member is
+ * never fresh: it serves in an outage, and it lets the resolver ask with HEAD.
+ *
+ * <p>Changes take this object's lock. Readers of a fresh version take no lock.
  */
-final class KnownVersions {
-  private static final int FORMAT = 1;
+public final class KnownVersions {
+  static final int MOST_REPLACED = 50_000;
+  private static final int MOST_KEYS = 200_000;
 
-  /** A key and the version it had. */
-  record Entry(ObjectName name, ObjectMetadata metadata) {}
+  /** In an {@link Entry}: any key of the mount may have been replaced. */
+  private static final String EVERY_KEY = "\0";
 
-  private KnownVersions() {}
+  /**
+   * One fact, as it is saved and sent.
+   *
+   * @param metadata the version that was current at that time; null: older versions were replaced
+   */
+  public record Entry(ObjectName name, @Nullable ObjectMetadata metadata, long asOfEpochMillis) {}
 
-  /** The file's bytes; keys without a strong identity are left out. */
-  static byte[] encode(List<Entry> entries) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeInt(FORMAT);
-      out.writeInt(entries.size());
-      for (Entry entry : entries) {
-        Identity identity = entry.metadata().identity();
-        out.writeUTF(entry.name().mount().toString());
-        out.writeUTF(entry.name().key());
-        out.writeUTF(identity == null ? "" : identity.toString());
-        out.writeLong(entry.metadata().size());
-        out.writeLong(entry.metadata().lastModifiedEpochMillis());
-        out.writeUTF(entry.metadata().etag());
-        out.writeUTF(entry.metadata().contentType());
+  /**
+   * What is known of a key.
+   *
+   * @param metadata null: the bucket has no such key
+   * @param isFirstHand whether the bucket gave this answer to this process, at {@code askedNanos}
+   * @param own the answer as readers of this node get it; null before the first reader
+   */
+  record Known(
+      @Nullable ObjectMetadata metadata,
+      long asOfEpochMillis,
+      boolean isFirstHand,
+      long askedNanos,
+      @Nullable OwnOpen own) {
+    static Known secondHand(@Nullable ObjectMetadata metadata, long asOfEpochMillis) {
+      return new Known(metadata, asOfEpochMillis, false, 0, null);
+    }
+  }
+
+  /**
+   * @param untilNanos when the bucket's answer stops being fresh
+   * @param ring by which this node resolves the key
+   */
+  record OwnOpen(OpenObject object, long untilNanos, Ring ring) {}
+
+  private final Cache<ObjectName, Known> known =
+      Caffeine.newBuilder().maximumSize(MOST_KEYS).build();
+  private final List<Consumer<Entry>> listeners = new CopyOnWriteArrayList<>();
+  private final Consumer<MountId> onReplaced;
+  private final LongSupplier nanoTime;
+  private volatile @Nullable Ring ring;
+  private volatile boolean isSaved = true;
+
+  /** When each key was last seen replaced, oldest first. */
+  private final LinkedHashMap<ObjectName, Long> replaced = new LinkedHashMap<>();
+
+  /** The latest time that fell out of {@link #replaced}: it counts for every key of its mount. */
+  private final Map<MountId, Long> overflowed = new HashMap<>();
+
+  /**
+   * @param onReplaced receives the mount of each replaced key; must not block
+   * @param nanoTime {@link System#nanoTime} outside of tests
+   */
+  public KnownVersions(Consumer<MountId> onReplaced, LongSupplier nanoTime) {
+    this.onReplaced = onReplaced;
+    this.nanoTime = nanoTime;
+  }
+
+  /** The listener receives what this node finds out itself. It must not block. */
+  public void onChange(Consumer<Entry> listener) {
+    listeners.add(listener);
+  }
+
+  /** Members resolve keys by this ring from now on. */
+  public void follow(Ring now) {
+    ring = now;
+  }
+
+  /**
+   * The current version for a reader of this node, while the bucket's answer is fresh and the ring
+   * is unchanged.
+   *
+   * @return null when the key has to be resolved
+   */
+  public @Nullable OpenObject current(Namespace.Mount mount, ObjectName name) {
+    Known entry = known.getIfPresent(name);
+    OwnOpen own = entry == null ? null : entry.own();
+    return own != null
+            && own.ring() == ring
+            && own.object().mount() == mount
+            && own.untilNanos() - nanoTime.getAsLong() > 0
+        ? own.object()
+        : null;
+  }
+
+  /**
+   * A reader of this node opened a key that this node resolves by this ring: see {@link #current}.
+   */
+  public void opened(OpenObject object, Duration freshness, Ring ring) {
+    Known entry = get(object.name());
+    if (entry != null
+        && object.version() != null
+        && entry.isFirstHand()
+        && entry.metadata() != null
+        && object.equals(OpenObject.of(object.mount(), object.name(), entry.metadata()))) {
+      OwnOpen own = new OwnOpen(object, entry.askedNanos() + freshness.toNanos(), ring);
+      Known opened =
+          new Known(entry.metadata(), entry.asOfEpochMillis(), true, entry.askedNanos(), own);
+      known.asMap().replace(object.name(), entry, opened);
+    }
+  }
+
+  @Nullable Known get(ObjectName name) {
+    return known.getIfPresent(name);
+  }
+
+  /** When the key was last seen replaced; 0 when this node has no record of that. */
+  synchronized long replacedAt(ObjectName name) {
+    return replaced.getOrDefault(name, 0L);
+  }
+
+  /** Whether a version that was current at this time may have been seen replaced since. */
+  synchronized boolean isReplacedSince(ObjectName name, long epochMillis) {
+    return epochMillis < Math.max(replacedAt(name), overflowed.getOrDefault(name.mount(), 0L));
+  }
+
+  /**
+   * Remembers an answer of the bucket. Of two answers, the one that was asked for later stays.
+   *
+   * @param replacedAt {@link #replacedAt} before the request: an answer that an event overtook is
+   *     dropped
+   * @param isReplacement whether the answer contradicts the last known version
+   */
+  synchronized void put(
+      ObjectName name,
+      @Nullable ObjectMetadata metadata,
+      long askedNanos,
+      long replacedAt,
+      boolean isReplacement) {
+    Known old = get(name);
+    boolean isOvertaken =
+        old != null && old.isFirstHand()
+            ? old.askedNanos() - askedNanos > 0
+            : replacedAt(name) != replacedAt;
+    if (isOvertaken) {
+      return;
+    }
+    if (isReplacement) {
+      announceReplaced(name);
+    }
+    long asOf = Math.max(System.currentTimeMillis(), replacedAt(name));
+    known.put(name, new Known(metadata, asOf, true, askedNanos, null));
+    if (metadata != null
+        && (old == null || !old.isFirstHand() || !metadata.equals(old.metadata()))) {
+      isSaved = false;
+      listeners.forEach(listener -> listener.accept(new Entry(name, metadata, asOf)));
+    }
+  }
+
+  /** Makes every member {@link #forget} a key. */
+  public synchronized void announceReplaced(ObjectName name) {
+    forget(name);
+    Entry entry = new Entry(name, null, replacedAt(name));
+    listeners.forEach(listener -> listener.accept(entry));
+  }
+
+  /** The next open of the key asks the bucket, and no earlier version serves in an outage. */
+  public synchronized void forget(ObjectName name) {
+    Known old = get(name);
+    // Later than all that is known of the key, even if another member's clock is ahead.
+    long latest = Math.max(replacedAt(name), old == null ? 0 : old.asOfEpochMillis());
+    markReplaced(name, Math.max(System.currentTimeMillis(), latest) + 1);
+  }
+
+  /**
+   * {@link #forget}s at most {@code most} keys of one mount, and returns their versions.
+   *
+   * @param age an answer of the bucket that is younger stays
+   */
+  public List<Version> forget(
+      Predicate<ObjectName> isMeant, int blockBytes, Duration age, int most) {
+    long now = nanoTime.getAsLong();
+    List<Version> forgotten = new ArrayList<>();
+    for (Map.Entry<ObjectName, Known> one : known.asMap().entrySet()) {
+      Known entry = one.getValue();
+      ObjectMetadata metadata = entry.metadata();
+      boolean isYoung = entry.isFirstHand() && now - entry.askedNanos() < age.toNanos();
+      if (!isYoung && metadata != null && isMeant.test(one.getKey())) {
+        forget(one.getKey());
+        if (metadata.identity() != null) { // Other objects are never stored.
+          forgotten.add(
+              new Version(one.getKey(), metadata.identity(), metadata.size(), blockBytes));
+        }
+        if (forgotten.size() == most) {
+          break;
+        }
       }
-      out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
+    }
+    return forgotten;
+  }
+
+  private void markReplaced(ObjectName name, long epochMillis) {
+    replaced.putLast(name, epochMillis);
+    if (replaced.size() > MOST_REPLACED) {
+      Map.Entry<ObjectName, Long> oldest = replaced.pollFirstEntry();
+      overflowed.merge(oldest.getKey().mount(), oldest.getValue(), Math::max);
+    }
+    expire(name, epochMillis);
+  }
+
+  /** A version that seems newer loses its freshness too: an event must work with any clocks. */
+  private void expire(ObjectName name, long epochMillis) {
+    known
+        .asMap()
+        .computeIfPresent(
+            name,
+            (_, old) ->
+                old.asOfEpochMillis() < epochMillis
+                    ? null
+                    : Known.secondHand(old.metadata(), old.asOfEpochMillis()));
+    onReplaced.accept(name.mount());
+    isSaved = false;
+  }
+
+  private synchronized void learn(Entry entry) {
+    ObjectName name = entry.name();
+    long asOf = entry.asOfEpochMillis();
+    if (entry.metadata() != null) {
+      Known old = get(name);
+      boolean isNews =
+          old == null || (old.asOfEpochMillis() < asOf && !entry.metadata().equals(old.metadata()));
+      if (isNews && asOf >= replacedAt(name)) {
+        known.put(name, Known.secondHand(entry.metadata(), asOf));
+        isSaved = false;
+      }
+    } else if (!name.key().equals(EVERY_KEY)) {
+      if (asOf > replacedAt(name)) {
+        markReplaced(name, asOf);
+      }
+    } else if (asOf > overflowed.getOrDefault(name.mount(), 0L)) {
+      // This node missed more replacements than the sender could remember.
+      overflowed.put(name.mount(), asOf);
+      known.asMap().keySet().stream()
+          .filter(other -> other.mount().equals(name.mount()))
+          .forEach(other -> expire(other, asOf));
+    }
+  }
+
+  /**
+   * Takes what {@link #encode} made, here or on another member.
+   *
+   * @throws IOException when the bytes are damaged: nothing is taken then
+   */
+  public void learn(byte[] encoded) throws IOException {
+    try (InputStream check = new InflaterInputStream(new ByteArrayInputStream(encoded));
+        InputStream in =
+            new BufferedInputStream(new InflaterInputStream(new ByteArrayInputStream(encoded)))) {
+      check.transferTo(OutputStream.nullOutputStream()); // The checksum stands at the end.
+      Map<String, MountId> mounts = new HashMap<>();
+      for (KnownVersion one; (one = KnownVersion.parseDelimitedFrom(in)) != null; ) {
+        MountId mount = mounts.computeIfAbsent(one.getMountId(), MountId::parse);
+        ObjectMetadata metadata = one.hasVersion() ? ControlWire.metadata(one.getVersion()) : null;
+        learn(new Entry(new ObjectName(mount, one.getKey()), metadata, one.getAsOfEpochMillis()));
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IOException("the known versions are damaged: " + e.getMessage(), e);
+    }
+  }
+
+  /** The entries as compressed bytes with a checksum. */
+  public static byte[] encode(Iterator<Entry> entries) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (Deflater deflater = new Deflater(Deflater.BEST_SPEED);
+        OutputStream out = new BufferedOutputStream(new DeflaterOutputStream(bytes, deflater))) {
+      while (entries.hasNext()) {
+        Entry entry = entries.next();
+        KnownVersion.Builder one =
+            KnownVersion.newBuilder()
+                .setMountId(entry.name().mount().toString())
+                .setKey(entry.name().key())
+                .setAsOfEpochMillis(entry.asOfEpochMillis());
+        if (entry.metadata() != null) {
+          one.setVersion(ControlWire.wire(entry.metadata()));
+        }
+        one.build().writeDelimitedTo(out);
+      }
     }
     return bytes.toByteArray();
   }
 
-  /**
-   * Reads what {@link #encode} made.
-   *
-   * @return nothing when there is no such file
-   * @throws IOException when the file is damaged or of another format
-   */
-  static List<Entry> load(Path file) throws IOException {
-    if (!Files.exists(file)) {
-      return List.of();
-    }
-    return decode(Files.readAllBytes(file), file.toString());
+  /** All replacements, then all versions. */
+  public synchronized Stream<Entry> entries() {
+    List<Entry> replacements = new ArrayList<>();
+    overflowed.forEach(
+        (mount, at) -> replacements.add(new Entry(new ObjectName(mount, EVERY_KEY), null, at)));
+    replaced.forEach((name, at) -> replacements.add(new Entry(name, null, at)));
+    Stream<Entry> versions =
+        known.asMap().entrySet().stream()
+            .map(
+                one ->
+                    new Entry(
+                        one.getKey(), one.getValue().metadata(), one.getValue().asOfEpochMillis()));
+    return Stream.concat(replacements.stream(), versions.filter(one -> one.metadata() != null));
   }
 
-  /**
-   * As {@link #load}.
-   *
-   * @param source for messages
-   */
-  static List<Entry> decode(byte[] bytes, String source) throws IOException {
-    int length = bytes.length - Integer.BYTES;
-    if (length < 2 * Integer.BYTES) {
-      throw new IOException(source + " has " + bytes.length + " bytes");
+  /** The bytes to save; null when nothing has changed since the last call. */
+  public byte @Nullable [] snapshot() throws IOException {
+    if (isSaved) {
+      return null;
     }
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-      DataInputStream end =
-          new DataInputStream(new ByteArrayInputStream(bytes, length, Integer.BYTES));
-      if (end.readInt() != checksum(bytes, length)) {
-        throw new IOException(source + " is damaged: its checksum differs");
-      }
-      int format = in.readInt();
-      if (format != FORMAT) {
-        throw new IOException(source + " is of format " + format + ", this node writes " + FORMAT);
-      }
-      int count = in.readInt();
-      List<Entry> entries = new ArrayList<>();
-      for (int i = 0; i < count; i++) {
-        entries.add(entry(in));
-      }
-      return entries;
-    } catch (IllegalArgumentException e) {
-      throw new IOException(source + ": " + e.getMessage(), e);
-    }
+    isSaved = true;
+    return encode(entries().iterator());
   }
 
-  private static Entry entry(DataInputStream in) throws IOException {
-    ObjectName name = new ObjectName(MountId.parse(in.readUTF()), in.readUTF());
-    String identity = in.readUTF();
-    return new Entry(
-        name,
-        new ObjectMetadata(
-            identity.isEmpty() ? null : Identity.parse(identity),
-            in.readLong(),
-            in.readLong(),
-            in.readUTF(),
-            in.readUTF()));
-  }
-
-  private static int checksum(byte[] bytes, int length) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, length);
-    return (int) crc.getValue();
+  /** {@link #learn}s a saved {@link #snapshot}, if the file exists. */
+  public void restore(Path file) throws IOException {
+    if (Files.exists(file)) {
+      learn(Files.readAllBytes(file));
+    }
   }
 }

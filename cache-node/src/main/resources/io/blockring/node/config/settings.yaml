@@ -273,10 +273,6 @@ mounts:
       # Longest wait for the source region to name a version.
       sourcePatience: 5s        # at least 100ms
 
-      # How long versions stay valid after the source region was last heard: its last known ones, and those that the
-      # mount's own bucket has copies of.
-      staleFor: 24h
-
     # What distinguishes two contents of a key: version-id, etag, or auto. Auto takes the version id, else the strong
     # ETag, else weak ETag, size and modification time once the object is 10 s old.
     # Files always use size and modification time.
@@ -284,6 +280,10 @@ mounts:
 
     # How long the current version of a key may be taken for granted: immutable, always (ask at every open), or ttl:30s.
     freshness: ttl:30s
+
+    # How long the last known versions and the listing index stay valid while the bucket is unreachable, throttles, or
+    # refuses the credentials. 0s: opens fail as soon as freshness has run out.
+    staleIfError: 24h
 
     # What the cluster may take from the bucket; of a mirror, from the source region. Each node has a share, by weight.
     budget:

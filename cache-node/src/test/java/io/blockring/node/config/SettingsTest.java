@@ -392,6 +392,7 @@ class SettingsTest {
                     mirror.mirror(),
                     mirror.identity(),
                     mirror.freshness(),
+                    Duration.ofHours(24),
                     mirror.budget(),
                     plain.blockBytes(),
                     mirror.compression(),

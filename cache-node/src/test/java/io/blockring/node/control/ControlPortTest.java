@@ -41,6 +41,7 @@ import io.blockring.node.membership.StateAlone;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.OwnResolver;
+import io.blockring.node.resolve.KnownVersions;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.security.Certificates;
 import io.blockring.node.state.ClusterState;
@@ -135,7 +136,14 @@ class ControlPortTest {
             new Fills.Limits(10, DEADLINE, DEADLINE, DEADLINE),
             new FillCounters(),
             List.of());
-    Resolver resolver = new Resolver(fills, DEADLINE, name -> false, System::nanoTime);
+    Resolver resolver =
+        new Resolver(
+            new KnownVersions(_ -> {}, System::nanoTime),
+            _ -> null,
+            fills,
+            DEADLINE,
+            name -> false,
+            System::nanoTime);
     MountTable mounts =
         new MountTable(
             List.of(
@@ -162,7 +170,7 @@ class ControlPortTest {
             "test",
             cluster,
             keys,
-            new VersionHandover(resolver, client, cluster::view),
+            new VersionHandover(resolver.versions(), mounts, client, cluster::view),
             ControlPortTest::figures,
             MountTable.Bound::list),
         new BlockCalls(
@@ -325,12 +333,12 @@ class ControlPortTest {
     origin.put("k", "\"1\"", new byte[7]);
     ReadScope scope = ReadScope.forReader(5000);
     ObjectMetadata metadata =
-        client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, scope);
+        client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
     assertThat(metadata.identity()).isEqualTo(new Identity(Identity.Kind.ETAG, "\"1\""));
     assertThat(metadata.size()).isEqualTo(7);
-    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, scope);
+    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
     assertThat(origin.heads).as("known by now").hasValue(1);
-    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, true, scope);
+    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, true, null, scope);
     assertThat(origin.heads).hasValue(2);
     assertThat(origin.gets).hasValue(0);
 
@@ -393,7 +401,13 @@ class ControlPortTest {
             });
     ObjectMetadata metadata =
         client.open(
-            address, MOUNT.id(), "slow", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
+            address,
+            MOUNT.id(),
+            "slow",
+            Namespace.Intent.READ,
+            false,
+            null,
+            ReadScope.forReader(20_000));
     assertThat(metadata.size()).isEqualTo(7);
   }
 
@@ -406,7 +420,8 @@ class ControlPortTest {
       ControlException e =
           catchThrowableOfType(
               ControlException.class,
-              () -> client.open(nobody, MOUNT.id(), "k", Namespace.Intent.READ, false, scope));
+              () ->
+                  client.open(nobody, MOUNT.id(), "k", Namespace.Intent.READ, false, null, scope));
       assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT);
       assertThat(e).hasMessageContaining("no keep-alive");
       assertThat(scope.remainingMillis()).isGreaterThan(30_000);
@@ -421,7 +436,7 @@ class ControlPortTest {
       ControlException e =
           catchThrowableOfType(
               ControlException.class,
-              () -> client.open(slow, MOUNT.id(), "k", Namespace.Intent.READ, false, scope));
+              () -> client.open(slow, MOUNT.id(), "k", Namespace.Intent.READ, false, null, scope));
       assertThat(e.kind()).isEqualTo(ControlException.Kind.GIVEN_UP);
     }
   }
@@ -447,7 +462,7 @@ class ControlPortTest {
     ControlException refused =
         catchThrowableOfType(
             ControlException.class,
-            () -> client.open(address, stranger, "k", Namespace.Intent.READ, false, scope));
+            () -> client.open(address, stranger, "k", Namespace.Intent.READ, false, null, scope));
     assertThat(refused.kind()).isEqualTo(ControlException.Kind.REFUSED);
     assertThat(refused).hasMessageContaining("no mount with id " + stranger);
 
@@ -550,7 +565,7 @@ class ControlPortTest {
 
   private ObjectMetadata open(String key) throws Exception {
     return client.open(
-        address, MOUNT.id(), key, Namespace.Intent.READ, false, ReadScope.forReader(5000));
+        address, MOUNT.id(), key, Namespace.Intent.READ, false, null, ReadScope.forReader(5000));
   }
 
   private OriginException trouble(String key) {

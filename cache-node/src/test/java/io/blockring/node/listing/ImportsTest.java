@@ -1,6 +1,7 @@
 package io.blockring.node.listing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
@@ -11,13 +12,16 @@ import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginLimits;
 import io.blockring.client.origin.file.FileOrigin;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.TierName;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.node.fill.FakeOrigin;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.MemberAddress;
 import io.blockring.node.membership.StateAlone;
 import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.BucketHealth;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.state.ClusterState;
 import io.blockring.wire.v1.Import;
@@ -193,5 +197,42 @@ class ImportsTest {
     assertThat(imports.all().getFirst().getId()).isEqualTo(first);
     imports.look(NOW + 15 * 60 * MINUTE);
     assertThat(imports.all().getFirst().getId()).isNotEqualTo(first);
+  }
+
+  @Test
+  void in_an_outage_only_a_complete_index_answers_and_it_does_right_after_a_restart()
+      throws Exception {
+    FakeOrigin away = new FakeOrigin();
+    away.refusal = OriginException.Kind.UNAVAILABLE;
+    BucketHealth health =
+        new BucketHealth(
+            "models",
+            deadline -> away.head("probe", deadline),
+            () -> 0,
+            SECOND,
+            Duration.ofHours(24),
+            () -> 0);
+    // The imports keep the working origin.
+    mount = MountTable.bind(mount.mount(), away, Duration.ZERO, TierName.ORIGIN, null, health);
+    assertThatThrownBy(this::listed).hasMessageContaining("UNAVAILABLE");
+    imports.start(mount.mount());
+    while (imports.ended(Import.State.DONE) == 0) {
+      Thread.sleep(5);
+    }
+    indexes.close();
+
+    indexes =
+        new ListingIndexes(
+            directory.resolve("i"),
+            1 << 20,
+            clusterState,
+            new MountTable(List.of(mount)),
+            cluster,
+            client);
+    indexes.openStored();
+    assertThat(listed()).containsExactly("a");
+
+    indexes.use(id, indexes.record(id).toBuilder().setIsComplete(false).build());
+    assertThatThrownBy(this::listed).hasMessageContaining("UNAVAILABLE");
   }
 }

@@ -12,11 +12,8 @@ import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.origin.OriginBudget;
 import io.blockring.client.origin.OriginCounters;
-import io.blockring.client.origin.OriginLimits;
-import io.blockring.client.origin.file.FileOrigin;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
@@ -24,9 +21,6 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.mirror.Breaker;
-import io.blockring.mirror.SourceRegion;
-import io.blockring.mirror.StandIn;
 import io.blockring.node.blockport.BlockPort;
 import io.blockring.node.blockport.BlockPortSettings;
 import io.blockring.node.blockport.BlockService;
@@ -36,12 +30,12 @@ import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.control.ControlServer;
 import io.blockring.node.control.FakeMember;
+import io.blockring.node.fill.FakeOrigin;
 import io.blockring.node.fill.FakeStore;
 import io.blockring.node.fill.FillCounters;
 import io.blockring.node.handoff.Handoff;
 import io.blockring.node.http.admin.RequestLimit;
 import io.blockring.node.http.s3.S3Counters;
-import io.blockring.node.listing.ChangedKeys;
 import io.blockring.node.listing.Imports;
 import io.blockring.node.listing.ListingIndexes;
 import io.blockring.node.membership.Cluster;
@@ -51,11 +45,13 @@ import io.blockring.node.membership.StateAlone;
 import io.blockring.node.operate.EmptyCluster;
 import io.blockring.node.operate.Mirrors;
 import io.blockring.node.operate.StoredWarmSets;
+import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.operate.Warmups;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
+import io.blockring.node.resolve.KnownVersions;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.store.BlockLease;
 import io.blockring.node.store.StoreStatistics;
@@ -123,7 +119,7 @@ class MetricsTest {
                 Handoff.Limits.of(1 << 20)));
         ClusterMeters.bindDrift(metrics, () -> 0);
         bindListings(clusterState, cluster, client);
-        OriginMeters.bindMirror(metrics, mirrors(cluster, clusterState), "models", false);
+        OriginMeters.bindMirror(metrics, mirrors(cluster, clusterState), "models", true);
         WarmupMeters.bind(
             metrics,
             new Warmups(
@@ -150,18 +146,10 @@ class MetricsTest {
             Settings.read(List.of("--mounts.models.source.url=file:///far"), Map.of())
                 .mounts()
                 .get("models"));
-    SourceRegion source =
-        new SourceRegion(
-            new FileOrigin(
-                Path.of("/far"), IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters()),
-            new Breaker(SECOND, SECOND, System::nanoTime),
-            SECOND,
-            System::nanoTime);
-    MountTable.Mirror mirror =
-        new MountTable.Mirror(null, source, new StandIn(source, null, SECOND));
+
     Namespace.Mount mount = new Namespace.Mount("models", set.id(), 1 << 22);
     Mirrors mirrors = new Mirrors(cluster, clusterState);
-    mirrors.add(MountTable.bind(mount, mirror, Duration.ZERO), mirror, set);
+    mirrors.add(MountTable.bind(mount, new FakeOrigin(), Duration.ZERO), set);
     return mirrors;
   }
 
@@ -171,11 +159,13 @@ class MetricsTest {
     ListingIndexes indexes =
         new ListingIndexes(
             directory.resolve("indexes"), 1 << 20, clusterState, mounts, cluster, client);
+    OriginMeters.bindOutage(metrics, "models", mounts);
     WarmupMeters.bindListings(
         metrics,
         indexes,
         new Imports(indexes, mounts, cluster, name -> null),
-        new ChangedKeys(mounts, name -> null, cluster, client, (mount, keys) -> {}));
+        new VersionHandover(
+            new KnownVersions(_ -> {}, System::nanoTime), mounts, client, cluster::view));
   }
 
   @Test

@@ -4,16 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.origin.IdentityMode;
-import io.blockring.client.origin.OriginCounters;
-import io.blockring.client.origin.OriginLimits;
-import io.blockring.client.origin.file.FileOrigin;
-import io.blockring.mirror.Breaker;
-import io.blockring.mirror.SourceRegion;
-import io.blockring.mirror.StandIn;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.node.fill.FakeOrigin;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.ReferencePage;
 import io.blockring.node.membership.Cluster;
@@ -22,55 +16,31 @@ import io.blockring.node.membership.StateAlone;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.state.ClusterState;
-import io.blockring.node.state.RecordKey;
-import io.blockring.wire.v1.MirrorStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MirrorsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  private final AtomicLong clock = new AtomicLong();
-  private final SourceRegion source =
-      new SourceRegion(
-          new FileOrigin(
-              Path.of("/far"), IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters()),
-          new Breaker(SECOND, SECOND, clock::get),
-          SECOND,
-          clock::get);
-
   @Test
-  void another_nodes_comparison_counts_as_hearing_the_source(@TempDir Path directory)
-      throws Exception {
+  void answers_as_the_reference_page_says(@TempDir Path directory) throws Exception {
     MountSettings set =
         Objects.requireNonNull(
             Settings.read(List.of("--mounts.models.source.url=file:///far"), Map.of())
                 .mounts()
                 .get("models"));
     Namespace.Mount mount = new Namespace.Mount("models", set.id(), 1 << 22);
-    MountTable.Mirror mirror =
-        new MountTable.Mirror(null, source, new StandIn(source, null, SECOND));
+
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     try (ControlClient client = new ControlClient();
         Cluster cluster = cluster(clusterState, client);
         Mirrors mirrors = new Mirrors(cluster, clusterState)) {
-      mirrors.add(MountTable.bind(mount, mirror, Duration.ZERO), mirror, set);
-      clock.addAndGet(Duration.ofHours(2).toNanos());
-      RecordKey key = new RecordKey(Mirrors.KIND, mount.id().toString());
-
-      clusterState.put(key, MirrorStatus.getDefaultInstance().toByteString());
-      assertThat(source.unheard()).isEqualTo(Duration.ofHours(2));
-
-      long compared = System.currentTimeMillis() - 60_000;
-      clusterState.put(
-          key, MirrorStatus.newBuilder().setComparedEpochMillis(compared).build().toByteString());
-      assertThat(source.unheard()).isBetween(Duration.ofMinutes(1), Duration.ofMinutes(2));
+      mirrors.add(MountTable.bind(mount, new FakeOrigin(), Duration.ZERO), set);
       Call call = new Call(Map.of(), Map.of(), new byte[0], null, null, "", 0, ApiKey.ANYONE);
       Object answer = mirrors.route().handler().answer(call);
       ReferencePage.assertLike("GET /api/v1/mirrors", answer);

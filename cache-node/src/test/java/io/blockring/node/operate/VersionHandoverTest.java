@@ -3,10 +3,12 @@ package io.blockring.node.operate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Intent;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.control.FakeMember;
@@ -17,6 +19,8 @@ import io.blockring.node.fill.Fills;
 import io.blockring.node.fill.FixedTiers;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.ClusterView;
+import io.blockring.node.read.MountTable;
+import io.blockring.node.resolve.KnownVersions;
 import io.blockring.node.resolve.Resolver;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Node a stood in for b, which has started with nothing. */
+/** Node a sends what it knows to node b. */
 @Timeout(120)
 class VersionHandoverTest {
   private static final int BLOCK = 16 * 4_096;
@@ -42,12 +46,20 @@ class VersionHandoverTest {
   private final Resolver ofA = resolver();
   private final Resolver ofB = resolver();
   private TwoMembers members;
+  private final MountTable mounts =
+      new MountTable(
+          List.of(
+              MountTable.bind(
+                  new Namespace.Mount("m", MOUNT, BLOCK, 2), origin, Resolver.IMMUTABLE)));
+  private VersionHandover atA;
   private VersionHandover atB;
 
   private static Resolver resolver() {
     Fills.Limits limits =
         new Fills.Limits(10, Duration.ofSeconds(1), Duration.ofSeconds(10), Duration.ofSeconds(1));
     return new Resolver(
+        new KnownVersions(_ -> {}, System::nanoTime),
+        _ -> null,
         new Fills(
             new ByteBudget(8L * BLOCK, BLOCK),
             new FakeStore(),
@@ -73,18 +85,21 @@ class VersionHandoverTest {
           }
         };
     members = new TwoMembers(folder, service);
-    atB = new VersionHandover(ofB, members.control, members.b::view);
+    atB = new VersionHandover(ofB.versions(), mounts, members.control, members.b::view);
+    atA = new VersionHandover(ofA.versions(), mounts, members.control, members.a::view);
   }
 
   @AfterEach
   void stop() {
+    atA.close();
+    atB.close();
     members.close();
   }
 
   @Test
   void who_comes_back_hears_what_was_resolved_in_its_place() throws Exception {
     Cluster a = members.a;
-    VersionHandover atA = new VersionHandover(ofA, members.control, a::view);
+
     ClusterView alone = a.view();
     members.meet();
     List<ObjectName> ofTheirs =
@@ -99,10 +114,11 @@ class VersionHandoverTest {
     assertThat(origin.gets).hasValue(ofTheirs.size()).hasPositiveValue();
 
     refusals.set(2);
+    atA.start();
     atA.follow(alone);
     atA.follow(a.view());
-    while (ofB.knownKeys() < ofTheirs.size()) {
-      Thread.onSpinWait();
+    while (ofB.versions().entries().count() < ofTheirs.size()) {
+      Thread.sleep(5);
     }
     for (ObjectName name : ofTheirs) {
       resolve(ofB, name);
@@ -112,13 +128,50 @@ class VersionHandoverTest {
   }
 
   @Test
+  void the_second_candidate_gets_each_new_version() throws Exception {
+    members.meet();
+    atA.start();
+    ObjectName name =
+        IntStream.range(0, 100)
+            .mapToObj(i -> new ObjectName(MOUNT, "k" + i))
+            .filter(one -> members.a.view().isOwner(one.placement().hash(0)))
+            .findFirst()
+            .orElseThrow();
+    origin.put(name.key(), "\"1\"", FakeOrigin.content(1, 10));
+    ObjectMetadata version = resolve(ofA, name);
+    while (ofB.versions().entries().noneMatch(entry -> version.equals(entry.metadata()))) {
+      Thread.sleep(5);
+    }
+  }
+
+  @Test
+  void an_event_reaches_a_member_that_was_away_although_the_node_that_took_it_is_gone()
+      throws Exception {
+    ObjectName name = new ObjectName(MOUNT, "k");
+    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
+    resolve(ofB, name);
+    origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
+    KnownVersions gone = resolver().versions();
+    gone.announceReplaced(name);
+    ofA.versions().learn(KnownVersions.encode(gone.entries().iterator()));
+    assertThat(resolve(ofB, name).size()).isEqualTo(10);
+
+    members.meet();
+    atA.start();
+    atA.follow(members.a.view());
+    while (resolve(ofB, name).size() != 20) {
+      Thread.sleep(5);
+    }
+  }
+
+  @Test
   void takes_nothing_from_strangers() {
     assertThatThrownBy(() -> atB.take("c", new byte[0]))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("'c'");
   }
 
-  private void resolve(Resolver resolver, ObjectName name) throws OriginException {
-    resolver.resolve(name, mounted, Intent.READ, false, ReadScope.forReader(20_000));
+  private ObjectMetadata resolve(Resolver resolver, ObjectName name) throws OriginException {
+    return resolver.resolve(name, mounted, Intent.READ, false, null, ReadScope.forReader(20_000));
   }
 }

@@ -7,23 +7,15 @@ import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Intent;
 import io.blockring.client.OpenObject;
 import io.blockring.client.memory.ByteBudget;
-import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.BudgetedOrigin;
-import io.blockring.client.origin.Copies;
-import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
-import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginBudget;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.mirror.Breaker;
-import io.blockring.mirror.OwnBucket;
-import io.blockring.mirror.SourceRegion;
-import io.blockring.mirror.StandIn;
 import io.blockring.node.fill.FakeOrigin;
 import io.blockring.node.fill.FakeStore;
 import io.blockring.node.fill.FillCounters;
@@ -33,12 +25,10 @@ import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -47,7 +37,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,7 +61,13 @@ class ResolverTest {
           new FillCounters(),
           List.of());
   private final Resolver resolver =
-      new Resolver(fills, Duration.ofSeconds(5), name -> false, clock::get);
+      new Resolver(
+          new KnownVersions(_ -> {}, clock::get),
+          _ -> null,
+          fills,
+          Duration.ofSeconds(5),
+          name -> false,
+          clock::get);
 
   @Test
   void costs_one_request_for_a_cold_small_object_and_has_its_block() throws Exception {
@@ -111,7 +106,7 @@ class ResolverTest {
             "models", new OriginBudget.Limits(0, 1, 0), () -> 1, () -> 64, () -> 0, clock::get);
     Resolver.Mounted frugal =
         new Resolver.Mounted(new BudgetedOrigin(origin, spent), BLOCK, Resolver.IMMUTABLE);
-    ObjectMetadata answer = resolver.resolve(name, frugal, Intent.READ, false, scope);
+    ObjectMetadata answer = resolver.resolve(name, frugal, Intent.READ, false, null, scope);
     assertThat(found(answer).size()).isEqualTo(10_000);
     assertThat(origin.gets).hasValue(0);
     assertThat(origin.heads).hasValue(1);
@@ -136,7 +131,7 @@ class ResolverTest {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
     resolve(Resolver.IMMUTABLE, Intent.STAT, false);
     origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
-    resolver.forget(name);
+    resolver.versions().forget(name);
     Version changed = found(resolve(Resolver.IMMUTABLE, Intent.READ, false));
     assertThat(changed.identity().value()).isEqualTo("\"2\"");
     assertThat(found(resolve(Resolver.IMMUTABLE, Intent.READ, false))).isEqualTo(changed);
@@ -153,7 +148,7 @@ class ResolverTest {
     Thread reader = startResolving(Resolver.IMMUTABLE, isFresh);
     await(() -> origin.heads.get() == 1);
     clock.incrementAndGet();
-    resolver.forget(name);
+    resolver.versions().forget(name);
     gate.countDown();
     reader.join();
     origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
@@ -166,13 +161,13 @@ class ResolverTest {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
     Version old = found(resolve(Resolver.IMMUTABLE, Intent.STAT, false));
     clock.addAndGet(Duration.ofSeconds(2).toNanos());
-    assertThat(resolver.forget(other -> false, BLOCK, Duration.ZERO, 10)).isEmpty();
-    assertThat(resolver.forget(name::equals, BLOCK, Duration.ofSeconds(3), 10))
+    assertThat(resolver.versions().forget(other -> false, BLOCK, Duration.ZERO, 10)).isEmpty();
+    assertThat(resolver.versions().forget(name::equals, BLOCK, Duration.ofSeconds(3), 10))
         .as("what was learnt since")
         .isEmpty();
-    assertThat(resolver.forget(name::equals, BLOCK, Duration.ofSeconds(1), 10))
+    assertThat(resolver.versions().forget(name::equals, BLOCK, Duration.ofSeconds(1), 10))
         .containsExactly(old);
-    assertThat(resolver.forget(name::equals, BLOCK, Duration.ZERO, 10)).isEmpty();
+    assertThat(resolver.versions().forget(name::equals, BLOCK, Duration.ZERO, 10)).isEmpty();
     origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
     assertThat(found(resolve(Resolver.IMMUTABLE, Intent.READ, false)).size()).isEqualTo(20);
   }
@@ -215,8 +210,15 @@ class ResolverTest {
     resolve(ttl(30), Intent.READ, false);
     Path file = Files.write(directory.resolve("versions"), snapshot(resolver));
 
-    Resolver restarted = new Resolver(fills, Duration.ofSeconds(5), name -> false, clock::get);
-    restarted.restore(file);
+    Resolver restarted =
+        new Resolver(
+            new KnownVersions(_ -> {}, clock::get),
+            _ -> null,
+            fills,
+            Duration.ofSeconds(5),
+            name -> false,
+            clock::get);
+    restarted.versions().restore(file);
     origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
     ObjectMetadata answer =
         restarted.resolve(
@@ -224,6 +226,7 @@ class ResolverTest {
             new Resolver.Mounted(origin, BLOCK, Resolver.IMMUTABLE),
             Intent.READ,
             false,
+            null,
             scope);
 
     assertThat(found(answer).identity().value()).isEqualTo("\"2\"");
@@ -235,35 +238,44 @@ class ResolverTest {
   void what_another_resolver_knew_is_asked_with_head() throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
     resolve(ttl(30), Intent.READ, false);
-    Map<String, List<byte[]>> known = resolver.known(key -> key.equals(name) ? "node-2" : null);
-    assertThat(resolver.known(key -> null)).isEmpty();
 
-    Resolver other = new Resolver(fills, Duration.ofSeconds(5), name -> false, clock::get);
-    for (byte[] piece : Objects.requireNonNull(known.get("node-2"))) {
-      other.learn(piece, key -> false);
-      assertThat(other.knownKeys()).isZero();
-      other.learn(piece, name::equals);
-    }
+    Resolver other =
+        new Resolver(
+            new KnownVersions(_ -> {}, clock::get),
+            _ -> null,
+            fills,
+            Duration.ofSeconds(5),
+            name -> false,
+            clock::get);
+    other.versions().learn(snapshot(resolver));
     ObjectMetadata answer =
         other.resolve(
             name,
             new Resolver.Mounted(origin, BLOCK, Resolver.IMMUTABLE),
             Intent.READ,
             false,
+            null,
             scope);
     assertThat(found(answer).identity().value()).isEqualTo("\"1\"");
     assertThat(origin.heads).hasValue(1);
     assertThat(origin.gets).hasValue(1);
-    assertThatThrownBy(() -> other.learn(new byte[] {1, 2, 3}, name::equals))
+    assertThatThrownBy(() -> other.versions().learn(new byte[] {1, 2, 3}))
         .isInstanceOf(IOException.class);
   }
 
   @Test
   void a_key_whose_first_block_others_may_have_is_asked_with_head() throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    Resolver asking = new Resolver(fills, Duration.ofSeconds(5), name::equals, clock::get);
+    Resolver asking =
+        new Resolver(
+            new KnownVersions(_ -> {}, clock::get),
+            _ -> null,
+            fills,
+            Duration.ofSeconds(5),
+            name::equals,
+            clock::get);
     Resolver.Mounted mounted = new Resolver.Mounted(origin, BLOCK, ttl(30));
-    assertThat(asking.resolve(name, mounted, Intent.READ, false, scope).size()).isEqualTo(10);
+    assertThat(asking.resolve(name, mounted, Intent.READ, false, null, scope).size()).isEqualTo(10);
     assertThat(origin.heads).hasValue(1);
     assertThat(origin.gets).hasValue(0);
   }
@@ -277,23 +289,23 @@ class ResolverTest {
     Ring other = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("b", 1, "")));
     ObjectMetadata found =
         resolver.resolve(
-            name, new Resolver.Mounted(origin, BLOCK, ttl(30)), Intent.READ, false, scope);
+            name, new Resolver.Mounted(origin, BLOCK, ttl(30)), Intent.READ, false, null, scope);
     OpenObject open = OpenObject.of(mount, name, found);
-    resolver.opened(open, ttl(30), ring);
-    assertThat(resolver.current(mount, name)).isNull();
-    resolver.follow(ring);
-    assertThat(resolver.current(mount, name)).isSameAs(open);
-    resolver.follow(other);
-    assertThat(resolver.current(mount, name)).isNull();
-    resolver.follow(ring);
+    resolver.versions().opened(open, ttl(30), ring);
+    assertThat(resolver.versions().current(mount, name)).isNull();
+    resolver.versions().follow(ring);
+    assertThat(resolver.versions().current(mount, name)).isSameAs(open);
+    resolver.versions().follow(other);
+    assertThat(resolver.versions().current(mount, name)).isNull();
+    resolver.versions().follow(ring);
 
     clock.addAndGet(ttl(30).toNanos());
-    assertThat(resolver.current(mount, name)).isNull();
+    assertThat(resolver.versions().current(mount, name)).isNull();
 
     clock.addAndGet(-1);
-    assertThat(resolver.current(mount, name)).isSameAs(open);
-    resolver.forget(name);
-    assertThat(resolver.current(mount, name)).isNull();
+    assertThat(resolver.versions().current(mount, name)).isSameAs(open);
+    resolver.versions().forget(name);
+    assertThat(resolver.versions().current(mount, name)).isNull();
   }
 
   @Test
@@ -304,153 +316,15 @@ class ResolverTest {
     for (int at = 0; at < whole.length; at++) {
       byte[] damaged = whole.clone();
       damaged[at] ^= 1;
-      Path file = Files.write(directory.resolve("versions"), damaged);
-      Resolver restarted = new Resolver(fills, Duration.ofSeconds(5), name -> false, clock::get);
-      assertThatThrownBy(() -> restarted.restore(file)).isInstanceOf(IOException.class);
-      assertThat(restarted.knownKeys()).isZero();
+      KnownVersions restarted = new KnownVersions(_ -> {}, clock::get);
+      try {
+        restarted.restore(Files.write(directory.resolve("versions"), damaged));
+        // Some bits of a compressed stream mean nothing.
+        assertThat(restarted.entries().toList()).isEqualTo(resolver.versions().entries().toList());
+      } catch (IOException e) {
+        assertThat(restarted.entries()).isEmpty();
+      }
     }
-  }
-
-  @Test
-  void a_mirror_answers_from_what_it_knew_while_its_source_is_unreachable() throws Exception {
-    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    SourceRegion source = source();
-    StandIn standIn = new StandIn(source, null, Duration.ofMinutes(10));
-    Resolver.Mounted mirror =
-        new Resolver.Mounted(source, BLOCK, ttl(30), TierName.SOURCE_REGION, standIn);
-    ObjectName other = new ObjectName(name.mount(), "other");
-    assertThat(found(resolver.resolve(name, mirror, Intent.READ, false, scope)).size())
-        .isEqualTo(10);
-    assertRefused(
-        OriginException.Kind.NOT_FOUND,
-        () -> resolver.resolve(other, mirror, Intent.READ, false, scope));
-
-    origin.refusal = OriginException.Kind.UNAVAILABLE;
-    clock.addAndGet(Duration.ofMinutes(9).toNanos());
-    assertThat(found(resolver.resolve(name, mirror, Intent.READ, false, scope)).size())
-        .isEqualTo(10);
-    int asked = origin.heads.get();
-    assertThat(found(resolver.resolve(name, mirror, Intent.READ, true, scope)).size())
-        .isEqualTo(10);
-    assertThat(origin.heads).as("the source is left alone").hasValue(asked);
-    assertThat(standIn.answers()).isEqualTo(2);
-    // That a key is gone is never said without the source.
-    assertRefused(
-        OriginException.Kind.UNAVAILABLE,
-        () -> resolver.resolve(other, mirror, Intent.READ, false, scope));
-
-    clock.addAndGet(Duration.ofMinutes(2).toNanos());
-    // Beyond the limit.
-    assertRefused(
-        OriginException.Kind.UNAVAILABLE,
-        () -> resolver.resolve(name, mirror, Intent.READ, false, scope));
-    origin.refusal = null;
-    origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
-    assertThat(found(resolver.resolve(name, mirror, Intent.READ, false, scope)).size())
-        .isEqualTo(20);
-  }
-
-  @Test
-  void a_mirror_takes_its_own_copys_word_before_that_of_another_member() throws Exception {
-    origin.put("k", "\"0\"", FakeOrigin.content(1, 7));
-    resolve(ttl(30), Intent.READ, false);
-    Resolver other = new Resolver(fills, Duration.ofSeconds(5), name -> false, clock::get);
-    for (byte[] piece : Objects.requireNonNull(resolver.known(key -> "other").get("other"))) {
-      other.learn(piece, name::equals);
-    }
-    origin.refusal = OriginException.Kind.UNAVAILABLE;
-    SourceRegion source = source();
-    Resolver.Mounted copied = mirror(new StandIn(source, ownBucket(), Duration.ofMinutes(10)));
-    assertThat(found(other.resolve(name, copied, Intent.READ, false, scope)).size()).isEqualTo(10);
-    Resolver.Mounted bare = mirror(new StandIn(source, null, Duration.ofMinutes(10)));
-    assertThat(found(other.resolve(name, bare, Intent.READ, false, scope)).size())
-        .as("better than nothing")
-        .isEqualTo(7);
-  }
-
-  private SourceRegion source() {
-    return new SourceRegion(
-        origin,
-        new Breaker(Duration.ofSeconds(2), Duration.ofSeconds(2), clock::get),
-        Duration.ofSeconds(5),
-        clock::get);
-  }
-
-  private OwnBucket ownBucket() {
-    return new OwnBucket(
-        new OneCopy(),
-        new Breaker(Duration.ofSeconds(2), Duration.ofSeconds(2), clock::get),
-        Duration.ofSeconds(1),
-        8,
-        clock::get);
-  }
-
-  private Resolver.Mounted mirror(StandIn standIn) {
-    return new Resolver.Mounted(origin, BLOCK, ttl(30), TierName.SOURCE_REGION, standIn);
-  }
-
-  @Test
-  void what_the_source_said_is_gone_does_not_come_back_from_its_copy() throws Exception {
-    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    SourceRegion source = source();
-    Resolver.Mounted mirror =
-        new Resolver.Mounted(
-            source,
-            BLOCK,
-            ttl(30),
-            TierName.SOURCE_REGION,
-            new StandIn(source, ownBucket(), Duration.ofMinutes(10)));
-    origin.refusal = OriginException.Kind.UNAVAILABLE;
-    assertThat(found(resolver.resolve(name, mirror, Intent.READ, false, scope)).size())
-        .as("the copy stands in")
-        .isEqualTo(10);
-
-    origin.refusal = null;
-    origin.delete("k");
-    clock.addAndGet(Duration.ofSeconds(3).toNanos());
-    assertRefused(
-        OriginException.Kind.NOT_FOUND,
-        () -> resolver.resolve(name, mirror, Intent.READ, false, scope));
-    origin.refusal = OriginException.Kind.UNAVAILABLE;
-    for (int i = 0; i < 2; i++) { // the first finds out, the second finds the breaker open
-      clock.addAndGet(Duration.ofSeconds(1).toNanos());
-      assertRefused(
-          OriginException.Kind.UNAVAILABLE,
-          () -> resolver.resolve(name, mirror, Intent.READ, false, scope));
-    }
-  }
-
-  /** An own bucket that says of every key that it has a copy. */
-  private static final class OneCopy implements Copies {
-    @Override
-    public ObjectMetadata head(String key, long deadlineNanos) {
-      return new ObjectMetadata(
-          new Identity(Identity.Kind.ETAG, "\"1\""), 10, 0, "\"1\"", "text/plain");
-    }
-
-    @Override
-    public Origin.Body getRange(
-        String key, ObjectMetadata wanted, long offset, int length, long deadlineNanos) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void put(String key, ObjectMetadata source, ByteBuffer bytes, long deadlineNanos) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Upload begin(String key, ObjectMetadata source, long deadlineNanos) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void close() {}
   }
 
   @Test
@@ -463,7 +337,7 @@ class ResolverTest {
     reader.interrupt();
     reader.join();
     gate.countDown();
-    await(() -> resolver.knownKeys() == 1);
+    await(() -> resolver.versions().entries().count() == 1);
   }
 
   private static void await(BooleanSupplier condition) {
@@ -475,7 +349,7 @@ class ResolverTest {
   }
 
   private static byte[] snapshot(Resolver resolver) throws IOException {
-    byte[] bytes = resolver.snapshot();
+    byte[] bytes = resolver.versions().snapshot();
     if (bytes == null) {
       throw new AssertionError("nothing to save");
     }
@@ -507,7 +381,7 @@ class ResolverTest {
   private ObjectMetadata resolve(Duration freshness, Intent intent, boolean isFresh)
       throws OriginException {
     return resolver.resolve(
-        name, new Resolver.Mounted(origin, BLOCK, freshness), intent, isFresh, scope);
+        name, new Resolver.Mounted(origin, BLOCK, freshness), intent, isFresh, null, scope);
   }
 
   /** On a thread of its own, which does not care about the answer. */

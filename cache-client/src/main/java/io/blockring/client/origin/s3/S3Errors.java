@@ -36,11 +36,14 @@ final class S3Errors {
           "AccessDenied",
           "AllAccessDisabled",
           "AuthorizationHeaderMalformed",
+          "RequestTimeTooSkewed");
+  private static final Set<String> BAD_CREDENTIALS =
+      Set.of(
           "ExpiredToken",
           "InvalidAccessKeyId",
           "InvalidSecurity",
           "InvalidToken",
-          "RequestTimeTooSkewed",
+          "InvalidTokenId",
           "SignatureDoesNotMatch",
           "TokenRefreshRequired");
 
@@ -71,11 +74,10 @@ final class S3Errors {
         byService == null
             ? find(IOException.class, failure) != null && !failure.isLocal()
             : byService.statusCode() >= 500 || byService.statusCode() == 429;
-    return new OriginException(
-        isOutage ? Kind.UNAVAILABLE : Kind.DENIED,
-        question.what() + ": no credentials: " + text(failure),
-        Duration.ZERO,
-        failure);
+    String message = question.what() + ": no credentials: " + text(failure);
+    return isOutage
+        ? new OriginException(Kind.UNAVAILABLE, message, Duration.ZERO, failure)
+        : OriginException.ofCredentials(message, failure);
   }
 
   private static OriginException refused(Question<?> question, AwsServiceException refusal) {
@@ -92,6 +94,9 @@ final class S3Errors {
       text.append(": ").append(shortened(message));
     }
     text.append(hint(status, code, header(response, "x-amz-bucket-region")));
+    if (status == 401 || BAD_CREDENTIALS.contains(code)) {
+      return OriginException.ofCredentials(text.toString(), refusal);
+    }
     Duration retryAfter =
         kind == Kind.THROTTLED || kind == Kind.UNAVAILABLE ? retryAfter(response) : Duration.ZERO;
     return new OriginException(kind, text.toString(), retryAfter, refusal);
@@ -112,7 +117,7 @@ final class S3Errors {
       case 301, 307, 308 -> Kind.NO_BUCKET;
       // A request without a body is refused without a code: HEAD with an expired token gives this.
       case 400 -> code.equals("KeyTooLongError") ? Kind.NOT_FOUND : badRequest(code);
-      case 401, 403 -> Kind.DENIED;
+      case 403 -> Kind.DENIED;
       case 404 -> missing(code, isPinned);
       case 405, 412, 416 -> isPinned ? Kind.CHANGED : Kind.BROKEN;
       case 429, 503 -> Kind.THROTTLED;

@@ -44,8 +44,8 @@ public interface ListingOperations {
   /**
    * Lets the cluster ask the buckets for these objects again, within seconds.
    *
-   * @throws OperationException of kind NOT_FOUND when no mount is of one of the buckets, BUSY when
-   *     too many wait already; nothing is taken then
+   * @throws OperationException of kind NOT_FOUND when no mount is of one of the buckets; nothing is
+   *     taken then
    */
   void changed(List<ChangedObject> objects) throws OperationException;
 }
