@@ -2,8 +2,6 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.cachectl.Environment;
-import io.blockring.cachectl.command.Cachectl;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
@@ -11,7 +9,6 @@ import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import io.blockring.demo.SampleFiles;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -361,13 +358,9 @@ class DashboardsIT {
   }
 
   private static void cachectl(Stage stage, @Nullable Integer status, String... words) {
-    List<String> command = new ArrayList<>(List.of(words));
-    command.add("--address=127.0.0.1:" + stage.node(1).ports().admin());
-    PrintStream out = System.out;
-    Environment environment = new Environment(Map.of(), out, out, out, false, Thread::sleep);
-    int ended = Cachectl.run(environment, command.toArray(String[]::new));
+    CachectlRun run = CachectlRun.at(stage.node(1), words);
     if (status != null) {
-      assertThat(ended).as("status of cachectl " + command).isEqualTo(status);
+      assertThat(run.code()).as("cachectl %s: %s", List.of(words), run.err()).isEqualTo(status);
     }
   }
 }

@@ -2,19 +2,13 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.cachectl.Environment;
-import io.blockring.cachectl.command.Cachectl;
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -29,8 +23,6 @@ class DeclareIT {
   private static final Duration STOP = Duration.ofSeconds(60);
   private static final SampleFile FILE = SampleFile.ofBytes("a.bin", 5_000_000, 7);
 
-  private record Run(int code, String out, String err) {}
-
   @Test
   void declared_mounts_come_change_and_go_while_nodes_run(@TempDir Path directory)
       throws Exception {
@@ -39,7 +31,7 @@ class DeclareIT {
       stage.bucket().put("sets/" + FILE.path(), FILE);
       String endpoint = stage.bucket().endpoint().toString();
       Files.writeString(file, document(endpoint, "s3://acme-models/sets", "1GiB"));
-      Run created = run(stage, "apply", "-f", file.toString());
+      CachectlRun created = run(stage, "apply", "-f", file.toString());
       assertThat(created.err()).isEmpty();
       assertThat(created.out()).contains("created");
       long begun = System.nanoTime();
@@ -120,20 +112,7 @@ class DeclareIT {
     }
   }
 
-  private static Run run(Stage stage, String... arguments) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    LocalNode node = stage.node(1);
-    Environment environment =
-        new Environment(
-            Map.of("CACHECTL_ADDRESS", node.host().bound() + ":" + node.ports().admin()),
-            new PrintStream(out, true, StandardCharsets.UTF_8),
-            out,
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            false,
-            Thread::sleep);
-    int code = Cachectl.run(environment, arguments);
-    return new Run(
-        code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+  private static CachectlRun run(Stage stage, String... arguments) {
+    return CachectlRun.at(stage.node(1), arguments);
   }
 }

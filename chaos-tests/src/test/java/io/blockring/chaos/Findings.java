@@ -25,6 +25,10 @@ final class Findings {
     this.reader = reader;
   }
 
+  String reader() {
+    return reader;
+  }
+
   /** Compares what came with what the file has there. */
   void check(SampleFile file, long offset, ByteBuffer came) {
     bytes.add(came.remaining());

@@ -2,8 +2,6 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.cachectl.Environment;
-import io.blockring.cachectl.command.Cachectl;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
@@ -14,9 +12,7 @@ import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -29,7 +25,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +62,6 @@ class ListingIndexIT {
           "tab\tand\u0001",
           "x".repeat(1024));
 
-  private record Ended(int code, byte[] bytes, String err) {
-    String out() {
-      return new String(bytes, StandardCharsets.UTF_8);
-    }
-  }
-
   @Test
   void every_node_answers_listings_and_learns_of_events(@TempDir Path directory) throws Exception {
     List<SampleFile> files = KEYS.stream().map(key -> SampleFile.ofBytes(key, 100, 1)).toList();
@@ -84,10 +73,10 @@ class ListingIndexIT {
       cluster.awaitReady(READY);
       ClusterStatus.awaitOneRing(cluster, READY);
       LocalNode first = cluster.node(1);
-      assertThat(run(first, "import", "/models").out())
+      assertThat(CachectlRun.at(first, "import", "/models").out())
           .contains("done: 14 objects, 1.4 KiB; 14 new, 0 changed, 0 deleted");
       awaitLine(cluster.node(2), "as of", "ls", "/models");
-      assertThat(run(cluster.node(2), "import", "/models").out())
+      assertThat(CachectlRun.at(cluster.node(2), "import", "/models").out())
           .contains("nothing changed: 14 objects");
       for (SampleFile file : files) {
         survives(first, file);
@@ -114,21 +103,21 @@ class ListingIndexIT {
 
   private static void survives(LocalNode node, SampleFile file) {
     String path = "/models/" + file.path();
-    assertThat(run(node, "stat", path).out()).as(path).contains("listed    100 bytes");
-    Ended read = run(node, "cat", path);
+    assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("listed    100 bytes");
+    CachectlRun read = CachectlRun.at(node, "cat", path);
     assertThat(read.bytes()).as(path + read.err()).hasSize(100);
     assertThat(file.firstDifference(0, ByteBuffer.wrap(read.bytes()))).as(path).isEqualTo(-1);
   }
 
   private static void answersWithoutTheBucket(LocalNode node) throws Exception {
-    assertThat(paths(run(node, "ls", "-r", "/models")))
+    assertThat(paths(CachectlRun.at(node, "ls", "-r", "/models")))
         .containsExactlyInAnyOrderElementsOf(KEYS.stream().map(key -> "/models/" + key).toList());
-    assertThat(run(node, "du", "/models", "--depth", "1").out())
+    assertThat(CachectlRun.at(node, "du", "/models", "--depth", "1").out())
         .contains("200 B   2 objects  /models/a/\n")
         .endsWith("1.4 KiB  14 objects  /models/\n");
-    assertThat(paths(run(node, "find", "/models", "--name", "5*", "--larger", "100")))
+    assertThat(paths(CachectlRun.at(node, "find", "/models", "--name", "5*", "--larger", "100")))
         .containsExactly("/models/50%", "/models/50%2F50");
-    assertThat(run(node, "ls", "/models", "--from", "bucket").code()).isNotZero();
+    assertThat(CachectlRun.at(node, "ls", "/models", "--from", "bucket").code()).isNotZero();
     HttpResponse<String> listed =
         answer(HttpRequest.newBuilder(node.s3Endpoint().resolve("/models?list-type=2&prefix=50")));
     assertThat(listed.body()).contains("<KeyCount>2</KeyCount>", "<Key>50%2F50</Key>");
@@ -137,7 +126,7 @@ class ListingIndexIT {
   private static void aNodeThatWasAwayLearnsOfAnEvent(
       LocalNode first, LocalNode away, GeneratedBucket bucket) throws Exception {
     String path = "/models/" + CHANGED;
-    assertThat(run(away, "stat", path).out()).contains("(100 bytes)");
+    assertThat(CachectlRun.at(away, "stat", path).out()).contains("(100 bytes)");
     double toldBefore = Stage.metric(first, "blockring_changed_keys_total");
     away.pause();
     try {
@@ -184,29 +173,12 @@ class ListingIndexIT {
         String.join(" ", command) + " at " + node.name() + " says " + wanted,
         READY,
         () -> {
-          Ended ended = run(node, command);
+          CachectlRun ended = CachectlRun.at(node, command);
           return (ended.out() + ended.err()).contains(wanted) ? null : ended.out() + ended.err();
         });
   }
 
-  private static List<String> paths(Ended ended) {
+  private static List<String> paths(CachectlRun ended) {
     return ended.out().lines().map(line -> line.substring(line.indexOf("/models"))).toList();
-  }
-
-  private static Ended run(LocalNode node, String... command) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Environment environment =
-        new Environment(
-            Map.of("CACHECTL_ADDRESS", node.host().bound() + ":" + node.ports().admin()),
-            new PrintStream(out, true, StandardCharsets.UTF_8),
-            out,
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            false,
-            pause -> Thread.sleep(pause.dividedBy(5)));
-    List<String> patient = new ArrayList<>(List.of(command));
-    patient.addAll(List.of("--timeout", "1m"));
-    int code = Cachectl.run(environment, patient.toArray(String[]::new));
-    return new Ended(code, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
   }
 }

@@ -22,7 +22,11 @@ final class Load implements AutoCloseable {
    * @param error null when it ended well
    */
   record Sample(
-      RangeReader reader, boolean isLate, @Nullable String error, long startNanos, long endNanos) {}
+      RangeReader reader, boolean isLate, @Nullable String error, long startNanos, long endNanos) {
+    long nanos() {
+      return endNanos - startNanos;
+    }
+  }
 
   private final List<Thread> threads = new ArrayList<>();
   private final List<? extends RangeReader> readers;

@@ -102,7 +102,7 @@ final class NodeArchive {
 
   /**
    * Two members, read from as tests do it: over S3, by the Java client, from the bucket and from
-   * each other. The first writes the archive as it ends.
+   * each other. The second writes the archive as it ends.
    */
   private static void trial(Path directory, Path archive) throws IOException, InterruptedException {
     try (GeneratedBucket bucket = GeneratedBucket.start(BUCKET, FILES);
@@ -112,9 +112,10 @@ final class NodeArchive {
                 ClusterPlan.ofWeights(1, 1)
                     .withMount(BUCKET, MountPlan.bucket("s3://" + BUCKET, bucket.endpoint()))
                     .withEnvironment(bucket.environment())
-                    .shortLived()
-                    // In the directory of each.
-                    .withJvmFlags("-XX:AOTCacheOutput=" + archive.getFileName()))) {
+                    .shortLived(),
+                1)) {
+      LocalNode written = cluster.node(2);
+      written.start(LocalNode.classPath(), "-XX:AOTCacheOutput=" + archive.getFileName());
       cluster.awaitReady(READY);
       ClusterStatus.awaitOneRing(cluster, READY);
       List<RangeReader> readers = new ArrayList<>();
@@ -126,7 +127,6 @@ final class NodeArchive {
         FILES.forEach(file -> reader.read(file, 0, (int) file.size()));
         reader.close();
       }
-      LocalNode written = cluster.node(1);
       written.terminate(WRITTEN);
       Files.move(written.directory().resolve(archive.getFileName()), archive);
     }

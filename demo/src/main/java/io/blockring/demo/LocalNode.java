@@ -109,14 +109,15 @@ public final class LocalNode implements AutoCloseable {
         : all;
   }
 
-  /** The same with other libraries, as after an upgrade. */
-  public void start(String classPath) throws IOException {
+  /** The same with other libraries, as after an upgrade, or with more flags. */
+  public void start(String classPath, String... jvmFlags) throws IOException {
     if (isRunning()) {
       throw new IllegalStateException(name() + " runs already");
     }
     List<String> command = new ArrayList<>();
     command.add(Programs.ofJdk("java"));
     command.addAll(plan.jvmFlags());
+    command.addAll(List.of(jvmFlags));
     command.addAll(List.of("-cp", classPath, MAIN));
     command.add("--config=" + configFile());
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
