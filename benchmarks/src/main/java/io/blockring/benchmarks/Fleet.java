@@ -87,7 +87,9 @@ public final class Fleet implements AutoCloseable {
     MountPlan models =
         MountPlan.bucket("s3://" + bucket.name(), bucket.endpoint()).with("freshness", "immutable");
     try {
-      ClusterPlan mounted = plan.withMount(MOUNT, models).withEnvironment(bucket.environment());
+      ClusterPlan mounted =
+          plan.withMount(MOUNT, plan.mounts().getOrDefault(MOUNT, models))
+              .withEnvironment(bucket.environment());
       LocalCluster cluster = LocalCluster.start(folder, mounted, started);
       Fleet fleet = new Fleet(folder, bucket, cluster, files, started);
       fleet.awaitOneRing(started);

@@ -227,7 +227,7 @@ public final class GeneratedBucket implements CountedBucket {
   }
 
   /** As of an object that came in parts: no MD5 of the bytes, which begin with what names them. */
-  private static String etag(SampleFile file) {
+  public static String etag(SampleFile file) {
     ByteBuffer first = ByteBuffer.allocate((int) Math.min(16, file.size()));
     file.read(0, first);
     return "\"" + HexFormat.of().formatHex(first.array()) + "-1\"";
