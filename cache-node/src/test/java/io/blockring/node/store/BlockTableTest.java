@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BlockTableTest {
   private static final int SLOT_BYTES = 4 << 20;
@@ -192,24 +194,18 @@ class BlockTableTest {
     assertThat(table.blocks()).isGreaterThan(400);
   }
 
-  @Test
-  void large_and_small_blocks_take_at_most_32_bytes_of_memory_each() {
-    int blocks = 1_000_000;
-    BlockTable large = table(blocks);
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, 1_153_433, SLOT_BYTES})
+  void a_block_takes_at_most_32_bytes_of_memory(int length) {
+    int blocks = 200_000;
+    BlockTable table = table((int) (blocks * StoreStatistics.roomOf(length) / SLOT_BYTES) + 1);
     for (int i = 0; i < blocks; i++) {
-      isHit(large, i, SLOT_BYTES);
+      isHit(table, i, length);
     }
-    BlockTable small = table(blocks / 400);
-    for (int i = 0; i < blocks; i++) {
-      isHit(small, i, 10_000);
-    }
-    double perLarge = (double) large.memoryBytes() / large.blocks();
-    double perSmall = (double) small.memoryBytes() / small.blocks();
-    System.out.printf("bytes of memory per block: %.1f large, %.1f small%n", perLarge, perSmall);
-    assertThat(large.blocks()).isEqualTo(blocks);
-    assertThat(small.blocks()).isGreaterThan(blocks * 98 / 100);
-    assertThat(perLarge).isLessThan(32);
-    assertThat(perSmall).isLessThan(32);
+    double each = (double) table.memoryBytes() / blocks;
+    System.out.printf("%.1f bytes of memory per block of %d bytes%n", each, length);
+    assertThat(table.blocks()).isEqualTo(blocks);
+    assertThat(each).isLessThan(32);
   }
 
   private static void assertDisjoint(List<Place> places) {
