@@ -60,7 +60,8 @@ public interface WarmupCluster {
   String owner(Version version, int block);
 
   /**
-   * Has a member bring in blocks that it owns.
+   * Has a member bring in blocks that it owns. They become the last that it evicts, as with {@link
+   * #fillObjects}, also when they were there.
    *
    * @return a result for each block that came to an end; the others count as failed
    * @throws ReadException when the member cannot be asked at all

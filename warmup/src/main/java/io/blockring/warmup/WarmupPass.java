@@ -41,6 +41,8 @@ final class WarmupPass {
   enum Kind {
     /** Its owners are asked whether they have it. */
     LOOK,
+    /** What its owners have of it becomes the last that they evict. */
+    RENEW,
     /** Its owners fetch what they lack of it. */
     FETCH,
     /** What they have is compared with the bucket's checksums. */
@@ -313,6 +315,14 @@ final class WarmupPass {
       look(objects, held);
       return;
     }
+    if (kind == Kind.RENEW) {
+      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
+      calls.ask(
+          0,
+          scope ->
+              cluster.fillObjects(owner, held.stream().mapToObj(versions::get).toList(), scope));
+      return;
+    }
     long bytes = versions.stream().mapToLong(Version::size).sum();
     List<FillResult> fills =
         calls.fetch(
@@ -416,6 +426,10 @@ final class WarmupPass {
       addNeeds(listed, version); // Small objects were counted when they were listed.
     }
     BitSet resident = calls.ask(0, scope -> cluster.residency(version, scope));
+    if (kind == Kind.RENEW) {
+      renew(version, resident.stream().boxed().toList());
+      return;
+    }
     List<Integer> missing =
         IntStream.range(0, version.blockCount())
             .filter(block -> !resident.get(block))
@@ -431,6 +445,14 @@ final class WarmupPass {
       end(listed, 0, fill(version, missing));
     } else {
       end(listed, 0, new End(Outcome.MISSING, ""));
+    }
+  }
+
+  private void renew(Version version, List<Integer> resident)
+      throws ReadException, InterruptedException {
+    for (Batch<Integer> batch :
+        batches(resident, block -> cluster.owner(version, block), OBJECTS_IN_CALL)) {
+      calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.items(), scope));
     }
   }
 

@@ -243,6 +243,11 @@ final class WarmupRun {
   }
 
   private State fetch() throws InterruptedException {
+    if (progress.has(Outcome.MISSING) && now().getBytes().getResident() > 0) {
+      // The rest of a set that lost blocks is next to be evicted: each fetch would evict another.
+      new WarmupPass(Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isPinnedBeside)
+          .run();
+    }
     fetchNanos = clock.nanoTime();
     state = State.FETCHING;
     long listingBefore = 0;

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -94,6 +95,24 @@ class WarmupRunTest {
     assertThat(end.getState()).isEqualTo(State.COMPLETE);
     assertThat(end.getObjects()).isEqualTo(amount(3, 3, 0, 0));
     assertThat(cluster.fetched()).isEqualTo(12);
+  }
+
+  @Test
+  void resident_blocks_are_renewed_before_a_fetch_can_evict_them() {
+    warm("/models/sd/a");
+    cluster.evict(cluster.current("/models/sd/a"), 0);
+    List<Integer> asked = new CopyOnWriteArrayList<>();
+    cluster.faults =
+        new Faults() {
+          @Override
+          @Nullable FillResult onFill(String member, Version version, int block) {
+            asked.add(block);
+            return null;
+          }
+        };
+
+    assertThat(warm("/models/sd/a").getBytes().getFetched()).isEqualTo(BLOCK);
+    assertThat(asked).hasSize(11).doesNotHaveDuplicates().endsWith(0);
   }
 
   @Test

@@ -244,8 +244,21 @@ public final class ControlClient implements AutoCloseable {
       ReadScope scope,
       Consumer<FillResult> onBlock)
       throws ControlException {
+    fill(node, version, blocks, false, scope, onBlock);
+  }
+
+  /** The same; renewed blocks become the last that the node evicts. */
+  public void fill(
+      ControlAddress node,
+      Version version,
+      List<Integer> blocks,
+      boolean isRenewed,
+      ReadScope scope,
+      Consumer<FillResult> onBlock)
+      throws ControlException {
     FillRequest request =
         FillRequest.newBuilder()
+            .setRenew(isRenewed)
             .setVersion(ControlWire.wire(version))
             .addAllBlocks(blocks)
             .setTrafficClass(scope.trafficClass().label())

@@ -235,6 +235,9 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
                 () -> {
                   try {
                     FillResult filled = bringIn(version, block, scope);
+                    if (request.getRenew()) {
+                      store.renew(version.block(block));
+                    }
                     // The stream takes one call at a time.
                     synchronized (reply) {
                       reply.onNext(filled);
@@ -306,7 +309,9 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   }
 
   private FillResult bringInObject(Version version, ReadScope scope) {
-    return bringIn(version, 0, scope).toBuilder().setVersion(ControlWire.wire(version)).build();
+    FillResult filled = bringIn(version, 0, scope);
+    store.renew(version.block(0));
+    return filled.toBuilder().setVersion(ControlWire.wire(version)).build();
   }
 
   private FillResult bringIn(Version version, int block, ReadScope scope) {

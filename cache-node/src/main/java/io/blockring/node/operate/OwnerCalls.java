@@ -189,7 +189,7 @@ public final class OwnerCalls implements WarmupCluster {
       String member, Version version, List<Integer> blocks, ReadScope scope) throws ReadException {
     List<FillResult> results = new ArrayList<>();
     try {
-      control.fill(address(member), version, blocks, scope, results::add);
+      control.fill(address(member), version, blocks, true, scope, results::add);
     } catch (ControlException e) {
       if (results.isEmpty()) {
         throw unavailable(member, e);

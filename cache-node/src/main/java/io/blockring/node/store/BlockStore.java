@@ -74,6 +74,12 @@ public interface BlockStore extends AutoCloseable {
   boolean isPinned(BlockKey key);
 
   /**
+   * Makes a block the last to be evicted, so that a warm-up does not evict its own blocks. Touches
+   * no disk.
+   */
+  void renew(BlockKey key);
+
+  /**
    * The room that blocks of these mounts can have at once when everything else that may be evicted
    * is gone. Pinned blocks are not counted. See {@link StoreStatistics#roomOf}.
    *

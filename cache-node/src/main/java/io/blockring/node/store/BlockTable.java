@@ -168,6 +168,13 @@ final class BlockTable {
     return place;
   }
 
+  synchronized void renew(long fingerprint) {
+    Place place = find(fingerprint);
+    if (place != null) {
+      eviction.renew(place.slot());
+    }
+  }
+
   /**
    * Gives out no further leases.
    *

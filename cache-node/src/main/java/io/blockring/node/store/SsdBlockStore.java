@@ -189,6 +189,12 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   @Override
+  public void renew(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    disks.forEach(disk -> disk.table.renew(fingerprint));
+  }
+
+  @Override
   public KeepCounts keep(KeepAction action, BlockKey key, MountId mount) {
     long fingerprint = FingerprintMap.of(key);
     for (Disk disk : disks) {

@@ -127,6 +127,10 @@ public final class FakeStore implements BlockStore {
   }
 
   @Override
+  public void renew(BlockKey key) { // Nothing is evicted here.
+  }
+
+  @Override
   public KeepCounts keep(KeepAction action, BlockKey key, MountId mount) {
     byte[] block = blocks.get(key);
     return block == null

@@ -185,6 +185,11 @@ public final class Eviction {
     }
   }
 
+  /** Makes an entry the last of its share to go. */
+  public void renew(int entry) {
+    list(entry).renew(entry);
+  }
+
   private int likelyEntries(Share share) {
     long full =
         Math.clamp(

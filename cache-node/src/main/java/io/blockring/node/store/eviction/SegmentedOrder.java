@@ -76,6 +76,19 @@ final class SegmentedOrder {
     settle();
   }
 
+  /** Makes an entry the last to go, whatever its use count. */
+  void renew(int entry) {
+    boolean isLru = policy.protectedEntries(size()) == 0;
+    boolean wasProtected = links.list(entry) == PROTECTED;
+    remove(entry);
+    push(isLru ? WINDOW : PROTECTED, entry);
+    if (!isLru && !wasProtected && sizes[WINDOW] > 0) {
+      // Renewed entries bypass the window, so nothing else would push its old entries out.
+      move(WINDOW, PROBATION);
+    }
+    settle();
+  }
+
   /** An entry that is in no list goes on probation: under LRU it leaves before the window. */
   void addUnused(int entry) {
     push(PROBATION, entry);

@@ -112,4 +112,27 @@ class SegmentedOrderTest {
       assertThat(order.victim(any -> true)).as("margin %d, one more use", margin).isZero();
     }
   }
+
+  @Test
+  void renewed_newcomers_replace_hot_entries_and_not_each_other_under_every_policy() {
+    for (SegmentedOrder.Policy policy : SegmentedOrder.Policy.ALL) {
+      UseCounts uses = new UseCounts(200);
+      SegmentedOrder full = new SegmentedOrder(200, entry -> entry + 1, uses);
+      full.follow(policy);
+      for (int hot = 0; hot < 100; hot++) {
+        full.add(hot);
+      }
+      for (int use = 0; use < 300; use++) {
+        uses.add(use % 100 + 1);
+        full.use(use % 100);
+      }
+      for (int warmed = 100; warmed < 185; warmed++) {
+        int victim = full.victim(any -> true);
+        assertThat(victim).as("%s, newcomer %d", policy, warmed).isLessThan(100);
+        full.remove(victim);
+        full.add(warmed);
+        full.renew(warmed);
+      }
+    }
+  }
 }
