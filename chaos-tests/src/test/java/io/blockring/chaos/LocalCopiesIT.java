@@ -78,7 +78,8 @@ class LocalCopiesIT {
         "the trace is logged",
         WITHIN,
         () ->
-            log(stage, 1).contains("trace debug-7: bytes")
+            log(stage, 1).contains("trace debug-7: open of")
+                    && log(stage, 1).contains("trace debug-7: bytes")
                     && (log(stage, 2) + log(stage, 3)).contains("trace debug-7: fill of block")
                 ? null
                 : "not yet");

@@ -7,6 +7,7 @@ import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.http.admin.MountPath;
@@ -66,6 +67,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
 
   private final String clusterName;
   private final Cluster cluster;
+  private final ReadLog readLog = new ReadLog();
   private final OwnResolver keys;
   private final VersionHandover handover;
   private final Function<Duration, Figures> figures;
@@ -184,14 +186,20 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
         request.hasLastAnswer()
             ? new LastAnswer(ControlWire.metadata(request.getLastAnswer()), askedNanos)
             : null;
+    long begun = System.nanoTime();
+    String failure = null;
     try {
       ObjectMetadata current =
           keys.resolve(new ObjectName(mount.id(), key), intent, request.getFresh(), last, scope);
       return ControlWire.wire(mount.id(), key, mount.blockBytes(), current);
     } catch (OriginException e) {
-      return e.kind() == OriginException.Kind.NOT_FOUND
-          ? OpenReply.newBuilder().setNotFound(NotFound.getDefaultInstance()).build()
-          : OpenReply.newBuilder().setTrouble(ControlWire.wire(e)).build();
+      if (e.kind() == OriginException.Kind.NOT_FOUND) {
+        return OpenReply.newBuilder().setNotFound(NotFound.getDefaultInstance()).build();
+      }
+      failure = e.getMessage();
+      return OpenReply.newBuilder().setTrouble(ControlWire.wire(e)).build();
+    } finally {
+      readLog.ended(scope, begun, "resolving /" + mount.name() + "/" + key, failure);
     }
   }
 

@@ -119,7 +119,7 @@ public final class ClusterView {
   }
 
   /** Whether the slot's owner by the ring is another member, be it away. */
-  public boolean isStandIn(long placementHash) {
+  public boolean belongsToAnother(long placementHash) {
     Optional<RingMember> first = ring.ownerOf(ring.slotOf(placementHash));
     return first.isPresent() && !first.get().id().equals(selfId);
   }

@@ -15,6 +15,7 @@ import io.blockring.client.origin.Origin;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.membership.ClusterView;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeNamespace implements Namespace {
   private static final int STEP_BYTES = 64 * 1024;
 
+  private final ReadLog log = new ReadLog();
   private final MountTable mounts;
   private final Opens opens;
   private final ObjectReads reads;
@@ -87,17 +89,22 @@ public final class NodeNamespace implements Namespace {
     if (current != null) {
       return current;
     }
+    long begun = System.nanoTime();
+    String failure = null;
     try {
       ClusterView now = cluster.get();
       OpenObject open = opens.open(mount, key, intent, false, scope);
       long home = open.name().placement().hash(0);
-      if (now.isOwner(home) && !now.isStandIn(home)) {
+      if (now.isOwner(home) && !now.belongsToAnother(home)) {
         versions.opened(open, bound(mount).freshness(), now.ring());
       }
       return open;
     } catch (ReadException e) {
       counters.onFailure(e, scope, 0);
+      failure = e.kind() == ReadException.Kind.NOT_FOUND ? null : e.getMessage();
       throw e;
+    } finally {
+      log.ended(scope, begun, "open of /" + mount.name() + "/" + key, failure);
     }
   }
 
@@ -121,6 +128,11 @@ public final class NodeNamespace implements Namespace {
       return tier;
     } catch (ReadException e) {
       counters.onFailure(e, scope, counted.delivered());
+      log.ended(
+          scope,
+          begun,
+          "read of /" + object.mount().name() + "/" + object.name().key(),
+          e.getMessage());
       opens.readFailed(object, e, scope);
       throw e;
     } finally {

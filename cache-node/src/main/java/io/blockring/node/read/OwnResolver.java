@@ -38,7 +38,8 @@ public record OwnResolver(MountTable mounts, Resolver resolver, Supplier<Cluster
     // Where others keep the bytes too, the next candidate need not fetch them with the key: they
     // are here
     // or at the next owner.
-    boolean isKept = mount.mount().replicas() > 1 && view.get().isStandIn(name.placement().hash(0));
+    boolean isKept =
+        mount.mount().replicas() > 1 && view.get().belongsToAnother(name.placement().hash(0));
     Namespace.Intent needed = isKept ? Namespace.Intent.STAT : intent;
     return resolver.resolve(name, mount.mounted(), needed, isFresh, last, scope);
   }
