@@ -133,25 +133,12 @@ public final class ObjectReads {
 
   private void fetch(BlockRange first, ReadScope scope) {
     try {
-      readPath.read(first, new Unread(), scope);
+      readPath.read(first, new ByteSink.IntoBuffer(ByteBuffer.allocate(1)), scope);
     } catch (IOException e) {
       throw new IllegalStateException("bytes that nobody reads are never refused", e);
     } finally {
       fetches.release();
     }
-  }
-
-  /** Takes bytes that nobody reads. */
-  private static final class Unread implements ByteSink {
-    private final ByteBuffer room = ByteBuffer.allocate(1);
-
-    @Override
-    public ByteBuffer claim(int maxBytes) {
-      return room.clear();
-    }
-
-    @Override
-    public void commit(int bytes, TierName tier) {}
   }
 
   private void deliver(BlockRange range, ReadAhead ahead, CountedSink sink, ReadScope scope)

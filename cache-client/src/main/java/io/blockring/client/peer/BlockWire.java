@@ -1,6 +1,5 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Blocks;
 
@@ -62,7 +61,10 @@ public final class BlockWire {
   /** {@code 1} when bytes of this block failed their checksums at the reader before. */
   public static final String SUSPECT = "x-blockring-suspect";
 
-  /** {@link #blockName}: the reply says itself whose bytes it carries. */
+  /**
+   * The version's digest, a slash and the block's index: the reply says itself whose bytes it
+   * carries.
+   */
   public static final String BLOCK = "x-blockring-block";
 
   /** {@link Refusal#label} of a reply without the bytes. */
@@ -129,11 +131,6 @@ public final class BlockWire {
     public String label() {
       return label;
     }
-  }
-
-  /** How a block is named in replies: the version's digest, a slash, the index. */
-  public static String blockName(BlockKey key) {
-    return key.toString();
   }
 
   /** Content-Length of a resident reply; the range is of whole cells. */

@@ -10,7 +10,6 @@ import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
-import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -168,6 +167,11 @@ public final class PeerClient implements AutoCloseable {
     return ordered;
   }
 
+  /** Takes bytes that nobody reads. */
+  private static ByteSink unread(int bytes) {
+    return new ByteSink.IntoBuffer(ByteBuffer.allocate(bytes));
+  }
+
   /** Where a member's blocks are asked for. */
   public static PeerAddress addressOf(Routes.Member member) {
     return new PeerAddress(member.host(), member.blockPort());
@@ -194,25 +198,12 @@ public final class PeerClient implements AutoCloseable {
                 askNow(
                     new Question(peer, BlockWire.Kind.PEEK, List.of(), ""),
                     part,
-                    new Discarded(),
+                    unread(bytes),
                     scope);
               } catch (IOException e) {
                 throw new IllegalStateException("bytes that nobody reads are never refused", e);
               }
             });
-  }
-
-  /** Takes bytes that nobody reads. */
-  private static final class Discarded implements ByteSink {
-    private final ByteBuffer room = ByteBuffer.allocate(PROBE_BYTES);
-
-    @Override
-    public ByteBuffer claim(int maxBytes) {
-      return room.clear().limit(Math.min(maxBytes, PROBE_BYTES));
-    }
-
-    @Override
-    public void commit(int bytes, TierName tier) {}
   }
 
   /**
@@ -354,7 +345,7 @@ public final class PeerClient implements AutoCloseable {
     try {
       PeerConnection connection = connections.take(scope);
       BlockExchange exchange =
-          exchange(peer, connection, new Delivery(range, new Discarded(), counters), scope);
+          exchange(peer, connection, new Delivery(range, unread(0), counters), scope);
       connection.begin(scope);
       try {
         return exchange.isThere(memberId);

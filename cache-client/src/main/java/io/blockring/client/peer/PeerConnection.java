@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,7 +30,8 @@ final class PeerConnection implements Watchdog.Watched {
   private final PeerAddress peer;
   private final PeerSettings settings;
   private final SocketChannel socket;
-  private PeerChannel channel;
+  // The socket itself, or TLS over it.
+  private ByteChannel channel;
   private final Watchdog watchdog;
   private final PeerConnections pool;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BlockWire.MAX_HEAD_BYTES).limit(0);
@@ -55,7 +57,7 @@ final class PeerConnection implements Watchdog.Watched {
     this.peer = peer;
     this.settings = settings;
     this.socket = socket;
-    this.channel = new PeerChannel.PlainChannel(socket);
+    this.channel = socket;
     this.watchdog = watchdog;
     this.scope = scope;
   }
@@ -192,7 +194,9 @@ final class PeerConnection implements Watchdog.Watched {
     long patience = settings.silence().toNanos();
     long waitsSince = arm(patience);
     try {
-      channel.write(out);
+      while (out.hasRemaining()) {
+        channel.write(out);
+      }
     } catch (IOException e) {
       throw fault("writing to", patience, waitsSince, e);
     }
@@ -287,7 +291,10 @@ final class PeerConnection implements Watchdog.Watched {
     long waitsSince = arm(patience);
     long received;
     try {
-      received = overflow == null ? channel.read(target) : channel.read(target, overflow);
+      received =
+          overflow != null && channel == socket
+              ? socket.read(new ByteBuffer[] {target, overflow})
+              : channel.read(target);
     } catch (IOException e) {
       throw fault("reading from", patience, waitsSince, e);
     }

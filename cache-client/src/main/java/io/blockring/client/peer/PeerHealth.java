@@ -32,7 +32,7 @@ public final class PeerHealth {
    * @param isSlow answers, and that alone does not end it
    * @param quickTries of a slow peer, in a row
    */
-  private record Trouble(
+  private record Faults(
       int failures,
       long pausedUntilNanos,
       boolean isTried,
@@ -41,8 +41,8 @@ public final class PeerHealth {
       String because,
       long sinceNanos,
       long lastFaultNanos) {
-    Trouble tried(long untilNanos) {
-      return new Trouble(
+    Faults tried(long untilNanos) {
+      return new Faults(
           failures, untilNanos, true, isSlow, quickTries, because, sinceNanos, lastFaultNanos);
     }
   }
@@ -83,7 +83,7 @@ public final class PeerHealth {
     }
   }
 
-  private final ConcurrentMap<PeerAddress, Trouble> troubled = new ConcurrentHashMap<>();
+  private final ConcurrentMap<PeerAddress, Faults> troubled = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerAddress, Slowness> slownesses = new ConcurrentHashMap<>();
   private final int failuresBeforePause;
   private final long firstPauseNanos;
@@ -116,7 +116,7 @@ public final class PeerHealth {
    * get false for as long as the next pause would be.
    */
   public boolean mayAsk(PeerAddress peer) {
-    Trouble trouble = troubled.get(peer);
+    Faults trouble = troubled.get(peer);
     if (trouble == null || trouble.failures < failuresBeforePause) {
       return true;
     }
@@ -130,13 +130,13 @@ public final class PeerHealth {
   /** Whether others should be asked first, be it that its pause is over. Uses up no try. */
   public boolean isLeftAlone(PeerAddress peer) {
     // Almost always nothing is known of it; do not take the map's lock for that.
-    Trouble trouble = troubled.isEmpty() ? null : troubled.get(peer);
+    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
     return trouble != null && trouble.failures >= failuresBeforePause;
   }
 
   /** Whether it is only slow: asked last, and never refused. */
   boolean isSlow(PeerAddress peer) {
-    Trouble trouble = troubled.isEmpty() ? null : troubled.get(peer);
+    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
     return trouble != null && trouble.isSlow;
   }
 
@@ -158,20 +158,20 @@ public final class PeerHealth {
 
   /** Whether a router should rather ask another peer. Does not use up the one try. */
   public boolean isPaused(PeerAddress peer) {
-    Trouble trouble = troubled.get(peer);
+    Faults trouble = troubled.get(peer);
     return trouble != null && isPaused(trouble, nanoTime.getAsLong());
   }
 
   /** Failures of this peer since its last success. */
   public int failures(PeerAddress peer) {
-    Trouble trouble = troubled.get(peer);
+    Faults trouble = troubled.get(peer);
     return trouble == null ? 0 : trouble.failures;
   }
 
   /** The peer answered, with bytes or with a refusal. */
   public void answered(PeerAddress peer) {
     // Almost always nothing is known of it; do not take the map's lock for that.
-    Trouble trouble = troubled.isEmpty() ? null : troubled.get(peer);
+    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
     if (trouble != null && !(trouble.isSlow && isStillSlow(peer))) {
       troubled.remove(peer, trouble);
     }
@@ -184,13 +184,13 @@ public final class PeerHealth {
 
   /** It gave bytes that it had without keeping anybody waiting. */
   void wasQuick(PeerAddress peer) {
-    Trouble trouble = troubled.isEmpty() ? null : troubled.get(peer);
+    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
     if (trouble == null || !trouble.isSlow || !trouble.isTried) {
       return; // Only a try counts: what was asked for before it may come from anywhere.
     }
     long until = nanoTime.getAsLong() + BETWEEN_QUICK_TRIES_NANOS;
-    Trouble better =
-        new Trouble(
+    Faults better =
+        new Faults(
             trouble.failures,
             until,
             false,
@@ -265,16 +265,16 @@ public final class PeerHealth {
           long least = atLeast == 0 ? 0 : PAUSE_AFTER_SILENCE_NANOS;
           long pause = Math.max(least, pauseNanos(failures));
           long since = before == null ? now : before.sinceNanos;
-          return new Trouble(failures, now + pause, false, isSlow, 0, what, since, now);
+          return new Faults(failures, now + pause, false, isSlow, 0, what, since, now);
         });
   }
 
   /** Whether what came to light now was sent before the pause began. */
-  private boolean isSameFault(@Nullable Trouble known, long now) {
+  private boolean isSameFault(@Nullable Faults known, long now) {
     return known != null && !known.isTried && isPaused(known, now);
   }
 
-  private boolean isPaused(Trouble trouble, long now) {
+  private boolean isPaused(Faults trouble, long now) {
     return trouble.failures >= failuresBeforePause && trouble.pausedUntilNanos - now > 0;
   }
 

@@ -96,7 +96,7 @@ final class ReplyHead {
 
   /** Fails unless the reply says that it is about this block and this read. */
   void requireAbout(BlockRange range, String traceId) throws PeerFault {
-    require(BlockWire.BLOCK, BlockWire.blockName(range.key()));
+    require(BlockWire.BLOCK, range.key().toString());
     require(BlockWire.TRACE, traceId);
   }
 

@@ -3,6 +3,7 @@ package io.blockring.client.peer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
 import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
@@ -13,7 +14,7 @@ import javax.net.ssl.SSLException;
  * TLS over a blocking socket. An end without a farewell is an end: replies say their length, so a
  * short one is noticed above.
  */
-final class TlsChannel implements PeerChannel {
+final class TlsChannel implements ByteChannel {
   private final SocketChannel channel;
   private final SSLEngine engine;
   private final ByteBuffer encryptedIn;
@@ -52,7 +53,7 @@ final class TlsChannel implements PeerChannel {
   }
 
   @Override
-  public long read(ByteBuffer target) throws IOException {
+  public int read(ByteBuffer target) throws IOException {
     while (true) {
       if (decrypted.hasRemaining()) {
         return take(target);
@@ -69,11 +70,6 @@ final class TlsChannel implements PeerChannel {
         return target.position() - before;
       }
     }
-  }
-
-  @Override
-  public long read(ByteBuffer target, ByteBuffer overflow) throws IOException {
-    return read(target);
   }
 
   private int take(ByteBuffer target) {
@@ -129,10 +125,10 @@ final class TlsChannel implements PeerChannel {
   }
 
   @Override
-  public void write(ByteBuffer source) throws IOException {
-    while (source.hasRemaining()) {
-      wrap(source);
-    }
+  public int write(ByteBuffer source) throws IOException {
+    int before = source.position();
+    wrap(source);
+    return source.position() - before;
   }
 
   private void wrap(ByteBuffer source) throws IOException {

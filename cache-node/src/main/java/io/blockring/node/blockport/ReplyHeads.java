@@ -105,7 +105,7 @@ final class ReplyHeads {
       field(head, "allow").append("GET, HEAD");
     }
     if (range != null) {
-      field(head, BlockWire.BLOCK).append(BlockWire.blockName(range.key()));
+      field(head, BlockWire.BLOCK).append(range.key());
     }
     end(out, head, trace, ring, isLast);
     if (!isHead) {

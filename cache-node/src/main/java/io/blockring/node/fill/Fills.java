@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +74,7 @@ public final class Fills {
           .<BlockKey, TierName>build()
           .asMap();
 
-  private final List<Filled> listeners;
+  private final List<Consumer<BlockRange>> listeners;
 
   /** Fills that wait for no other member: anyone may join them. They alone ask the bucket. */
   private final ConcurrentMap<BlockKey, Fill> running = new ConcurrentHashMap<>();
@@ -85,19 +86,8 @@ public final class Fills {
    */
   private final ConcurrentMap<BlockKey, Fill> relayed = new ConcurrentHashMap<>();
 
-  /** Is told of every block that came in whole, before it is stored. Must return soon. */
-  @FunctionalInterface
-  public interface Filled {
-    /**
-     * A block is in.
-     *
-     * @param tier the deepest that any of its bytes came from
-     */
-    void block(BlockRange block, TierName tier);
-  }
-
   /**
-   * @param listeners are told of every block that came in whole, in this order
+   * @param listeners called for every block that came in whole, before it is stored; must not block
    */
   public Fills(
       ByteBudget budget,
@@ -105,7 +95,7 @@ public final class Fills {
       FillTiers tiers,
       Limits limits,
       FillCounters counters,
-      List<Filled> listeners) {
+      List<Consumer<BlockRange>> listeners) {
     this.budget = budget;
     this.store = store;
     this.tiers = tiers;
@@ -385,7 +375,7 @@ public final class Fills {
   private void notifyListeners(Fill fill, Answer answer) {
     if (answer instanceof Answer.Complete && !fill.isDuplicate()) {
       countDetour(fill);
-      listeners.forEach(listener -> listener.block(fill.block(), fill.ownTier()));
+      listeners.forEach(listener -> listener.accept(fill.block()));
     }
   }
 

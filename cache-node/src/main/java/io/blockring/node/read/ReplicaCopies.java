@@ -7,7 +7,6 @@ import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
-import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
@@ -71,7 +70,7 @@ public final class ReplicaCopies implements AutoCloseable {
   }
 
   /** A block came in here. */
-  public void filled(BlockRange block, TierName tier) {
+  public void filled(BlockRange block) {
     List<Routes.Member> owners = owners(block);
     if (owners.size() < 2 || !owners.getFirst().isSelf()) {
       return;

@@ -31,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -141,8 +142,8 @@ class FillsTest {
           silence.countDown();
           return new Answer.Failed("no keep-alive");
         };
-    AtomicInteger told = new AtomicInteger();
-    Fills asking = fillsThatAsk(silent, List.of((block, tier) -> told.incrementAndGet()));
+    AtomicInteger notified = new AtomicInteger();
+    Fills asking = fillsThatAsk(silent, List.of(_ -> notified.incrementAndGet()));
     BlockRange block = BlockRange.whole(version, 0);
     try (Filling ofReader = asking.fill(block, scope, Kind.READ)) {
       silence.await();
@@ -155,7 +156,7 @@ class FillsTest {
     }
     await(() -> asking.inFlight() == 0);
     assertThat(origin.gets).hasValue(1);
-    assertThat(told).hasValue(1);
+    assertThat(notified).hasValue(1);
     assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
     assertThat(store.contains(version.block(0))).isTrue();
     assertThat(store.openReservations).hasValue(0);
@@ -213,7 +214,7 @@ class FillsTest {
     return fillsThatAsk(member, List.of());
   }
 
-  private Fills fillsThatAsk(BlockSource member, List<Fills.Filled> listeners) {
+  private Fills fillsThatAsk(BlockSource member, List<Consumer<BlockRange>> listeners) {
     return new Fills(
         budget,
         store,

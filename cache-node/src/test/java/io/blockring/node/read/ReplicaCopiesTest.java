@@ -10,7 +10,6 @@ import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.Routes;
-import io.blockring.client.read.TierName;
 import io.blockring.node.fill.FakeOrigin;
 import io.blockring.node.membership.Eventually;
 import io.blockring.node.resolve.Resolver;
@@ -69,7 +68,7 @@ class ReplicaCopiesTest {
 
   private static void fill(ReplicaCopies copies) {
     for (int block = 0; block < BLOCKS; block++) {
-      copies.filled(BlockRange.whole(VERSION, block), TierName.ORIGIN);
+      copies.filled(BlockRange.whole(VERSION, block));
     }
   }
 
@@ -80,7 +79,7 @@ class ReplicaCopiesTest {
   private ReplicaCopies copies() {
     return new ReplicaCopies(
         mounts,
-        new Line(),
+        new TwoOwners(),
         (node, version, blocks, scope, onBlock) -> {
           begun.incrementAndGet();
           if (node.port() == HUNG.controlPort()) {
@@ -101,7 +100,7 @@ class ReplicaCopiesTest {
   }
 
   /** This node is the first of two that keep every block. */
-  private final class Line implements Routes {
+  private final class TwoOwners implements Routes {
     @Override
     public List<Member> candidates(long placementHash) {
       return List.of(SELF, second);
