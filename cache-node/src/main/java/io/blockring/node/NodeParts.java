@@ -294,12 +294,7 @@ final class NodeParts implements AutoCloseable {
     OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
     BlockCalls held = new BlockCalls(keys, base.store, filling.fills, memory, takeover, background);
     LocalCopies copies =
-        closing(
-            new LocalCopies(
-                base.store,
-                filling.buffers,
-                (range, sink, scope) ->
-                    memory.read(filling.tiers::peekAtOwners, range, sink, scope)));
+        closing(new LocalCopies(base.store, filling.buffers, memory, filling.tiers::peekAtOwners));
     PeerMeters.bindCopies(metrics, copies);
     NodeReads reads =
         new NodeReads(mounts, base.store, memory, filling.tiers, filling.fills, copies);

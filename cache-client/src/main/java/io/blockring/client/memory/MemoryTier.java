@@ -76,6 +76,13 @@ public final class MemoryTier {
     segments.asMap().keySet().removeIf(key -> key.block().version().equals(version));
   }
 
+  /** Forgets one block. */
+  public void forget(BlockRange block) {
+    for (int segment = 0; segment < Math.ceilDiv(block.blockLength(), segmentBytes); segment++) {
+      segments.invalidate(new SegmentKey(block.key(), segment));
+    }
+  }
+
   /** Bytes kept now, about. */
   public long bytes() {
     return segments.estimatedSize() * segmentBytes;

@@ -47,7 +47,7 @@ public record Trouble(
     };
   }
 
-  /** What this means to the reader who asked. */
+  /** The answer that the reader gets. */
   Answer toAnswer(PeerAddress peer) {
     String reason = peer + ": " + message;
     return switch (refusal) {

@@ -2,6 +2,7 @@ package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.memory.ByteBudget;
+import io.blockring.client.memory.MemoryTier;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.MountId;
@@ -43,7 +44,8 @@ public final class LocalCopies implements AutoCloseable {
 
   private final BlockStore store;
   private final ByteBudget budget;
-  private final BlockSource source;
+  private final MemoryTier memory;
+  private final BlockSource owners;
   private final LongAdder skipped = new LongAdder();
   private final Set<BlockKey> pending = ConcurrentHashMap.newKeySet();
   private final ThreadPoolExecutor threads =
@@ -63,12 +65,13 @@ public final class LocalCopies implements AutoCloseable {
           .asMap();
 
   /**
-   * @param source memory, then the block's owners; it must never cause a request to a bucket
+   * @param owners asked for what memory lacks; it must never cause a request to a bucket
    */
-  public LocalCopies(BlockStore store, ByteBudget budget, BlockSource source) {
+  public LocalCopies(BlockStore store, ByteBudget budget, MemoryTier memory, BlockSource owners) {
+    this.memory = memory;
     this.store = store;
     this.budget = budget;
-    this.source = source;
+    this.owners = owners;
   }
 
   private static int heapBytes(BlockKey key, RoaringBitmap ranges) {
@@ -111,6 +114,8 @@ public final class LocalCopies implements AutoCloseable {
         }
         Thread.sleep(pause);
       }
+      // A full memory tier would turn away the parts of the next blocks.
+      memory.forget(block);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The node stops.
     } finally {
@@ -132,7 +137,7 @@ public final class LocalCopies implements AutoCloseable {
       ReadScope scope =
           new ReadScope(
               ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + DEADLINE_NANOS);
-      Answer answer = source.read(block, new ByteSink.IntoBuffer(bytes), scope);
+      Answer answer = memory.read(owners, block, new ByteSink.IntoBuffer(bytes), scope);
       // The buffer belongs to the store until the write has ended.
       return answer instanceof Answer.Complete && room.commit(bytes.flip()).join();
     } catch (IOException e) {

@@ -26,11 +26,11 @@ public final class NodeReads implements BlockSource {
   private final MountTable mounts;
   private final BlockStore store;
   private final BlockTiers tiers;
-  private final MemoryTier memory;
   private final Fills fills;
   private final LocalCopies copies;
   private final ReadLog log = new ReadLog();
-  private final Tier ssd;
+  private final List<Tier> copying;
+  private final Tier remembered;
   private final List<Tier> path;
 
   /** A fill that asks the members ahead of this node first. */
@@ -46,15 +46,18 @@ public final class NodeReads implements BlockSource {
       BlockTiers tiers,
       Fills fills,
       LocalCopies copies) {
-    this.memory = memory;
     this.fills = fills;
     this.copies = copies;
     this.mounts = mounts;
     this.store = store;
     this.tiers = tiers;
     StoreSource ownDisks = new StoreSource(store, fills::tierOfResident);
-    this.ssd = new Tier("own SSD", ownDisks);
-    this.path = List.of(ssd, new Tier("memory", this::readBeyondSsd));
+    Tier ssd = new Tier("own SSD", ownDisks);
+    this.remembered =
+        new Tier("memory", (range, sink, scope) -> memory.read(this::fetch, range, sink, scope));
+    this.path = List.of(ssd, new Tier("cluster", this::readBeyondSsd));
+    // A reader that lags behind the copy gets the rest from the SSD.
+    this.copying = List.of(new Tier("local copy", fills::copy), ssd, remembered);
     this.fillAsOwner = new Tier("own fill", fills.asSource(ownDisks, Kind.READ));
     this.fillAlone = new Tier("own fill", fills.asSource(ownDisks, Kind.FILL));
   }
@@ -63,28 +66,32 @@ public final class NodeReads implements BlockSource {
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     Version version = range.version();
     List<Tier> tiers = mounts.isBypassed(version) ? mounts.of(version).buckets() : path;
-    long begun = System.nanoTime();
-    Answer answer = ReadPath.read(tiers, range, sink, scope);
-    log.ended(scope, begun, range, answer instanceof Answer.Complete ? null : answer);
-    return answer;
+    return ReadPath.read(tiers, range, sink, scope);
   }
 
   private Answer readBeyondSsd(BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
-    Answer answer = memory.read(this::fetch, range, sink, scope);
-    if (answer instanceof Answer.Complete
-        && isCopied(scope)
-        && !fills.isRunning(range.key())
-        && !store.contains(range.key())
-        && !tiers.isOwner(range)) {
+    long begun = System.nanoTime();
+    boolean isCopied = shouldCopy(range, scope);
+    boolean isWhole = range.length() == range.blockLength();
+    Answer answer =
+        isCopied && isWhole
+            ? ReadPath.read(copying, range, sink, scope)
+            : remembered.source().read(range, sink, scope);
+    boolean isComplete = answer instanceof Answer.Complete;
+    if (isComplete && isCopied && !fills.isRunning(range.key()) && !store.contains(range.key())) {
       copies.onRead(range);
     }
+    log.ended(scope, begun, range, isComplete ? null : answer);
     return answer;
   }
 
   /** Background work, such as a mirror's, leaves no copies. */
-  private boolean isCopied(ReadScope scope) {
-    return scope.trafficClass().isForReader() && store.keepsCopies();
+  private boolean shouldCopy(BlockRange range, ReadScope scope) {
+    return scope.trafficClass().isForReader()
+        && store.keepsCopies()
+        && !store.contains(range.key())
+        && !tiers.isOwner(range);
   }
 
   /** What memory lacks. A block that this node should keep, and can, arrives on its disks. */
@@ -92,12 +99,7 @@ public final class NodeReads implements BlockSource {
     if (store.isWritable() && tiers.isOwner(range)) {
       return ReadPath.read(List.of(fillAsOwner), range, sink, scope);
     }
-    List<Tier> path = new ArrayList<>();
-    if (range.length() == range.blockLength() && isCopied(scope) && !store.contains(range.key())) {
-      path.add(new Tier("local copy", fills::copy));
-      path.add(ssd); // A reader that lags behind the copy gets the rest from here.
-    }
-    path.addAll(tiers.fillers(range));
+    List<Tier> path = new ArrayList<>(tiers.fillers(range));
     path.add(fillAlone);
     return ReadPath.read(path, range, sink, scope);
   }

@@ -131,7 +131,10 @@ class MetricsTest {
         }
         try (LocalCopies copies =
             new LocalCopies(
-                new FakeStore(), new ByteBudget(4, 1), (_, _, _) -> new Answer.Absent(""))) {
+                new FakeStore(),
+                new ByteBudget(4, 1),
+                new MemoryTier(0, 4096),
+                (_, _, _) -> new Answer.Absent(""))) {
           PeerMeters.bindCopies(metrics, copies);
         }
 

@@ -69,6 +69,7 @@ class LocalCopiesTest {
   private BlockStore store;
   private BlockTiers tiers;
   private Fills fills;
+  private MemoryTier memory;
   private LocalCopies copies;
   private NodeReads reads;
   private BlockRange block;
@@ -104,12 +105,8 @@ class LocalCopiesTest {
   }
 
   private void useMemory(int bytes) {
-    MemoryTier memory = new MemoryTier(bytes, 16_384);
-    copies =
-        new LocalCopies(
-            store,
-            budget,
-            (range, sink, scope) -> memory.read(tiers::peekAtOwners, range, sink, scope));
+    memory = new MemoryTier(bytes, 16_384);
+    copies = new LocalCopies(store, budget, memory, tiers::peekAtOwners);
     parts.push(copies);
     reads = new NodeReads(mounts, store, memory, tiers, fills, copies);
   }
@@ -123,6 +120,7 @@ class LocalCopiesTest {
 
   @Test
   void a_block_read_whole_crosses_the_network_once() throws Exception {
+    useMemory(4 * BLOCK);
     assertThat(read(block)).isEqualTo(TierName.PEER);
     expectCopy();
     assertThat(peers.counters().bytes.sum()).isEqualTo(BLOCK);
@@ -212,6 +210,7 @@ class LocalCopiesTest {
     awaitIdle();
     assertThat(store.isCopy(block.key())).isTrue();
     assertThat(read(block)).isEqualTo(TierName.SSD);
+    assertThat(memory.bytes()).isZero();
     assertThat(bucket.gets).hasValue(1);
   }
 
