@@ -150,7 +150,7 @@ public final class ImportBenchmark {
     return counts.getListed() / seconds;
   }
 
-  /** Compares one node before and after an import, each time just after the same listings. */
+  /** Compares one node without and with an index, each time after a start and the same listings. */
   private static void nodeMemory(Path folder, String port, ImageNames names) throws Exception {
     MountPlan mount =
         MountPlan.bucket("s3://bench", URI.create("http://127.0.0.1:" + port))
@@ -160,7 +160,7 @@ public final class ImportBenchmark {
         HttpClient http = HttpClient.newHttpClient()) {
       cluster.awaitReady(Duration.ofMinutes(2));
       LocalNode node = cluster.node(1);
-      long before = rssAfterListings(http, node, names);
+      long before = rssAfterListings(http, node, names, "bucket");
       var imports = HttpRequest.newBuilder(node.adminEndpoint().resolve("/api/v1/imports"));
       var start = imports.copy().header("content-type", "application/json");
       String state = send(http, start.POST(BodyPublishers.ofString("{\"path\": \"/bench\"}")));
@@ -169,7 +169,14 @@ public final class ImportBenchmark {
         state = send(http, imports);
       }
       require(state.contains("\"done\""), "the import is done: " + state);
-      double mebibytes = (rssAfterListings(http, node, names) - before) / (double) (1 << 20);
+      System.out.println(
+          "MiB of RSS gained by the import itself: " + ((node.rssBytes() - before) >> 20));
+      node.terminate(Duration.ofMinutes(1));
+      node.start();
+      node.awaitReady(Duration.ofMinutes(2));
+      rssAfterListings(http, node, names, "bucket");
+      double mebibytes =
+          (rssAfterListings(http, node, names, "index") - before) / (double) (1 << 20);
       Goal.atMost(
           "MiB of RSS that a node gains with an index of " + names.count() + " names",
           mebibytes,
@@ -177,12 +184,17 @@ public final class ImportBenchmark {
     }
   }
 
-  private static long rssAfterListings(HttpClient http, LocalNode node, ImageNames names)
-      throws Exception {
+  private static long rssAfterListings(
+      HttpClient http, LocalNode node, ImageNames names, String from) throws Exception {
     for (int i = 0; i < 50; i++) {
       String directory = ImageNames.directory(i * (names.count() / ImageNames.PER_DIRECTORY) / 50);
-      URI page = node.adminEndpoint().resolve("/api/v1/list?from=index&path=/bench/" + directory);
-      require(send(http, HttpRequest.newBuilder(page)).contains(".jpg"), "the directory has names");
+      URI page =
+          node.adminEndpoint().resolve("/api/v1/list?from=" + from + "&path=/bench/" + directory);
+      String listed = send(http, HttpRequest.newBuilder(page));
+      boolean isOfBucket = listed.contains("\"asOfEpochMillis\":0");
+      require(
+          listed.contains(".jpg") && isOfBucket == from.equals("bucket"),
+          "names come from the " + from);
     }
     return node.rssBytes();
   }
