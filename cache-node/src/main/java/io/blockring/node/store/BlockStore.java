@@ -99,9 +99,8 @@ public interface BlockStore extends AutoCloseable {
   @Override
   void close();
 
-  /** Why a block was forgotten; a label in metrics. */
+  /** Why a block was forgotten. */
   enum DropReason {
-    EVICTED,
     CORRUPT,
     /** An operator or a warm set asked for it, or the resolver refuted its version. */
     ASKED

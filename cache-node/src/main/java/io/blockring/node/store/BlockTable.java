@@ -438,12 +438,11 @@ final class BlockTable {
     if (place.isSmall()) {
       removeSmall(fingerprint, slot);
       changes.accept(IndexRecord.forgotten(fingerprint, place));
-      settle(slot);
     } else {
       empty(slot);
       slots.setState(slot, State.DYING);
-      settle(slot);
     }
+    settle(slot);
     return true;
   }
 
@@ -546,11 +545,6 @@ final class BlockTable {
     return blocks;
   }
 
-  /** Bytes of memory taken by all of this. */
-  synchronized long memoryBytes() {
-    return slots.memoryBytes() + small.memoryBytes() + map.memoryBytes() + eviction.memoryBytes();
-  }
-
   private long fingerprintOf(int reference) {
     return reference < 0 ? small.fingerprint(entry(reference)) : slots.word(reference - 1);
   }
@@ -636,18 +630,14 @@ final class BlockTable {
       }
       if (!evict(eviction.victim(share, isCopy, room, this::mayGo))) {
         if (isFull && share != Tenants.PINNED) {
-          sealLastRegions(share);
+          // The open regions may be all that this share could evict.
+          seal(regionIndex(share, false));
+          seal(regionIndex(share, true));
         }
         return false;
       }
     }
     return false;
-  }
-
-  /** On a nearly full file system the open regions may be all that a share could evict. */
-  private void sealLastRegions(int share) {
-    seal(regionIndex(share, false));
-    seal(regionIndex(share, true));
   }
 
   private void seal(int index) {

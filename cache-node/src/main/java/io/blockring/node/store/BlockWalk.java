@@ -34,7 +34,7 @@ public final class BlockWalk {
 
   /** Whether no disk and no header was passed over so far because it could not be read. */
   public boolean hasReadAll() {
-    return hasAllDisks && disks.stream().allMatch(DiskWalk::hasReadAll);
+    return hasAllDisks && disks.stream().noneMatch(disk -> disk.hasFailed);
   }
 
   /** The next block; null after the last. */
@@ -89,10 +89,6 @@ public final class BlockWalk {
         read(order[next++]);
       }
       return ready.poll();
-    }
-
-    boolean hasReadAll() {
-      return !hasFailed;
     }
 
     private void read(int slot) {

@@ -232,7 +232,7 @@ final class Disk implements AutoCloseable {
           writer.writtenBytes,
           writer.packedBytes,
           writer.packedFromBytes,
-          scrub.scrubbedBytes(),
+          scrub.scrubbedBytes,
           table.leases(),
           table.usedBytes() + table.leftBytes(),
           table.usedBytes(),

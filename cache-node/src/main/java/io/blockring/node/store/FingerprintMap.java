@@ -82,8 +82,9 @@ final class FingerprintMap {
   /** Adds a reference, not 0, under a fingerprint that is not there yet. */
   void put(long fingerprint, int reference) {
     int shard = shard(fingerprint);
-    if (++sizes[shard] > shards[shard].length * 7L / 10) {
-      grow(shard);
+    int places = shards[shard].length;
+    if (++sizes[shard] > places * 7L / 10) {
+      resize(shard, places + Math.max(FIRST_PLACES, places / 8));
     }
     place(shards[shard], fingerprint, reference);
   }
@@ -106,20 +107,6 @@ final class FingerprintMap {
       }
     }
     places[hole] = 0;
-  }
-
-  /** Bytes of memory taken, object headers included. */
-  long memoryBytes() {
-    long bytes = 0;
-    for (int[] shard : shards) {
-      bytes += 16 + 4L * shard.length + Integer.BYTES + 8;
-    }
-    return bytes;
-  }
-
-  private void grow(int shard) {
-    int places = shards[shard].length;
-    resize(shard, places + Math.max(FIRST_PLACES, places / 8));
   }
 
   private void resize(int shard, int places) {

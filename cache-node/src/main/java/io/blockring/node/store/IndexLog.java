@@ -138,7 +138,6 @@ final class IndexLog {
       isIncomplete = true;
       fresh.close();
       Files.deleteIfExists(path); // On a full disk it would hold the last free bytes.
-
       throw e;
     } finally {
       synchronized (table) {
@@ -179,9 +178,7 @@ final class IndexLog {
     long end = 0;
     int slot = 0;
     while (slot != SlotTable.NONE) {
-      synchronized (table) {
-        slot = snapshot.copy(slot, COPIED_AT_ONCE, copied::add);
-      }
+      slot = snapshot.copy(slot, COPIED_AT_ONCE, copied::add);
       end = append(target, end, take(copied));
     }
     return end;

@@ -25,8 +25,8 @@ final class Scrub {
   private final Disk disk;
   final PacedThread thread;
 
-  /** Written in {@link #step} only. */
-  private volatile long scrubbedBytes;
+  /** Bytes proved since the start. Written in {@link #step} only. */
+  volatile long scrubbedBytes;
 
   private int nextSlot;
 
@@ -42,11 +42,6 @@ final class Scrub {
     Duration perSlot = disk.settings.scrubPeriod().dividedBy(disk.capacity.slots());
     Duration pause = perSlot.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perSlot;
     this.thread = new PacedThread(name, pause, this::stepIfIdle);
-  }
-
-  /** Bytes of blocks proved since the start. */
-  long scrubbedBytes() {
-    return scrubbedBytes;
   }
 
   private void stepIfIdle() {

@@ -63,23 +63,16 @@ final class SlotFiles {
   }
 
   /** The file of a slot, made if need be. */
-  private DiskFile openForWriting(int slot) throws IOException {
-    int segment = segment(slot);
-    DiskFile file = files.get(segment);
-    if (file != null) {
-      return file;
-    }
-    synchronized (this) {
-      file = files.get(segment);
-      if (file == null) {
-        file = DiskFile.open(directory.path().resolve(name(segment)));
-        if (file.size() == 0) {
-          directory.sync();
-        }
-        files.set(segment, file);
+  private synchronized DiskFile openForWriting(int slot) throws IOException {
+    DiskFile file = files.get(segment(slot));
+    if (file == null) {
+      file = DiskFile.open(directory.path().resolve(name(segment(slot))));
+      if (file.size() == 0) {
+        directory.sync();
       }
-      return file;
+      files.set(segment(slot), file);
     }
+    return file;
   }
 
   static int segment(int slot) {

@@ -270,9 +270,4 @@ final class SlotTable {
       }
     }
   }
-
-  /** Bytes of memory taken, object headers included. */
-  long memoryBytes() {
-    return 3 * 16 + 14L * infos.length;
-  }
 }

@@ -122,11 +122,6 @@ final class SmallBlocks {
     setLink(entry, link(entry) & ~NEXT_MASK | next & NEXT_MASK);
   }
 
-  /** Bytes of memory taken, object headers included. */
-  long memoryBytes() {
-    return fingerprints.size() * (20L * CHUNK + 3 * 16 + 3 * 8);
-  }
-
   private int link(int entry) {
     return nexts.get(entry >> CHUNK_BITS)[entry & (CHUNK - 1)];
   }

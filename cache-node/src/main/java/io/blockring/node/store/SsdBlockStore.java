@@ -239,16 +239,7 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public StoreStatistics statistics() {
-    StoreStatistics sum = StoreStatistics.empty(List.of());
-    for (DiskBay bay : bays) {
-      sum = sum.plus(bay.statistics());
-    }
-    return sum;
-  }
-
-  /** Bytes of memory that knowing what is where takes. */
-  public long memoryBytes() {
-    return disks.stream().mapToLong(disk -> disk.table.memoryBytes()).sum();
+    return bays.stream().map(DiskBay::statistics).reduce(StoreStatistics::plus).orElseThrow();
   }
 
   /** Makes everything written so far durable now, not within the next interval. */

@@ -124,13 +124,8 @@ final class Tenants {
 
   /** Whose a block is that the index has with this tag. */
   int shareOf(int tag) {
-    List<Integer> tags = rules.tags();
-    for (int share = PINNED; share < tags.size(); share++) {
-      if (tags.get(share) == tag) {
-        return share;
-      }
-    }
-    return OTHERS;
+    int share = rules.tags().indexOf(tag);
+    return share < 0 ? OTHERS : share;
   }
 
   static boolean isPinned(int tag) {

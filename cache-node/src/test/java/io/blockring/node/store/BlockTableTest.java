@@ -202,7 +202,7 @@ class BlockTableTest {
     for (int i = 0; i < blocks; i++) {
       isHit(table, i, length);
     }
-    double each = (double) table.memoryBytes() / blocks;
+    double each = (double) Footprint.of(table) / blocks;
     System.out.printf("%.1f bytes of memory per block of %d bytes%n", each, length);
     assertThat(table.blocks()).isEqualTo(blocks);
     assertThat(each).isLessThan(32);

@@ -50,7 +50,7 @@ class FingerprintMapTest {
     for (int reference = 1; reference < fingerprints.length; reference++) {
       assertFinds(map, fingerprints[reference], reference);
     }
-    assertThat(map.memoryBytes()).isLessThan(fingerprints.length * 8L + 256 * 4 * 16 * 4);
+    assertThat(Footprint.of(map)).isLessThan(fingerprints.length * 8L + 256 * 4 * 16 * 4);
   }
 
   /** Asked a million times: an assertion object for each would take most of the test's time. */

@@ -41,7 +41,7 @@ class RestartTest {
       Duration cpu = Duration.ofNanos(thread.getCurrentThreadCpuTime() - cpuStart);
       System.out.printf(
           "%d blocks ready after %d ms (%d ms of CPU); %.1f bytes of memory per block%n",
-          BLOCKS, wall.toMillis(), cpu.toMillis(), (double) store.memoryBytes() / BLOCKS);
+          BLOCKS, wall.toMillis(), cpu.toMillis(), (double) Footprint.of(store) / BLOCKS);
       assertThat(store.statistics().blocks()).isEqualTo(BLOCKS);
       // CPU, because the clock of a busy build machine says little: opening is one thread's work.
       assertThat(cpu).isLessThan(Duration.ofSeconds(BLOCKS <= 1_000_000 ? 5 : 10));

@@ -44,7 +44,7 @@ class SlotReuseTest {
         position = lease.position();
         queued = connection.sendUntilStalled(lease.channel(), position, BLOCK_BYTES);
       }
-      store.drop(old, DropReason.EVICTED);
+      store.drop(old, DropReason.ASKED);
       assertThat(TestBlocks.put(store, fresh, BLOCK_BYTES)).isTrue();
       try (BlockLease lease = TestBlocks.lease(store, fresh)) {
         assertThat(lease.position()).as("the same slot was taken").isEqualTo(position);

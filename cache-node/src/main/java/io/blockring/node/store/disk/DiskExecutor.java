@@ -117,14 +117,9 @@ public final class DiskExecutor {
     readers.shutdown();
     writers.shutdown();
     long deadline = System.nanoTime() + timeout.toNanos();
-    boolean isWritten = isDone(writers, deadline);
-    return isDone(readers, deadline) && isWritten;
-  }
-
-  private static boolean isDone(ThreadPoolExecutor pool, long deadline) {
     try {
-      long rest = Math.max(0, deadline - System.nanoTime());
-      return pool.awaitTermination(rest, TimeUnit.NANOSECONDS);
+      return writers.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)
+          && readers.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

@@ -49,11 +49,17 @@ public final class DiskFile implements AutoCloseable {
   private FileChannel channel;
   private boolean isClosed;
 
-  private DiskFile(Path path, int fd, FileChannel channel, @Nullable Arena arena) {
+  /** Takes the result of {@code open}. */
+  private DiskFile(Path path, int fd, boolean isDirect) throws IOException {
     this.path = path;
-    this.fd = fd;
-    this.channel = channel;
-    this.arena = arena;
+    this.fd = (int) check(fd, "open", path);
+    try {
+      this.channel = FileChannel.open(path, StandardOpenOption.READ);
+    } catch (IOException e) {
+      Kernel.close(fd);
+      throw e;
+    }
+    this.arena = isDirect ? Arena.ofConfined() : null;
     this.aligned =
         arena == null ? null : arena.allocate(DIRECT_BYTES, DIRECT_UNIT_BYTES).asByteBuffer();
   }
@@ -61,13 +67,7 @@ public final class DiskFile implements AutoCloseable {
   /** Opens a file for reading and writing; makes it, readable by its owner only, if need be. */
   public static DiskFile open(Path path) throws IOException {
     int flags = Kernel.O_RDWR | Kernel.O_CREAT | Kernel.O_CLOEXEC;
-    int fd = (int) check(Kernel.open(path.toString(), flags, OWNER_ONLY), "open", path);
-    try {
-      return new DiskFile(path, fd, FileChannel.open(path, StandardOpenOption.READ), null);
-    } catch (IOException e) {
-      Kernel.close(fd);
-      throw e;
-    }
+    return new DiskFile(path, Kernel.open(path.toString(), flags, OWNER_ONLY), false);
   }
 
   /**
@@ -80,14 +80,7 @@ public final class DiskFile implements AutoCloseable {
     if (fd == -KernelException.EINVAL) {
       fd = Kernel.open(path.toString(), Kernel.O_RDONLY | Kernel.O_CLOEXEC, 0);
     }
-    check(fd, "open", path);
-    try {
-      FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
-      return new DiskFile(path, fd, channel, Arena.ofConfined());
-    } catch (IOException e) {
-      Kernel.close(fd);
-      throw e;
-    }
+    return new DiskFile(path, fd, true);
   }
 
   public Path path() {
@@ -180,7 +173,7 @@ public final class DiskFile implements AutoCloseable {
     long start = position / Kernel.PAGE_BYTES * Kernel.PAGE_BYTES;
     long bytes = position + length - start;
     long address = Kernel.map(fd, start, bytes);
-    if (address == -1) {
+    if (address < 0) {
       return false;
     }
     try {

@@ -93,11 +93,12 @@ final class Kernel {
       bind(
           "mmap",
           FunctionDescriptor.of(
-              JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG));
+              JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG),
+          ERRNO);
   private static final MethodHandle MUNMAP =
       bind("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
   private static final MethodHandle MADVISE =
-      bind("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+      bind("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT), ERRNO);
   private static final MethodHandle CACHESTAT_CALL =
       bind(
           "syscall",
@@ -106,7 +107,9 @@ final class Kernel {
           Linker.Option.firstVariadicArg(1));
 
   /** Bytes of a page of this machine's page cache. */
-  static final int PAGE_BYTES = pageBytes();
+  static final int PAGE_BYTES =
+      (int)
+          result(state -> (int) bind("getpagesize", FunctionDescriptor.of(JAVA_INT)).invokeExact());
 
   private Kernel() {}
 
@@ -179,13 +182,10 @@ final class Kernel {
     }
   }
 
-  /** Maps a range of whole pages for reading; -1 when that fails. Nobody may read through it. */
+  /** Maps a range of whole pages for reading. Nobody may read through it. */
   static long map(int fd, long position, long length) {
-    try {
-      return (long) MMAP.invokeExact(0L, length, PROT_READ, MAP_SHARED, fd, position);
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(
+        state -> (long) MMAP.invokeExact(state, 0L, length, PROT_READ, MAP_SHARED, fd, position));
   }
 
   static void unmap(long address, long length) {
@@ -194,11 +194,7 @@ final class Kernel {
 
   /** Whether the kernel does so. */
   static boolean adviseMapping(long address, long length, int advice) {
-    try {
-      return (int) MADVISE.invokeExact(address, length, advice) == 0;
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
+    return result(state -> (int) MADVISE.invokeExact(state, address, length, advice)) == 0;
   }
 
   /** How many pages of a range are in the page cache. */
@@ -213,14 +209,6 @@ final class Kernel {
       range.set(JAVA_LONG, 8, length);
       long result = (long) CACHESTAT_CALL.invokeExact(state, CACHESTAT, fd, range, counts, 0);
       return result == 0 ? counts.get(JAVA_LONG, 0) : -errno(state);
-    } catch (Throwable e) {
-      throw unexpected(e);
-    }
-  }
-
-  private static int pageBytes() {
-    try {
-      return (int) bind("getpagesize", FunctionDescriptor.of(JAVA_INT)).invokeExact();
     } catch (Throwable e) {
       throw unexpected(e);
     }

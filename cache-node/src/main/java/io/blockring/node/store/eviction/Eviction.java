@@ -279,13 +279,6 @@ public final class Eviction {
     return victim == NONE ? leastUsedOwned(one -> true, mayGo) : victim;
   }
 
-  /** Bytes of memory taken by what grows with the number of entries. */
-  public long memoryBytes() {
-    return links.memoryBytes()
-        + counts.memoryBytes()
-        + (copies.size() + usedNow.size() + usedBefore.size()) / Byte.SIZE;
-  }
-
   /** Copies compete by their last use: by use counts, every new copy would evict the one before. */
   private int victimAmong(
       IntPredicate isAsked, IntPredicate givesOwned, boolean areCopiesFirst, IntPredicate mayGo) {

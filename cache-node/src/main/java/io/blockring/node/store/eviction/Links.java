@@ -43,10 +43,6 @@ final class Links {
     older = Arrays.copyOf(older, entries);
   }
 
-  int count() {
-    return newer.length;
-  }
-
   /** The list's number, or {@link #NONE}. */
   int list(int entry) {
     return ((newer[entry] & LIST_MASK) >>> ENTRY_BITS) - 1;
@@ -83,10 +79,6 @@ final class Links {
 
   void setMark(int entry, int mark) {
     newer[entry] = newer[entry] & (LIST_MASK | ENTRY_MASK) | mark << MARK_SHIFT;
-  }
-
-  long memoryBytes() {
-    return 2 * 16 + 8L * newer.length;
   }
 
   private static int entryIn(int word) {

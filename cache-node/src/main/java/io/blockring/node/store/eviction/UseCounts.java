@@ -67,10 +67,6 @@ final class UseCounts {
     age();
   }
 
-  long memoryBytes() {
-    return 16 + 8L * words.length;
-  }
-
   /** Moves the hand so that it goes round once in {@link #usesPerLap} uses. */
   private void age() {
     uses++;
