@@ -53,7 +53,13 @@ final class BlockLoads {
     disk.watch.loads.add(load);
     load.done
         .orTimeout(MOST_DEADLINES * disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS)
-        .whenComplete((done, failure) -> disk.watch.loads.remove(load));
+        .whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                disk.health.leftWaiting();
+              }
+              disk.watch.loads.remove(load);
+            });
     if (!disk.threads.tryRead(
         () -> load.run(offset, length), () -> load.refuse(disk.health.trouble()))) {
       load.refuse("read queue is full, " + disk.settings.queueBound() + " wait already");

@@ -328,8 +328,7 @@ final class BlockTable {
       if (expiredBlocks - expiredBefore >= EXPIRED_AT_ONCE) {
         return slot;
       }
-      boolean isFull = isFilled(slot) && !isOpen(slot);
-      if (isFull && tenants.isExpired(eviction.share(slot), eviction.mark(slot))) {
+      if (isFilled(slot) && tenants.isExpired(eviction.share(slot), eviction.mark(slot))) {
         expire(slot);
       }
     }
@@ -453,7 +452,9 @@ final class BlockTable {
 
   /** Takes a free slot whose space must go back to the file system, or {@link SlotTable#NONE}. */
   synchronized int takeToHandBack() {
-    return slots.allocatedBytes() > limitBytes ? slots.takeFree() : SlotTable.NONE;
+    // The file system counts free slots as used, so they would keep the limit below the capacity.
+    boolean isNeeded = limitBytes < capacityBytes || slots.allocatedBytes() > limitBytes;
+    return isNeeded ? slots.takeFree() : SlotTable.NONE;
   }
 
   /** The slot's space has been given back, or not. */
@@ -563,6 +564,9 @@ final class BlockTable {
   private void expire(int slot) {
     int before = blocks();
     if (slots.state(slot) == State.REGION) {
+      if (isOpen(slot)) {
+        Arrays.setAll(openRegions, i -> openRegions[i] == slot ? SlotTable.NONE : openRegions[i]);
+      }
       forget(slot);
       changes.accept(IndexRecord.freed(slot));
     } else {
@@ -629,7 +633,7 @@ final class BlockTable {
         return true;
       }
       if (!evict(eviction.victim(share, isCopy, room, this::mayGo))) {
-        if (isFull && share != Tenants.PINNED) {
+        if (share != Tenants.PINNED) {
           // The open regions may be all that this share could evict.
           seal(regionIndex(share, false));
           seal(regionIndex(share, true));

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +51,11 @@ class SlowDiskTest {
   }
 
   private void open() throws Exception {
-    opened = Disk.open(TestBlocks.disk(path, 4), settings(DEADLINE), "disk-test", now::get);
+    open(DEADLINE);
+  }
+
+  private void open(Duration readDeadline) throws Exception {
+    opened = Disk.open(TestBlocks.disk(path, 4), settings(readDeadline), "disk-test", now::get);
     Reservation reservation =
         Objects.requireNonNull(
             disk().reserve(KEY, TestBlocks.MOUNT, 0, TestBlocks.SLOT_BYTES, false));
@@ -286,6 +291,20 @@ class SlowDiskTest {
       now.addAndGet(Duration.ofSeconds(5).toNanos());
       assertThat(lease.isWorthWaitingFor(0, 1)).isTrue();
     }
+  }
+
+  /** A call to a FUSE file system hangs in state S, which the device clock does not count. */
+  @Test
+  void a_hang_that_the_device_clock_misses_spares_later_readers_the_wait() throws Exception {
+    open(Duration.ofMillis(2));
+    holdUp();
+    try (BlockLease lease = lease()) {
+      assertThatThrownBy(lease.load(0, 1)::get).hasCauseInstanceOf(TimeoutException.class);
+    }
+    while (!disk().watch.loads.isEmpty()) {
+      Thread.yield();
+    }
+    assertThat(disk().health.isAnswering()).isFalse();
   }
 
   private void failReads(int times, FailedRead read) {

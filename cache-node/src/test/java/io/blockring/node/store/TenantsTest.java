@@ -240,6 +240,48 @@ class TenantsTest {
   }
 
   @Test
+  void the_last_small_blocks_of_a_mount_expire_too() {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
+    disk.isHit(OWN, false, 1, 10_000);
+    disk.isHit(OWN, true, 2, 10_000);
+    seconds.addAndGet(Duration.ofHours(18).toSeconds());
+    expire(disk);
+    assertThat(disk.table.expiredBlocks).isEqualTo(2);
+    assertThat(disk.table.usedBytes()).isZero();
+  }
+
+  @Test
+  void open_regions_under_a_low_ceiling_do_not_keep_large_blocks_out() {
+    Disk disk = disk(Map.of(OWN, keeping(0, 0.002)));
+    for (int i = 0; i < 6; i++) {
+      disk.isHit(OWN, i % 2 == 0, i, 1_000_000);
+    }
+    disk.hits(OWN, false, FOREIGN, 2);
+    assertThat(disk.hits(OWN, false, FOREIGN + 1, 1)).isOne();
+  }
+
+  @Test
+  void a_purge_of_a_full_disk_leaves_all_of_its_capacity() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    for (int i = 0; i < SLOTS; i++) {
+      long fingerprint = FingerprintMap.mix(i);
+      disk.table.remove(fingerprint, Objects.requireNonNull(disk.table.find(fingerprint)));
+    }
+    // As upkeep does, on a file system that is a tenth larger than the budget.
+    for (long freeBytes = SLOTS / 10 * ROOM; ; freeBytes += ROOM) {
+      disk.table.limitGrowth(freeBytes);
+      int slot = disk.table.takeToHandBack();
+      if (slot == SlotTable.NONE) {
+        break;
+      }
+      disk.table.handedBack(slot, true);
+    }
+    assertThat(disk.table.leftBytes() / ROOM).isEqualTo(SLOTS);
+    assertThat(disk.table.roomFor(Set.of(OWN), false) / ROOM).isEqualTo(SLOTS);
+  }
+
+  @Test
   void expired_block_that_is_being_read_keeps_its_slot_until_then() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     disk.isHit(OWN, 1, SLOT_BYTES);

@@ -104,18 +104,18 @@ public final class Directory implements AutoCloseable {
     }
   }
 
-  /** Without either call a slot could only be reused in place: refuse before a block is taken. */
+  /** Without holes a slot could only be reused in place: refuse before a block is taken. */
   private static void requireReusableRanges(Path path) throws IOException {
     Path probe = path.resolve("probe");
     try (DiskFile file = DiskFile.open(probe)) {
-      file.detach(0, 64 * 1024);
+      file.punch(0, 64 * 1024);
     } catch (KernelException e) {
       if (e.isUnsupported()) {
         throw new IOException(
             path
                 + ": its file system ("
                 + Files.getFileStore(path).type()
-                + ") has neither fallocate ZERO_RANGE nor PUNCH_HOLE; use ext4 or xfs",
+                + ") does not support fallocate PUNCH_HOLE; use ext4 or xfs",
             e);
       }
       // A full disk is no reason not to start: what is there can be served and reused.
