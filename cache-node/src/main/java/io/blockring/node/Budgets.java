@@ -77,7 +77,7 @@ final class Budgets implements AutoCloseable {
     return List.copyOf(byMount.values());
   }
 
-  /** Budgets without room for another block today, each told in one line. */
+  /** Budgets without room for another block today, one line each. */
   List<String> spent() {
     return all().stream()
         .filter(one -> one.budget().isSpentFor(one.blockBytes()))

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -49,6 +50,9 @@ final class Directories {
               .maximumSize(REMEMBERED_DIRECTORIES)
               .<String, Boolean>build()
               .asMap());
+
+  /** While this check of a directory is overdue, other look-ups do not wait for the bucket. */
+  private volatile @Nullable Future<?> overdue;
 
   private final Namespace cluster;
   private final Cache<Inode.Directory, Listing> listed;
@@ -115,17 +119,21 @@ final class Directories {
    */
   private Children.@Nullable Child checkDirectory(
       Namespace.Mount mount, Inode.Directory parent, String name, ReadScope scope) {
+    Future<?> earlier = overdue;
+    if (earlier != null && !earlier.isDone()) {
+      return new Children.Child(name, null);
+    }
     FutureTask<Children.@Nullable Child> answer =
         new FutureTask<>(() -> ask(mount, parent, name, scope));
     Thread.ofVirtual().name("look-up").start(answer);
     try {
       return answer.get(DIRECTORY_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      return new Children.Child(name, null);
+      overdue = answer;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new Children.Child(name, null);
     }
+    return new Children.Child(name, null);
   }
 
   /** A stream of all names. */

@@ -140,12 +140,8 @@ public final class MountTable {
     // Fills that wait for a hanging bucket would hold the buffers that resident blocks need.
     BlockSource guarded =
         (range, sink, scope) -> {
-          try {
-            health.refuseInTotalOutage();
-          } catch (OriginException e) {
-            return OriginSource.answer(e);
-          }
-          return source.read(range, sink, scope);
+          OriginException refusal = health.totalOutage();
+          return refusal != null ? OriginSource.answer(refusal) : source.read(range, sink, scope);
         };
     Tier last = new Tier(tier == TierName.ORIGIN ? "bucket" : "source region", guarded);
     List<Tier> buckets = copies == null ? List.of(last) : List.of(new Tier("bucket", copies), last);

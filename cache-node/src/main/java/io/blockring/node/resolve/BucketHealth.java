@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -214,11 +215,16 @@ public final class BucketHealth {
         if (!isUnknown && (outage != null || isSilentFor(longestSilence))) {
           LastKnown<T> old = isStaleAllowed() ? lastKnown.get() : null;
           if (old != null) {
+            cancel(answer);
             return use(old);
           }
           isUnknown = true;
         }
-        refuseInTotalOutage();
+        OriginException refusal = totalOutage();
+        if (refusal != null) {
+          cancel(answer);
+          throw refusal;
+        }
         answer = answer == null ? request.get() : answer;
         try {
           return answer.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
@@ -226,6 +232,8 @@ public final class BucketHealth {
           if (verdict == null && nanoTime.getAsLong() - startNanos >= SLOW_NANOS) {
             verdict = nextVerdict();
           }
+        } catch (CancellationException e) {
+          answer = null; // Another reader of the same request gave it up.
         } catch (ExecutionException e) {
           if (e.getCause() instanceof OriginException failure) {
             return afterFailure(failure, lastKnown, deadlineNanos);
@@ -239,6 +247,13 @@ public final class BucketHealth {
       throw new OriginException(Kind.UNAVAILABLE, "interrupted while waiting for the bucket");
     }
     throw new OriginException(Kind.UNAVAILABLE, "the bucket did not answer before the deadline");
+  }
+
+  /** A request that hangs would hold its connection, and later readers, beyond the outage. */
+  private static void cancel(@Nullable Future<?> request) {
+    if (request != null) {
+      request.cancel(true);
+    }
   }
 
   private <T> T afterFailure(
@@ -283,12 +298,12 @@ public final class BucketHealth {
     return !lastProbe.isDone() && nanoTime.getAsLong() - probeStartNanos >= nanos;
   }
 
-  /** Throws when a request has no chance. A bucket that throttles still answers some requests. */
-  public void refuseInTotalOutage() throws OriginException {
+  /**
+   * The error for a request that has no chance, else null. A bucket that throttles answers some.
+   */
+  public @Nullable OriginException totalOutage() {
     Outage now = outage;
-    if (now != null && now.isTotal() && now.cause() != Cause.THROTTLING) {
-      throw refusal(now);
-    }
+    return now != null && now.isTotal() && now.cause() != Cause.THROTTLING ? refusal(now) : null;
   }
 
   private static OriginException refusal(Outage now) {

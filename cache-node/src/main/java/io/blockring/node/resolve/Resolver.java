@@ -17,10 +17,10 @@ import io.blockring.node.fill.Fills;
 import io.blockring.node.resolve.BucketHealth.LastKnown;
 import io.blockring.node.resolve.KnownVersions.Known;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -73,7 +73,7 @@ public final class Resolver {
   private final Duration originDeadline;
   private final Predicate<ObjectName> mayBeHeld;
   private final LongSupplier nanoTime;
-  private final ConcurrentMap<ObjectName, CompletableFuture<ObjectMetadata>> asking =
+  private final ConcurrentMap<ObjectName, Future<ObjectMetadata>> asking =
       new ConcurrentHashMap<>();
 
   /**
@@ -164,29 +164,28 @@ public final class Resolver {
       boolean isFresh,
       @Nullable LastAnswer last,
       ReadScope scope) {
-    CompletableFuture<ObjectMetadata> answer = new CompletableFuture<>();
+
     // An earlier request could answer with what was true before this caller asked.
     boolean mayJoin = !isFresh && !mount.freshness().isZero();
-    Future<ObjectMetadata> running = mayJoin ? asking.putIfAbsent(name, answer) : null;
-    if (running != null) {
-      return running;
+    FutureTask<ObjectMetadata> request =
+        new FutureTask<>(
+            () -> {
+              // Another request may have ended since the caller looked.
+              Known known = mayJoin ? fresh(name, mount) : null;
+              return found(
+                  known != null ? known.metadata() : askBucket(name, mount, intent, last, scope));
+            });
+    Future<ObjectMetadata> running =
+        mayJoin ? asking.merge(name, request, (old, _) -> old.isDone() ? request : old) : request;
+    if (running == request) {
+      Runnable run =
+          () -> {
+            request.run();
+            asking.remove(name, request);
+          };
+      Thread.ofVirtual().name("resolve-" + scope.traceId()).start(run);
     }
-    Runnable request =
-        () -> {
-          try {
-            // Another request may have ended since the caller looked.
-            Known known = mayJoin ? fresh(name, mount) : null;
-            ObjectMetadata metadata =
-                known != null ? known.metadata() : askBucket(name, mount, intent, last, scope);
-            asking.remove(name, answer); // First, so that no later open joins a finished request.
-            answer.complete(found(metadata));
-          } catch (Throwable e) {
-            asking.remove(name, answer);
-            answer.completeExceptionally(e);
-          }
-        };
-    Thread.ofVirtual().name("resolve-" + scope.traceId()).start(request);
-    return answer;
+    return running;
   }
 
   /** Returns null when there is no such key. */

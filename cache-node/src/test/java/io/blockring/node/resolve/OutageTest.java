@@ -30,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -98,9 +99,9 @@ class OutageTest {
   @Test
   void a_hanging_bucket_holds_an_open_only_until_the_probe_is_overdue() throws Exception {
     know(1);
-    CountDownLatch hang = new CountDownLatch(1);
-    origin.headGate = hang;
-    probe = deadline -> origin.head("probe", deadline);
+    origin.headGate = new CountDownLatch(1);
+    CompletableFuture<Void> probeEnd = new CompletableFuture<>();
+    probe = _ -> probeEnd.join();
     FutureTask<Long> open = new FutureTask<>(this::open);
     Thread.startVirtualThread(open);
     while (!open.isDone()) {
@@ -109,7 +110,11 @@ class OutageTest {
     }
     assertThat(open.get()).isEqualTo(1);
     assertThat(open()).isEqualTo(1);
-    hang.countDown();
+
+    origin.headGate = null; // The bucket is back, but never answers the old request.
+    probeEnd.complete(null);
+    probeAgain();
+    know(2);
   }
 
   @Test
