@@ -15,10 +15,14 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -31,10 +35,25 @@ class ObjectReadsTest {
 
   @Test
   void streams_and_bulk_reads_any_range_right_when_sources_fail_at_random() throws Exception {
-    long seed = 7;
+    // Side by side, because most of the time goes into pauses between attempts.
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<Long>> runs = new ArrayList<>();
+      for (int i = 0; i < 30; i++) {
+        long seed = i;
+        runs.add(threads.submit(() -> readRandomRanges(seed)));
+      }
+      for (Future<Long> run : runs) {
+        assertThat(run.get()).as("bytes in flight").isZero();
+      }
+    }
+  }
+
+  /** Returns the bytes that stay in flight. */
+  private long readRandomRanges(long seed) throws Exception {
+    ByteBudget budget = new ByteBudget(16 * BLOCK, BLOCK);
     SplittableRandom random = new SplittableRandom(seed);
     ObjectReads reads = new ObjectReads(flaky(seed), budget, 2, 4);
-    for (int n = 0; n < 300; n++) {
+    for (int n = 0; n < 10; n++) {
       int offset = random.nextInt((int) version.size());
       int length = 1 + random.nextInt((int) version.size() - offset);
       Content.Reader reader = new Content.Reader(length, 3_000);
@@ -50,7 +69,10 @@ class ObjectReadsTest {
       target.get(5, got);
       assertThat(got).as("seed %d run %d", seed, n).isEqualTo(Content.of(version, offset, length));
     }
-    assertThat(budget.bytesInFlight()).isZero();
+    while (budget.bytesInFlight() > 0 && !scope.isExpired()) {
+      Thread.sleep(1); // A read-ahead returns its buffer on its own thread.
+    }
+    return budget.bytesInFlight();
   }
 
   @Test

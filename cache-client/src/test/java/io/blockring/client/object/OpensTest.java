@@ -8,6 +8,7 @@ import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.namespace.MountId;
+import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerHealth;
@@ -21,6 +22,8 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -112,6 +115,26 @@ class OpensTest {
       OpenObject object =
           opens.open(MOUNT, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
       assertThat(object.size()).isEqualTo(METADATA.size());
+    }
+  }
+
+  @Test
+  void a_read_that_meets_a_replaced_version_makes_the_resolver_ask_the_bucket() throws Exception {
+    CompletableFuture<Boolean> asked = new CompletableFuture<>();
+    Opens.Self resolver =
+        (name, intent, isFresh, last, scope) -> {
+          asked.complete(isFresh);
+          return METADATA;
+        };
+    try (silent;
+        ControlClient control = new ControlClient()) {
+      Routes self = routes(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true)));
+      new Opens(self, control, resolver, blockPorts)
+          .readFailed(
+              OpenObject.of(MOUNT, new ObjectName(MOUNT.id(), "key"), METADATA),
+              new ReadException(ReadException.Kind.CHANGED, "412"),
+              ReadScope.forReader(20_000));
+      assertThat(asked.get(60, TimeUnit.SECONDS)).isTrue();
     }
   }
 

@@ -42,8 +42,9 @@ class FileSystemTest {
 
   private static void assertBytes(ByteBuffer bytes, String etag, long offset, int count) {
     assertThat(bytes.remaining()).isEqualTo(count);
+    String quoted = '"' + etag + '"';
     for (int i = 0; i < count; i++) {
-      if (bytes.get(i) != FakeCluster.at('"' + etag + '"', offset + i)) {
+      if (bytes.get(i) != FakeCluster.at(quoted, offset + i)) {
         throw new AssertionError("byte " + (offset + i) + " is not of version " + etag);
       }
     }

@@ -41,6 +41,7 @@ import io.blockring.node.membership.StateAlone;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.OwnResolver;
+import io.blockring.node.resolve.BucketHealth;
 import io.blockring.node.resolve.KnownVersions;
 import io.blockring.node.resolve.Resolver;
 import io.blockring.node.security.Certificates;
@@ -144,11 +145,13 @@ class ControlPortTest {
             DEADLINE,
             name -> false,
             System::nanoTime);
+    BucketHealth health =
+        new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
     MountTable mounts =
         new MountTable(
             List.of(
-                MountTable.bind(MOUNT, origin, Resolver.IMMUTABLE),
-                MountTable.bind(ALIAS, origin, Resolver.IMMUTABLE)));
+                MountTable.bind(MOUNT, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
+                MountTable.bind(ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
     OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
     Takeover takeover =
         new Takeover(
@@ -577,5 +580,23 @@ class ControlPortTest {
     FiguresRequest request = FiguresRequest.newBuilder().setWindowMillis(30_000).build();
     assertThat(client.figures(address, request, DEADLINE).getSamplesList())
         .containsExactly(FigureSample.newBuilder().setEpochMillis(30_000).build());
+  }
+
+  @Test
+  void a_resolver_without_its_bucket_returns_the_callers_last_answer() throws Exception {
+    origin.refusal = OriginException.Kind.UNAVAILABLE;
+    ObjectMetadata version =
+        new ObjectMetadata(Identity.parse("v:7"), 10, 5, "\"1\"", "text/plain");
+    var last = new ControlClient.LastAnswer(version, System.nanoTime());
+    assertThat(
+            client.open(
+                address,
+                MOUNT.id(),
+                "k",
+                Namespace.Intent.READ,
+                false,
+                last,
+                ReadScope.forReader(20_000)))
+        .isEqualTo(version);
   }
 }

@@ -3,6 +3,7 @@ package io.blockring.client.origin.s3;
 import static io.blockring.client.origin.s3.ScriptedBucket.error;
 import static io.blockring.client.origin.s3.ScriptedBucket.text;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.Origins;
 import io.blockring.client.origin.IdentityMode;
@@ -110,6 +111,20 @@ class S3RefusalsTest extends ScriptedBucketTests {
     assertFails(kind, () -> getRange(0, 5000), String.valueOf(status), code, "dir/key");
     assertThat(counters.failed(kind).sum()).isEqualTo(1);
     assertThat(counters.inFlight.sum()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "400, ExpiredToken, true",
+    "403, InvalidAccessKeyId, true",
+    "403, AccessDenied, false"
+  })
+  void bad_credentials_differ_from_a_policy(int status, String code, boolean isOfCredentials) {
+    bucket.then(error(status, code, Map.of()));
+
+    assertThatThrownBy(() -> getRange(0, 5000))
+        .isInstanceOfSatisfying(
+            OriginException.class, e -> assertThat(e.isOfCredentials()).isEqualTo(isOfCredentials));
   }
 
   @Test
