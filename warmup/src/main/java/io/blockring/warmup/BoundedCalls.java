@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The calls of one run: within the bounds of its set, and again when that may help. Safe for many
@@ -30,6 +31,7 @@ final class BoundedCalls {
   private final int bytesAtOwner;
   private final int mostRequests;
   private final Semaphore requests;
+  private final LongAdder sent = new LongAdder();
   private final Map<String, Semaphore> bytesByOwner = new ConcurrentHashMap<>();
   private final long bytesPerSecond;
   private long freeAtNanos; // Guarded by this: when the next byte may be fetched.
@@ -46,6 +48,10 @@ final class BoundedCalls {
   /** A call to the cluster. */
   interface Call<T> {
     T run(ReadScope scope) throws ReadException;
+  }
+
+  long requests() {
+    return sent.sum();
   }
 
   /** The most blocks or objects to ask for in one call. */
@@ -71,6 +77,7 @@ final class BoundedCalls {
     try {
       for (int attempt = 1; ; attempt++) {
         try {
+          sent.add(wanted);
           long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
           return call.run(new ReadScope(traceId, TrafficClass.WARM_UP, deadlineNanos));
         } catch (ReadException e) {

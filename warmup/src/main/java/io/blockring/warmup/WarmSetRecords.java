@@ -150,9 +150,17 @@ public interface WarmSetRecords {
             .setCheckedEpochMillis(check.getCheckedEpochMillis());
     boolean wasVerified = before.getState() == Warmup.State.VERIFIED;
     if (check.getState() == Warmup.State.COMPLETE) {
-      now.setState(wasVerified ? Warmup.State.VERIFIED : Warmup.State.COMPLETE)
+      // A check compares no bytes: objects that came since are resident, but not verified.
+      boolean isSameSize = check.getBytes().getTotal() == before.getBytes().getTotal();
+      now.setState(wasVerified && isSameSize ? Warmup.State.VERIFIED : Warmup.State.COMPLETE)
           .clearFailures()
           .clearFirstFailures();
+    } else if (check.getState() == Warmup.State.NOT_FOUND) {
+      return check.toBuilder()
+          .clearSet()
+          .setNode(before.getNode())
+          .setStartedEpochMillis(before.getStartedEpochMillis())
+          .build();
     } else if (wasVerified || before.getState() == Warmup.State.COMPLETE) {
       now.setState(Warmup.State.PARTIAL);
     }

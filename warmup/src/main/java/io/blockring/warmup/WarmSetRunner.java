@@ -58,8 +58,21 @@ public final class WarmSetRunner implements AutoCloseable {
   /** Checks run beside the sets, and so never keep one waiting. */
   private static final int MOST_CHECKS = 4;
 
-  /** The rest after a check is at least this many times as long as the check took. */
-  private static final int CHECK_REST = 100;
+  /** A large set rests longer between checks: nearly 3 hours for a million objects. */
+  private static final long REST_MILLIS_PER_OBJECT = 10;
+
+  /** So does an old set, by an hour for each day of its age: nobody removes a one-time warm-up. */
+  private static final int AGE_PER_REST = 24;
+
+  private static final Duration LONGEST_REST_FOR_AGE = Duration.ofDays(1);
+
+  /** Buckets bill requests. The checks of a set get 10 a second, and a burst of 10 minutes. */
+  private static final long MILLIS_PER_REQUEST = 100;
+
+  /** How a check ended, and when the budget will have paid for the requests of all checks. */
+  private record Check(Warmup end, long paidEpochMillis) {
+    static final Check NONE = new Check(Warmup.getDefaultInstance(), 0);
+  }
 
   private record Running(Entry entry, String owners, WarmupRun run, boolean isCheck) {}
 
@@ -74,8 +87,8 @@ public final class WarmSetRunner implements AutoCloseable {
   /** When to unpin sets again that are over, after a member or the bucket was away. */
   private final Map<String, Long> notBefore = new HashMap<>();
 
-  /** The last check of each set here, conclusive or not. */
-  private final Map<String, Warmup> checks = new HashMap<>();
+  /** The last check of each set since its last run here, conclusive or not. */
+  private final Map<String, Check> checks = new HashMap<>();
 
   private String owners = "";
   private long ownersSinceEpochMillis;
@@ -241,16 +254,18 @@ public final class WarmSetRunner implements AutoCloseable {
         : found.getSpareBytes() >= 0;
   }
 
-  /** A set is checked when its owners have changed, then after 1, 2, 4, 8 and every 10 minutes. */
+  /** A set is checked when its owners have changed, then at growing intervals. See ADR 0029. */
   private synchronized boolean isCheckDue(Entry entry, long now) {
     Warmup found = entry.found();
+    Check last = checks.getOrDefault(entry.id(), Check.NONE);
     if (found == null
+        || last.paidEpochMillis() - now > RECHECK.toMillis()
         || !entry.isChecked()
         || entry.record().getGoal() != Goal.RUN
         || WarmSets.isOver(entry.record(), now)) {
       return false;
     }
-    Warmup tried = checks.getOrDefault(entry.id(), Warmup.getDefaultInstance());
+    Warmup tried = last.end();
     long checked = Math.max(found.getCheckedEpochMillis(), tried.getCheckedEpochMillis());
     if (!owners.equals(entry.state().getFoundOwners())
         || ownersSinceEpochMillis > found.getCheckedEpochMillis()) {
@@ -261,7 +276,12 @@ public final class WarmSetRunner implements AutoCloseable {
     long calmMillis = checked - Math.max(endedEpochMillis(found), ownersSinceEpochMillis);
     Duration longest = found.getState() == State.DOES_NOT_FIT ? RETRY : RECHECK;
     long restMillis = Math.clamp(calmMillis, RETRY.toMillis(), longest.toMillis());
-    return now - checked >= Math.max(restMillis, CHECK_REST * tried.getElapsedMillis());
+    if (!WarmSets.isLasting(entry.record().getSet())) {
+      long forAge = (checked - endedEpochMillis(found)) / AGE_PER_REST;
+      restMillis = Math.clamp(forAge, restMillis, LONGEST_REST_FOR_AGE.toMillis());
+    }
+    long forSize = REST_MILLIS_PER_OBJECT * found.getObjects().getTotal();
+    return now - checked >= Math.max(restMillis, forSize);
   }
 
   private static boolean isAtTime(WarmSet set, long afterEpochMillis, long now) {
@@ -284,6 +304,8 @@ public final class WarmSetRunner implements AutoCloseable {
       if (isCheck) {
         set = set.toBuilder().setDryRun(true).clearVerify().build();
         pinned = new PinnedVersions(); // A check must not unpin anything.
+      } else {
+        checks.remove(entry.id()); // One-time sets use the same ids again.
       }
       WarmupRun run =
           new WarmupRun(
@@ -357,7 +379,9 @@ public final class WarmSetRunner implements AutoCloseable {
   private void check(Running one) {
     Warmup end = one.run().run();
     synchronized (this) {
-      checks.put(one.entry().id(), end);
+      long paid = checks.getOrDefault(one.entry().id(), Check.NONE).paidEpochMillis();
+      long cost = MILLIS_PER_REQUEST * one.run().requests();
+      checks.put(one.entry().id(), new Check(end, Math.max(paid, clock.epochMillis()) + cost));
     }
     if (one.run().isConclusive()) {
       records.reportCheck(one.entry(), one.owners(), end);

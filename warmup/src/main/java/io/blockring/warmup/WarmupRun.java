@@ -162,6 +162,11 @@ final class WarmupRun {
     return isListed && state != State.CANCELLED && !progress.has(Outcome.FAILED);
   }
 
+  /** The requests that this run may have caused at the bucket. */
+  long requests() {
+    return calls.requests();
+  }
+
   private WarmupPass pass(Kind kind) {
     return new WarmupPass(kind, cluster, set, calls, progress, pins, isPinnedBeside);
   }
@@ -230,10 +235,8 @@ final class WarmupRun {
                       ByteSize.rounded(room),
                       ByteSize.rounded(need.getValue() - room)));
         }
-      } catch (
-          ReadException
-              e) { // A dry run cannot say that the set fits. A real run goes on with the owners of
-        // then.
+      } catch (ReadException e) {
+        // A dry run cannot say that the set fits. A real run goes on with the next owners.
         progress.add(Outcome.FAILED, 0, 0);
         progress.failure(set.getPaths(0), String.valueOf(e.getMessage()));
       }

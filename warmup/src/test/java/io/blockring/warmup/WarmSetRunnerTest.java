@@ -8,6 +8,7 @@ import io.blockring.warmup.FakeCluster.Faults;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -78,6 +79,117 @@ class WarmSetRunnerTest {
     endsAfter(1);
     endsAfter(5);
     assertThat(found("verified").getState()).isEqualTo(State.PARTIAL);
+  }
+
+  /** Counts the requests that reach the bucket from now on. */
+  private AtomicInteger countRequests() {
+    AtomicInteger requests = new AtomicInteger();
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) {
+            requests.incrementAndGet();
+          }
+
+          @Override
+          void onStat(String path) {
+            requests.incrementAndGet();
+          }
+        };
+    return requests;
+  }
+
+  @Test
+  void owners_that_come_and_go_do_not_multiply_the_requests_of_checks() {
+    cluster.pageSize = 1_000;
+    for (int i = 0; i < 1_000; i++) {
+      cluster.put("/data/" + i, 10);
+    }
+    records.put(set("once", "/data/"));
+    runner.tick();
+    AtomicInteger requests = countRequests();
+    for (int change = 0; change < 10; change++) {
+      records.ownersAre("ring " + change);
+      endsAfter(1);
+      endsAfter(5);
+    }
+    assertThat(requests).as("the burst of 6,000, and one check").hasValueBetween(1_001, 7_007);
+
+    endsAfter(100);
+    assertThat(records.state("once").getFoundOwners()).isEqualTo("ring 9");
+  }
+
+  @Test
+  void a_set_of_a_million_objects_is_not_listed_again_for_hours() {
+    records.put(set("once", "/models"));
+    runner.tick();
+    Warmup.Builder large = found("once").toBuilder();
+    large.getObjectsBuilder().setTotal(1_000_000);
+    records.view().report(records.view().all().getFirst(), "", large.build());
+    AtomicInteger requests = countRequests();
+    passHours(2);
+    assertThat(requests).hasValue(0);
+    passHours(1);
+    assertThat(requests).hasPositiveValue();
+  }
+
+  @Test
+  void a_set_that_ran_a_month_ago_is_checked_once_a_day() {
+    records.put(set("once", "/models"));
+    runner.tick();
+    endsAfter(30 * 86_400);
+    AtomicInteger requests = countRequests();
+    passHours(23);
+    assertThat(requests).hasValue(0);
+    passHours(1);
+    assertThat(requests).hasPositiveValue();
+  }
+
+  @Test
+  void a_check_that_waited_for_the_bucket_does_not_put_the_next_one_off() {
+    records.put(set("once", "/models/"));
+    runner.tick();
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) throws ReadException {
+            clock.advanceMillis(120_000);
+            throw new ReadException(ReadException.Kind.UNAVAILABLE, "no answer");
+          }
+        };
+    endsAfter(60);
+    cluster.faults = new Faults();
+    cluster.evict(cluster.current("/models/a"), 1);
+    endsAfter(600);
+    assertThat(found("once").getState()).isEqualTo(State.PARTIAL);
+  }
+
+  @Test
+  void a_set_whose_objects_were_deleted_says_so_and_is_not_checked_any_more() {
+    records.put(set("once", "/models/a"));
+    runner.tick();
+    cluster.delete("/models/a");
+    endsAfter(60);
+    assertThat(found("once").getState()).isEqualTo(State.NOT_FOUND);
+    AtomicInteger requests = countRequests();
+    passHours(1);
+    assertThat(requests).hasValue(0);
+  }
+
+  @Test
+  void a_check_does_not_call_a_new_object_verified() {
+    records.put(set("once", "/models"));
+    runner.tick();
+    records.put(set("verified", "/models").setVerify(true));
+    runner.tick();
+    endsAfter(60);
+    assertThat(found("verified").getState()).isEqualTo(State.VERIFIED);
+
+    cluster.put("/models/c", 10);
+    records.put(set("again", "/models"));
+    runner.tick();
+    endsAfter(60);
+    assertThat(found("verified").getState()).isEqualTo(State.COMPLETE);
   }
 
   @Test
