@@ -161,8 +161,10 @@ public interface WarmSetRecords {
           .setNode(before.getNode())
           .setStartedEpochMillis(before.getStartedEpochMillis())
           .build();
-    } else if (wasVerified || before.getState() == Warmup.State.COMPLETE) {
-      now.setState(Warmup.State.PARTIAL);
+    } else if (wasVerified
+        || before.getState() == Warmup.State.COMPLETE
+        || before.getState() == Warmup.State.NOT_FOUND) {
+      now.setState(Warmup.State.PARTIAL).clearFailures().clearFirstFailures();
     }
     return now.build();
   }

@@ -177,6 +177,16 @@ class WarmSetRunnerTest {
   }
 
   @Test
+  void a_scheduled_set_whose_objects_have_appeared_is_partial() {
+    records.put(set("yearly", "/later").setSchedule("0 0 1 7 *"));
+    endsAfter(367 * 86_400);
+    assertThat(found("yearly").getState()).isEqualTo(State.NOT_FOUND);
+    cluster.put("/later/a", 10);
+    endsAfter(60);
+    assertThat(found("yearly").getState()).isEqualTo(State.PARTIAL);
+  }
+
+  @Test
   void a_check_does_not_call_a_new_object_verified() {
     records.put(set("once", "/models"));
     runner.tick();
