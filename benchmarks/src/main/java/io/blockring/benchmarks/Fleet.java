@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -79,7 +80,7 @@ public final class Fleet implements AutoCloseable {
    *
    * @param files that the bucket has
    * @param bucket closed with the fleet, or when it does not start
-   * @param started of the plan's nodes; the others join when they are {@linkplain #join told to}
+   * @param started of the plan's nodes; the others join through {@link #join}
    */
   public static Fleet open(
       Path folder, List<SampleFile> files, ClusterPlan plan, CountedBucket bucket, int started)
@@ -145,12 +146,20 @@ public final class Fleet implements AutoCloseable {
     awaitOneRing(up.size());
   }
 
-  /** Returns when all that run see so many alive on one ring. */
+  /** Returns when all running nodes see this number of nodes alive on one ring. */
   public void awaitOneRing(int alive) throws InterruptedException {
     for (LocalNode node : up) {
       node.awaitReady(READY);
     }
     ClusterStatus.awaitOneRing(up, alive, READY);
+  }
+
+  /** Throws unless the bytes are those of the file. */
+  public static void check(SampleFile file, long offset, ByteBuffer bytes) throws IOException {
+    int wrong = file.firstDifference(offset, bytes);
+    if (wrong >= 0) {
+      throw new IOException("byte " + (offset + wrong) + " of " + file.path() + " is wrong");
+    }
   }
 
   /** Brings every file in, by its owners. */
@@ -234,14 +243,10 @@ public final class Fleet implements AutoCloseable {
         name + " stands still",
         READY,
         () -> {
-          try {
-            double now = metric(name);
-            if (now != last[0]) {
-              last[0] = now;
-              changed[0] = System.nanoTime();
-            }
-          } catch (IOException e) {
-            return e.toString();
+          double now = metric(name);
+          if (now != last[0]) {
+            last[0] = now;
+            changed[0] = System.nanoTime();
           }
           return System.nanoTime() - changed[0] > 3e9 ? null : "it is " + last[0];
         });

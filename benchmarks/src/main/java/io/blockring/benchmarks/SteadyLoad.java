@@ -21,10 +21,10 @@ import org.HdrHistogram.ConcurrentHistogram;
 /** Readers with the Java client that prove every byte, each with a pause after each read. */
 public final class SteadyLoad implements AutoCloseable {
   private static final long DEADLINE_MILLIS = 30_000;
-  public static final int READERS = 6;
+  private static final int READERS = 6;
   private static final int MOST_BYTES = 512 << 10;
   private static final int STREAM_BYTES = 1 << 20;
-  public static final Duration PAUSE = Duration.ofMillis(30);
+  private static final Duration PAUSE = Duration.ofMillis(30);
 
   private final Fleet fleet;
   private final CacheClient client;
@@ -52,21 +52,20 @@ public final class SteadyLoad implements AutoCloseable {
 
   /** A few readers of ranges of all files, at random. */
   public static SteadyLoad start(Fleet fleet) throws IOException {
-    return start(fleet, fleet.files(), READERS, PAUSE);
+    return start(fleet, fleet.files());
   }
 
-  /** The same of some files, with another number of readers, and another pause of each. */
-  public static SteadyLoad start(Fleet fleet, List<SampleFile> files, int readers, Duration pause)
-      throws IOException {
+  /** The same of some files. */
+  public static SteadyLoad start(Fleet fleet, List<SampleFile> files) throws IOException {
     SteadyLoad load = new SteadyLoad(fleet);
-    for (int i = 0; i < readers; i++) {
+    for (int i = 0; i < READERS; i++) {
       Random random = new Random(i);
-      load.threads.add(Thread.ofPlatform().start(() -> load.run(files, random, pause.toNanos())));
+      load.threads.add(Thread.ofPlatform().start(() -> load.run(files, random)));
     }
     return load;
   }
 
-  /** So many readers read all of a file, each from its start, until they have ended. */
+  /** Each reader reads the whole file from its start. Returns when all have ended. */
   public static Phase readThrough(Fleet fleet, SampleFile file, int readers, String name)
       throws IOException, InterruptedException {
     SteadyLoad load = new SteadyLoad(fleet);
@@ -77,7 +76,7 @@ public final class SteadyLoad implements AutoCloseable {
     return load.endPhase(name);
   }
 
-  /** Lets it run on for that long, and tells what was seen in this time alone. */
+  /** Lets it run on for that long, and returns what was seen in this time alone. */
   public Phase during(String name, Duration time) {
     beginPhase();
     LockSupport.parkNanos(time.toNanos());
@@ -127,14 +126,14 @@ public final class SteadyLoad implements AutoCloseable {
     client.close();
   }
 
-  private void run(List<SampleFile> files, Random random, long pauseNanos) {
+  private void run(List<SampleFile> files, Random random) {
     ByteBuffer bytes = ByteBuffer.allocateDirect(MOST_BYTES);
     while (!isOver) {
       SampleFile file = files.get(random.nextInt(files.size()));
       int length = (int) Math.min(file.size(), 4096 + random.nextInt(MOST_BYTES - 4095));
       long offset = (long) (random.nextDouble() * (file.size() - length + 1));
       read(file, offset, bytes.clear().limit(length));
-      LockSupport.parkNanos(pauseNanos);
+      LockSupport.parkNanos(PAUSE.toNanos());
     }
   }
 

@@ -38,7 +38,7 @@ final class BitFlipper implements AutoCloseable {
   /**
    * Listens on a free port of loopback.
    *
-   * @param everyBytes one bit in so many bytes, on average
+   * @param everyBytes one bit in this many bytes, on average
    */
   static BitFlipper before(InetSocketAddress server, int everyBytes, RandomGenerator choices)
       throws IOException {

@@ -24,7 +24,7 @@ final class Chromium implements AutoCloseable {
   private static final List<String> NAMES =
       List.of("chromium", "chromium-browser", "google-chrome-stable", "google-chrome");
 
-  /** Nothing but what a page asks for shall go over the network. */
+  /** Only the requests of a page should go over the network. */
   private static final List<String> FLAGS =
       List.of(
           "--headless",

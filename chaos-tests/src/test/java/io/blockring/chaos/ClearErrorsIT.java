@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each thing that goes wrong is told with a message that names it and its numbers. */
+/** Each thing that goes wrong is reported with a message that names it and its numbers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClearErrorsIT {
   private static final SampleFile FILE = SampleFile.ofBytes("file.bin", 5_000_000, 3);

@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bits that turn over between an owner and whoever reads from it are found by the reader, which
- * asks again or elsewhere: no wrong byte, no error.
+ * Bits that turn over between an owner and its reader are found by the reader, which asks again or
+ * elsewhere: no wrong byte, no error.
  */
 @OnSharedStage
 class FlippedWireBitsIT {

@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A full disk costs no reader a byte or an error: what cannot be kept is read through, and told.
+ * A full disk costs no reader a byte or an error: what cannot be kept is read through, and
+ * reported.
  */
 class FullDiskIT {
   private static final double SCALE = 0.2;

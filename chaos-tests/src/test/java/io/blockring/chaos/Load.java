@@ -42,14 +42,14 @@ final class Load implements AutoCloseable {
     this.pause = pause;
   }
 
-  /** Starts so many threads for each reader, which read as fast as they can. */
+  /** Starts threads for each reader, which read as fast as they can. */
   static Load start(
       List<? extends RangeReader> readers, int threadsEach, List<SampleFile> files, Seed seed) {
     return start(readers, threadsEach, files, seed, Duration.ZERO);
   }
 
   /**
-   * Starts so many threads for each reader.
+   * Starts threads for each reader.
    *
    * @param pause of a thread after each read, so that a machine has processors left and a read's
    *     time says something about the cluster
@@ -80,7 +80,7 @@ final class Load implements AutoCloseable {
     return List.copyOf(samples);
   }
 
-  /** Returns when every reader has ended so many reads more than now, well or not. */
+  /** Returns when every reader has ended this many more reads, with or without success. */
   void awaitMore(long reads, Duration within) throws InterruptedException {
     List<Long> before = readers.stream().map(Load::ended).toList();
     Await.until(

@@ -195,7 +195,7 @@ class MirrorIT {
         history.problem("an error that is not clear: " + got.status());
       }
     } catch (IOException e) {
-      // Broken off in the middle of a body: the version is gone, and the reader is told so.
+      // Broken off in the middle of a body: the version is gone, and the reader gets an error.
       reads.increment();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 
 /**
- * Which requests a bucket got more than once, and when: for whoever has to find out why. Takes the
+ * Which requests a bucket got more than once, and when: this helps to find the cause. Takes the
  * place of the proxy's faults until that heals.
  */
 final class RepeatedRequests {

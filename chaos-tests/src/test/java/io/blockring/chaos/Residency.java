@@ -33,7 +33,7 @@ import java.util.TreeSet;
 record Residency(Set<String> own, String ring) {
   private static final int THREADS = 8;
 
-  /** Whoever was away is asked last for up to 10 s after its return. */
+  /** A node that was away is asked last for up to 10 s after its return. */
   private static final int MOST_DETOURS = 10;
 
   private static final Duration ANSWER = Duration.ofSeconds(60);

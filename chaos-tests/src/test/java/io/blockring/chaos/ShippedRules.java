@@ -18,7 +18,7 @@ record ShippedRules(List<Recording> recordings, List<Alert> alerts) {
   /** A figure worked out once. */
   record Recording(String name, String expression) {}
 
-  /** Something a person is told. */
+  /** An alert that a person gets. */
   record Alert(
       String name, String expression, Map<String, String> labels, Map<String, String> annotations) {
     String annotation(String key) {

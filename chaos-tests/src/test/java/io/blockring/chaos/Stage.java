@@ -180,7 +180,7 @@ final class Stage implements AutoCloseable {
     }
   }
 
-  /** Blocks that the bucket gave once more because whoever had them did not answer in time. */
+  /** Blocks that the bucket sent again because the node that had them did not answer in time. */
   long detours() throws IOException, InterruptedException {
     return sum("blockring_fill_detours_total");
   }

@@ -7,7 +7,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/** Readers that start at the same moment and read every file whole, each byte so many times. */
+/**
+ * Readers that start at the same moment and read every file whole, each byte a given number of
+ * times.
+ */
 final class Storm {
   private static final int STEP_BYTES = 32 << 20;
   private static final Duration END = Duration.ofMinutes(4);

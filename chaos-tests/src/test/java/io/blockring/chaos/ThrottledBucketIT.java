@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A bucket that answers 503 to three requests of ten is asked again, later: hits notice nothing, no
- * byte comes twice, and of the cold reads that have no retries of their own a few are told clearly.
+ * byte comes twice, and of the cold reads that have no retries of their own a few get a clear
+ * error.
  */
 @OnSharedStage
 class ThrottledBucketIT {

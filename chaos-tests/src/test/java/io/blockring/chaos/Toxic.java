@@ -7,7 +7,7 @@ import java.util.Locale;
  * What Toxiproxy does to the bytes of a link's connections, new and old, until the link is healed.
  *
  * @param type as Toxiproxy calls it
- * @param stream {@code downstream} is from the server to whoever connected
+ * @param stream {@code downstream} is from the server to the client
  * @param toxicity share of connections that it befalls, 0 to 1
  * @param attributes as JSON
  */
@@ -28,7 +28,7 @@ record Toxic(String type, String stream, double toxicity, String attributes) {
     return downstream("reset_peer", "\"timeout\":" + after.toMillis());
   }
 
-  /** An orderly close after so many bytes. */
+  /** An orderly close after this many bytes. */
   static Toxic closeAfter(long bytes) {
     return downstream("limit_data", "\"bytes\":" + bytes);
   }

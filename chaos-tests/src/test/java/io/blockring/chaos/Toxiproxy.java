@@ -121,7 +121,7 @@ final class Toxiproxy implements AutoCloseable {
     call("POST", "/proxies/" + link + "/toxics", toxic.json());
   }
 
-  /** Closes a link's connections and forwards new ones to another address, until told again. */
+  /** Closes a link's connections and forwards new ones to another address, until the next call. */
   void redirect(String link, String upstream) throws IOException, InterruptedException {
     call("POST", "/proxies/" + link, "{\"upstream\":\"" + upstream + "\",\"enabled\":true}");
   }

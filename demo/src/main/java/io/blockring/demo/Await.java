@@ -1,5 +1,7 @@
 package io.blockring.demo;
 
+import io.blockring.cachectl.CommandFailure;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -15,12 +17,12 @@ public final class Await {
   /** A pause is this part of the time waited so far. */
   private static final int PART = 8;
 
-  /** What is waited for. */
+  /** What is waited for. A request that fails means that the condition does not hold yet. */
   public interface Condition {
     /**
      * @return null when it holds; else what is missing, for the message at the deadline
      */
-    @Nullable String missing() throws InterruptedException;
+    @Nullable String missing() throws IOException, CommandFailure, InterruptedException;
   }
 
   private Await() {}
@@ -35,7 +37,12 @@ public final class Await {
       throws InterruptedException {
     long start = System.nanoTime();
     while (true) {
-      String missing = condition.missing();
+      String missing;
+      try {
+        missing = condition.missing();
+      } catch (IOException | CommandFailure e) {
+        missing = e.toString();
+      }
       if (missing == null) {
         return;
       }

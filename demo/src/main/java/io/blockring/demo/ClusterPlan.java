@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a local cluster shall be. Immutable; the {@code with} methods give changed copies.
+ * What a local cluster should be. Immutable; the {@code with} methods give changed copies.
  *
  * @param weights one node for each, {@code node-1} first
  * @param mounts by name

@@ -22,7 +22,7 @@ public final class ClusterStatus {
     awaitOneRing(cluster.nodes(), cluster.nodes().size(), within);
   }
 
-  /** Returns when each of these nodes sees so many alive, all on the same ring. */
+  /** Returns when each of these nodes sees this number of nodes alive, all on the same ring. */
   public static void awaitOneRing(List<LocalNode> nodes, int alive, Duration within)
       throws InterruptedException {
     Await.until(
@@ -31,12 +31,8 @@ public final class ClusterStatus {
         () -> {
           Set<String> seen = new HashSet<>();
           for (LocalNode node : nodes) {
-            try {
-              Json status = status(node);
-              seen.add(status.number("aliveNodes") + " " + status.text("ringFingerprint"));
-            } catch (CommandFailure e) {
-              return node.name() + ": " + e.getMessage();
-            }
+            Json status = status(node);
+            seen.add(status.number("aliveNodes") + " " + status.text("ringFingerprint"));
           }
           boolean isOne = seen.size() == 1 && seen.iterator().next().startsWith(alive + " ");
           return isOne ? null : "alive nodes and rings they see: " + seen;

@@ -12,7 +12,7 @@ public interface CountedBucket extends Closeable {
   /** What a mount's endpoint is set to. */
   URI endpoint();
 
-  /** Credentials for whoever asks it, as every AWS SDK reads them from the environment. */
+  /** Credentials for its clients, as every AWS SDK reads them from the environment. */
   Map<String, String> environment();
 
   /** Everything since the start. */

@@ -62,7 +62,7 @@ public final class CountingProxy implements AutoCloseable {
     server.close();
   }
 
-  /** Counts a request and says what shall go wrong with it. */
+  /** Counts a request and says what should go wrong with it. */
   OriginFault arrived(OriginRequest request) {
     traffic.request(request.operation());
     return faults.apply(request);

@@ -27,7 +27,7 @@ public sealed interface OriginFault {
   /**
    * The body comes at this rate; it is right.
    *
-   * @param onFirstByte told just before its first byte leaves
+   * @param onFirstByte called just before its first byte leaves
    */
   record Slow(long bytesPerSecond, Runnable onFirstByte) implements OriginFault {}
 }

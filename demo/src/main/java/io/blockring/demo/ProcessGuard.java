@@ -6,9 +6,8 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Kills processes when this one dies in whatever way, also by SIGKILL, which runs no shutdown hook.
- * A shell waits for the end of its input, which only this process holds open, and is told which
- * ones. It forgets a process that has ended once another is told, so that it kills no stranger who
- * got the number.
+ * A shell reads their ids from its input, which only this process holds open. With each new id the
+ * shell forgets the processes that have ended: their ids may be used again.
  */
 public final class ProcessGuard implements AutoCloseable {
   private static final String WAIT_AND_KILL =

@@ -99,7 +99,30 @@ public final class SampleFile {
 
   /** All bytes, from the front. */
   public InputStream open() {
-    return new SampleStream(this);
+    return new InputStream() {
+      private long position;
+
+      @Override
+      public int read() {
+        byte[] one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+      }
+
+      @Override
+      public int read(byte[] target, int offset, int length) {
+        Objects.checkFromIndexSize(offset, length, target.length);
+        if (length == 0) {
+          return 0;
+        }
+        int wanted = (int) Math.min(length, size() - position);
+        if (wanted == 0) {
+          return -1;
+        }
+        SampleFile.this.read(position, ByteBuffer.wrap(target, offset, wanted));
+        position += wanted;
+        return wanted;
+      }
+    };
   }
 
   /**

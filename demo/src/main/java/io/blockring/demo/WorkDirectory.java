@@ -9,7 +9,7 @@ import java.util.Comparator;
 record WorkDirectory(Path path) implements AutoCloseable {
 
   /**
-   * @param bytes that will be written there, so that a full disk is told now and not halfway
+   * @param bytes that will be written there, so that a full disk is reported now and not halfway
    */
   static WorkDirectory create(Path parent, long bytes) throws IOException {
     Files.createDirectories(parent);

@@ -1,7 +1,11 @@
 package io.blockring.benchmarks.elastic;
 
+import io.blockring.benchmarks.Fleet;
+import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Phase;
 import io.blockring.benchmarks.Scenarios;
+import io.blockring.benchmarks.SteadyLoad;
+import io.blockring.demo.SampleFile;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -26,8 +30,21 @@ public final class ElasticBenchmark {
         .with("slow-link", Failures::slowLink)
         .with("replicas", Failures::replicas)
         .with("rack", Failures::rack)
-        .with("storm", Demand::storm)
+        .with("storm", ElasticBenchmark::storm)
         .with("told", Told::told)
         .run(Path.of(arguments[0]), List.of(arguments).subList(1, arguments.length));
+  }
+
+  /** 64 readers begin one cold file together and read it from its first byte to its last. */
+  private static void storm(Path folder) throws Exception {
+    SampleFile file = SampleFile.ofBytes("model.bin", 1L << 30, 1);
+    try (Fleet fleet = Fleet.open(folder, List.of(file), Fleet.nodes(5))) {
+      Phase phase = SteadyLoad.readThrough(fleet, file, 64, "storm: 64 readers of one cold file");
+      Goal.atMost("storm: errors", Phase.allErrors(phase), 0);
+      Goal.atMost(
+          "storm: bytes of the bucket / of the file",
+          (double) phase.originBytes() / file.size(),
+          1.005);
+    }
   }
 }

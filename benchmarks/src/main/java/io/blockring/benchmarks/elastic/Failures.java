@@ -18,7 +18,6 @@ final class Failures {
   private static final long BUDGET = 16 << 20;
   private static final long DISK_BYTES = 1536L << 20;
   private static final int READS_PER_SECOND = 3;
-  private static final String KEPT = "blockring_store_bytes";
   private static final String DETOURS = "blockring_fill_detours_total";
   private static final long MEGABIT = 1_000_000 / 8;
 
@@ -126,11 +125,11 @@ final class Failures {
     try (Fleet fleet =
         Fleet.open(folder, files, Fleet.nodes(5).withSetting("mounts.models.replicas", "2"))) {
       fleet.warmUp();
-      fleet.awaitStill(KEPT);
-      double copies = fleet.metric(KEPT) / files.stream().mapToLong(SampleFile::size).sum();
+      fleet.awaitStill(Planned.KEPT);
+      double copies = fleet.metric(Planned.KEPT) / files.stream().mapToLong(SampleFile::size).sum();
       try (SteadyLoad load = SteadyLoad.start(fleet)) {
         load.during("replicas: before", BEFORE);
-        double kept = fleet.metric(fleet.node(5), KEPT);
+        double kept = fleet.metric(fleet.node(5), Planned.KEPT);
         fleet.node(5).kill();
         Phase after = load.during("replicas: kill -9", Duration.ofSeconds(30));
         Goal.atLeast("replicas: copies of each block", copies, 1.99);

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 final class Planned {
   static final String MOVED = "blockring_handoff_taken_bytes_total";
 
-  private static final String KEPT = "blockring_store_bytes";
+  static final String KEPT = "blockring_store_bytes";
   private static final Duration BEFORE = Duration.ofSeconds(8);
   private static final Duration STOP = Duration.ofSeconds(60);
   private static final Predicate<String> HAZELCAST =
@@ -28,7 +28,7 @@ final class Planned {
 
   private Planned() {}
 
-  /** So many files of two blocks each. */
+  /** Files of two blocks each. */
   static List<SampleFile> files(int count) {
     return IntStream.range(0, count)
         .mapToObj(i -> SampleFile.ofBytes("shard-" + i + ".bin", 2L * Fleet.BLOCK, i))

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Forwards to every port of some nodes, as fast as it can or as slowly as a link is told to be. */
+/** Forwards to every port of some nodes, at full speed or at a set rate. */
 final class Relays implements AutoCloseable {
   private static final int STEP = 64 << 10;
 

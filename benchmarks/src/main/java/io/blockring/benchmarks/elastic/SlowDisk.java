@@ -10,16 +10,8 @@ import java.nio.file.Path;
  * An ext4 in a file, on a loop device of its own, that can be made slow for one process. Needs
  * root, and the block controller of cgroup v1.
  */
-final class SlowDisk implements AutoCloseable {
+record SlowDisk(Path image, Path mount) implements AutoCloseable {
   private static final Path CGROUP = Path.of("/sys/fs/cgroup/blkio/blockring-slow-disk");
-
-  private final Path image;
-  private final Path mount;
-
-  private SlowDisk(Path image, Path mount) {
-    this.image = image;
-    this.mount = mount;
-  }
 
   /** Makes a file system and mounts it; belongs to the caller. */
   static SlowDisk make(Path image, Path mount, long bytes) throws IOException {
@@ -41,7 +33,7 @@ final class SlowDisk implements AutoCloseable {
     }
   }
 
-  /** From now on this process gets so many reads a second. */
+  /** Limits the reads a second of a process. */
   void limitReads(long pid, int perSecond) throws IOException {
     Files.createDirectories(CGROUP);
     Files.writeString(CGROUP.resolve("cgroup.procs"), Long.toString(pid));

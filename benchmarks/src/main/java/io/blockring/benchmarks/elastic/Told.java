@@ -10,7 +10,6 @@ import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.S3Reader;
 import io.blockring.demo.SampleFile;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** How soon all nodes know what one was told: a weight, a mount, that an object has changed. */
+/** How soon all nodes learn of a change made at one: a weight, a mount, an object. */
 final class Told {
   private static final int TIMES = 3;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -56,12 +55,8 @@ final class Told {
         "all have the new ring",
         PATIENCE,
         () -> {
-          try {
-            Set<String> rings = rings(fleet);
-            return rings.size() == 1 && !rings.equals(before) ? null : "rings: " + rings;
-          } catch (CommandFailure e) {
-            return String.valueOf(e.getMessage());
-          }
+          Set<String> rings = rings(fleet);
+          return rings.size() == 1 && !rings.equals(before) ? null : "rings: " + rings;
         });
     return secondsSince(begun);
   }
@@ -111,12 +106,8 @@ final class Told {
           node.name() + " answers with " + file,
           PATIENCE,
           () -> {
-            try {
-              ByteBuffer bytes = reader.read(mount, file.path(), 0, (int) file.size()).bytes();
-              return file.firstDifference(0, bytes) < 0 ? null : "other bytes";
-            } catch (IOException e) {
-              return e.toString();
-            }
+            ByteBuffer bytes = reader.read(mount, file.path(), 0, (int) file.size()).bytes();
+            return file.firstDifference(0, bytes) < 0 ? null : "other bytes";
           });
     }
   }

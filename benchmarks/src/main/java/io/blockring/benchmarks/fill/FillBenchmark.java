@@ -32,7 +32,7 @@ import org.HdrHistogram.Histogram;
  * reads in mid-block, one reader of a whole object, in one request and in many. Every byte is
  * compared with what it must be.
  */
-public final class FillBenchmark {
+public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
   private static final int BLOCK = Fleet.BLOCK;
   private static final int SMALL = 4 * 1024;
   private static final int RANGE = 1024 * 1024;
@@ -41,16 +41,6 @@ public final class FillBenchmark {
 
   /** As long as buckets take; who asks within it is a follower, not a late reader. */
   private static final Duration THINKS = Duration.ofMillis(100);
-
-  private final Fleet fleet;
-  private final SlowBucket bucket;
-  private final int blocks;
-
-  private FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
-    this.fleet = fleet;
-    this.bucket = bucket;
-    this.blocks = blocks;
-  }
 
   /**
    * @param arguments a work folder, blocks of each object, the bucket's bytes per second and body
@@ -174,27 +164,17 @@ public final class FillBenchmark {
   private long overS3(int node, SampleFile file, long offset, int length) throws IOException {
     S3Reader reader = new S3Reader(fleet.node(node).s3Endpoint());
     S3Reader.Read read = reader.read(Fleet.MOUNT, file.path(), offset, length);
-    check(file, offset, read.bytes());
+    Fleet.check(file, offset, read.bytes());
     return read.firstNanos();
   }
 
   private static long overClient(
-      CacheClient client, OpenObject object, SampleFile file, long offset) throws IOException {
+      CacheClient client, OpenObject object, SampleFile file, long offset)
+      throws IOException, ReadException {
     ByteBuffer bytes = ByteBuffer.allocate(BLOCK);
     BufferSink sink = new BufferSink(bytes);
-    try {
-      client.read(object, offset, BLOCK, sink, ReadScope.forReader(60_000));
-    } catch (ReadException e) {
-      throw new IOException(e.kind() + ": " + e.getMessage(), e);
-    }
-    check(file, offset, bytes.flip());
+    client.read(object, offset, BLOCK, sink, ReadScope.forReader(60_000));
+    Fleet.check(file, offset, bytes.flip());
     return sink.firstNanos();
-  }
-
-  private static void check(SampleFile file, long offset, ByteBuffer bytes) throws IOException {
-    int wrong = file.firstDifference(offset, bytes);
-    if (wrong >= 0) {
-      throw new IOException("byte " + (offset + wrong) + " of " + file.path() + " is wrong");
-    }
   }
 }

@@ -26,13 +26,12 @@ final class SlowBucket {
   }
 
   private OriginFault pace(OriginRequest request) {
-    if (request.operation() == Operation.GET) {
-      think();
+    if (request.operation() != Operation.GET) {
+      return OriginFault.NONE;
     }
-    return request.operation() == Operation.GET
-        ? new OriginFault.Slow(
-            bytesPerSecond, () -> firstByteNanos.compareAndSet(0, System.nanoTime()))
-        : OriginFault.NONE;
+    think();
+    return new OriginFault.Slow(
+        bytesPerSecond, () -> firstByteNanos.compareAndSet(0, System.nanoTime()));
   }
 
   /** As long as a bucket takes before a body's first byte, on the thread of its connection. */
@@ -72,7 +71,7 @@ final class SlowBucket {
     return bucket.proxy().traffic().since(before);
   }
 
-  /** Returns when it has given so many bytes since the last reset. */
+  /** Returns when the bucket has sent this many bytes since the last reset. */
   void awaitBytes(long bytes) throws InterruptedException {
     Await.until(
         "the bucket gave " + bytes + " bytes",

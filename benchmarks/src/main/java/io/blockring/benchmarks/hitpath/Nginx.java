@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** One nginx of its own, as a process tree, serving a folder with and without TLS. */
-final class Nginx implements AutoCloseable {
+record Nginx(Process process, int port, int tlsPort) implements AutoCloseable {
   /** As the Debian package sets it up, or as data-plane measurements say it serves best. */
   enum Tuning {
     USUAL("tcp_nopush on;", ""),
@@ -26,16 +26,6 @@ final class Nginx implements AutoCloseable {
       this.push = push;
       this.listen = listen;
     }
-  }
-
-  private final Process process;
-  private final int port;
-  private final int tlsPort;
-
-  private Nginx(Process process, int port, int tlsPort) {
-    this.process = process;
-    this.port = port;
-    this.tlsPort = tlsPort;
   }
 
   /**
@@ -97,14 +87,6 @@ final class Nginx implements AutoCloseable {
 
   List<Long> pids() {
     return Processor.family(process.toHandle());
-  }
-
-  int port() {
-    return port;
-  }
-
-  int tlsPort() {
-    return tlsPort;
   }
 
   @Override

@@ -30,7 +30,7 @@ final class Servers implements AutoCloseable {
   static final long COLD_BYTES = 16L << 30;
 
   /**
-   * The node's block port and its S3 port have that many event loops, and so many workers nginx:
+   * The node's block port and its S3 port have that many event loops, and nginx as many workers:
    * one, for the one processor that servers get. Two would be kept waiting by each other.
    */
   private static final int LOOPS = 1;

@@ -26,23 +26,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A node alone, as a process, with the object on its SSD, and the ways to read it. */
-final class ServingNode implements AutoCloseable {
+record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, OpenObject cold)
+    implements AutoCloseable {
   static final String MOUNT = "data";
   private static final Duration READY = Duration.ofSeconds(60);
   private static final int CHECKSUM_BYTES = Integer.BYTES;
-
-  private final LocalCluster cluster;
-  private final CacheClient client;
-  private final OpenObject object;
-  private final OpenObject cold;
-
-  private ServingNode(
-      LocalCluster cluster, CacheClient client, OpenObject object, OpenObject cold) {
-    this.cluster = cluster;
-    this.client = client;
-    this.object = object;
-    this.cold = cold;
-  }
 
   /** Starts it and reads the whole object through it. */
   static ServingNode start(
@@ -134,7 +122,7 @@ final class ServingNode implements AutoCloseable {
     return HttpReader.file(dial, "/" + MOUNT + "/" + object.name().key());
   }
 
-  /** What applications use: checks every byte, and may be told to show credentials. */
+  /** What applications use: checks every byte, and can send credentials. */
   RangeReader.Source javaClient() {
     return ranges -> new JavaClientReader(this, ranges);
   }

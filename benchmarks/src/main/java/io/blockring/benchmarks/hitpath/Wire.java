@@ -14,10 +14,7 @@ import java.nio.channels.WritableByteChannel;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/**
- * One connection of the load generator, to any server; it waits unless somebody has told its
- * channel not to.
- */
+/** One connection of the load generator, to any server. Its channel blocks by default. */
 record Wire(ReadableByteChannel in, WritableByteChannel out) implements Closeable {
 
   /** Makes connections to one port. */

@@ -4,7 +4,7 @@ import java.time.Instant;
 
 /**
  * Names like those of a data set of images, 1,000 in each directory, in key order. Nothing is kept:
- * a name is told by its number, a number found by halving.
+ * a name is computed from its number, and a number is found by binary search.
  *
  * @param count at most 100,000,000
  */

@@ -1,6 +1,5 @@
 package io.blockring.benchmarks.listing;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.blockring.benchmarks.Goal;
 import io.blockring.client.Origins;
 import io.blockring.client.origin.ListPage;
@@ -229,9 +228,7 @@ public final class ImportBenchmark {
 
   /** Of this process, which a busy machine changes less than the time on the clock. */
   private static double cpuSeconds() {
-    OperatingSystemMXBean system =
-        (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-    return system.getProcessCpuTime() / 1e9;
+    return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
   }
 
   private static double seconds(long startNanos) {

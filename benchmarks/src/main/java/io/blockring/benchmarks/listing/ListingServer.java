@@ -15,16 +15,8 @@ import java.util.concurrent.TimeUnit;
  * Answers ListObjectsV2 and nothing else, over real HTTP, after the time that a bucket would think.
  * Prints its port and runs until its input ends.
  */
-public final class ListingServer {
+public record ListingServer(ImageNames names, long thinkMillis) {
   private static final int MOST_KEYS = 1000;
-
-  private final ImageNames names;
-  private final long thinkMillis;
-
-  private ListingServer(ImageNames names, long thinkMillis) {
-    this.names = names;
-    this.thinkMillis = thinkMillis;
-  }
 
   /** Arguments: how many objects, milliseconds for a page. */
   public static void main(String[] arguments) throws IOException {
@@ -39,7 +31,7 @@ public final class ListingServer {
     server.start();
     System.out.println(server.getAddress().getPort());
     while (System.in.read() >= 0) {
-      // Whoever started it holds the other end.
+      // The parent process holds the other end.
     }
     server.stop(0);
     System.exit(0);

@@ -97,20 +97,12 @@ final class MountedBy implements AutoCloseable {
     }
   }
 
-  private @Nullable String notMounted(Process started) {
-    try {
-      if (!started.isAlive()) {
-        throw new IllegalStateException(
-            name + " ended with " + started.exitValue() + "; see " + directory + ".log");
-      }
-      return isMounted() ? null : "not in the table of mounts";
-    } catch (IOException e) {
-      return e.toString();
+  private @Nullable String notMounted(Process started) throws IOException {
+    if (!started.isAlive()) {
+      throw new IllegalStateException(
+          name + " ended with " + started.exitValue() + "; see " + directory + ".log");
     }
-  }
-
-  private boolean isMounted() throws IOException {
-    return device() != null;
+    return device() != null ? null : "not in the table of mounts";
   }
 
   /** {@code major:minor} of what is mounted. */
@@ -170,7 +162,7 @@ final class MountedBy implements AutoCloseable {
     if (!running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
       running.destroyForcibly();
     }
-    if (isMounted()) {
+    if (device() != null) {
       new ProcessBuilder("umount", "-l", directory.toString()).start().waitFor();
     }
   }

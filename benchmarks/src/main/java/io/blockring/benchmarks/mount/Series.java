@@ -53,10 +53,7 @@ final class Series {
       while (channel.read(chunk.clear()) > 0) {
         chunk.flip();
         int count = chunk.remaining();
-        int wrong = file.firstDifference(at, chunk);
-        if (wrong >= 0) {
-          throw new IOException(path + ": byte " + (at + wrong) + " is wrong");
-        }
+        Fleet.check(file, at, chunk);
         at += count;
       }
       if (at != file.size()) {

@@ -156,13 +156,7 @@ public final class OutageBenchmark {
       Await.until(
           metric + " of " + node.name() + " is above 0",
           WAIT,
-          () -> {
-            try {
-              return fleet.metric(node, metric) > 0 ? null : "it is 0";
-            } catch (IOException e) {
-              return e + node.logTail();
-            }
-          });
+          () -> fleet.metric(node, metric) > 0 ? null : "it is 0");
     }
   }
 

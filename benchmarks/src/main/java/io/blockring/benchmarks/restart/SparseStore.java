@@ -21,7 +21,6 @@ final class SparseStore {
   private static final int SEGMENT_SLOTS = 512;
   private static final int PAGE_BYTES = 4096;
   private static final int PAGE_RECORDS = 127;
-  private static final int RECORD_BYTES = 32;
   private static final int SMALL_BYTES = 10_240;
   private static final int SMALL_RECORD_BYTES = 10_368;
   private static final int SMALL_PER_SLOT = SLOT_BYTES / SMALL_RECORD_BYTES;
@@ -32,7 +31,7 @@ final class SparseStore {
   private SparseStore() {}
 
   /**
-   * @return the budget in bytes that holds so many blocks
+   * @return the budget in bytes that holds these blocks
    */
   static long write(Path directory, int blocks, boolean areLarge) throws IOException {
     Files.createDirectories(directory);

@@ -27,17 +27,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Serves small objects, all resident, until its standard input ends. */
-final class BlockPortServer implements BlockService {
+record BlockPortServer(BlockStore store) implements BlockService {
   static final int OBJECT_BYTES = 10 * 1024;
 
   private static final int BLOCK_BYTES = 4 << 20;
   private static final MountId MOUNT = MountId.of("bench://object", "", BLOCK_BYTES, "etag");
-
-  private final BlockStore store;
-
-  private BlockPortServer(BlockStore store) {
-    this.store = store;
-  }
 
   /** Arguments: a folder for the blocks, how many objects. Prints its port. */
   public static void main(String[] arguments) throws Exception {
@@ -56,7 +50,7 @@ final class BlockPortServer implements BlockService {
       fill(store, Integer.parseInt(arguments[1]));
       System.out.println(port.bind("127.0.0.1", 0));
       while (System.in.read() >= 0) {
-        // Whoever started it holds the other end.
+        // The parent process holds the other end.
       }
     }
   }

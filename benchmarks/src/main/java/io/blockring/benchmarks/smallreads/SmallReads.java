@@ -13,7 +13,6 @@ import io.blockring.demo.Programs;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,10 +55,10 @@ public final class SmallReads {
   /** Arguments: an empty folder, how many objects, seconds per window, windows. */
   public static void main(String[] arguments) throws Exception {
     List<String> sameFlags = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    String folder = Path.of(arguments[0]).toString();
     Process server =
         new ProcessBuilder(
-                Programs.java(sameFlags, BlockPortServer.class.getName(), folder, arguments[1]))
+                Programs.java(
+                    sameFlags, BlockPortServer.class.getName(), arguments[0], arguments[1]))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     try {

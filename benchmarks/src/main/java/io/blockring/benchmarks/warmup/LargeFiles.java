@@ -75,7 +75,7 @@ final class LargeFiles {
     try (Fleet fleet = Fleet.open(folder, files, advised, bucket, 3)) {
       Warmed.up(fleet, "hot");
       bucket.limitLink(LINK);
-      try (SteadyLoad load = SteadyLoad.start(fleet, hot, SteadyLoad.READERS, SteadyLoad.PAUSE)) {
+      try (SteadyLoad load = SteadyLoad.start(fleet, hot)) {
         Phase.printHead();
         // Nodes run for months: what their first warm-ups cost in compiling is shown, not judged.
         for (int round = 1; round < ROUNDS; round++) {

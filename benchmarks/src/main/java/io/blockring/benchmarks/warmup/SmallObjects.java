@@ -37,7 +37,7 @@ final class SmallObjects {
 
   private SmallObjects() {}
 
-  /** So many, named below a folder. */
+  /** Small files below a folder. */
   static List<SampleFile> files(String folder, int count) {
     return IntStream.range(0, count)
         .mapToObj(i -> SampleFile.ofBytes("%s/%07d.json".formatted(folder, i), BYTES, i))
