@@ -22,9 +22,6 @@ import java.util.function.DoubleSupplier;
 
 /** A node's meters and the page that shows them. Safe for many threads. */
 public final class Metrics implements AutoCloseable {
-  /** Of {@link #scrape}. */
-  public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
-
   private static final Duration[] BOUNDS = {
     Duration.ofNanos(50_000),
     Duration.ofNanos(100_000),
@@ -145,7 +142,7 @@ public final class Metrics implements AutoCloseable {
     return Tags.of(tags);
   }
 
-  /** All meters as text, see {@link #CONTENT_TYPE}. */
+  /** All meters in Prometheus's text format. */
   public String scrape() {
     return registry.scrape();
   }

@@ -209,7 +209,6 @@ public final class StatusApi {
   private void addHeldRepair(ClusterView view, List<Problem> problems) {
     List<String> held = view.members().stream().filter(Member::isHeld).map(Member::id).toList();
     if (held.size() > 1) { // A single node has a line of its own.
-
       problems.add(
           degraded(
               "repair_held",

@@ -47,25 +47,13 @@ public final class AdminClient {
         response -> {
           String text = response.text();
           response.close();
-          if (response.status() >= 300) {
-            throw failureOf(response, text);
-          }
           return Json.parse(text);
         });
   }
 
   /** Asks for bytes; the caller reads and closes. */
   public Response open(Request request) throws CommandFailure {
-    return first(
-        request,
-        response -> {
-          if (response.status() >= 300) {
-            String text = response.text();
-            response.close();
-            throw failureOf(response, text);
-          }
-          return response;
-        });
+    return first(request, response -> response);
   }
 
   private interface Reader<T> {
@@ -82,7 +70,13 @@ public final class AdminClient {
         Socket socket = Response.connect(address, least(timeout, MAX_CONNECT));
         Socket connection = address.isTls() ? encrypted(socket, address) : socket;
         isSent = true;
-        T answer = reader.read(exchange(connection, address, request));
+        Response response = exchange(connection, address, request);
+        if (response.status() >= 300) {
+          String text = response.text();
+          response.close();
+          throw failureOf(response, text);
+        }
+        T answer = reader.read(response);
         current = index;
         return answer;
       } catch (Response.NotHttpException e) {

@@ -166,10 +166,6 @@ public final class Json {
     return items(name, String.class);
   }
 
-  public List<Long> numbers(String name) throws CommandFailure {
-    return items(name, Long.class);
-  }
-
   private <T> List<T> items(String name, Class<T> type) throws CommandFailure {
     List<T> items = new ArrayList<>();
     for (Object item : required(name, List.class)) {

@@ -62,7 +62,9 @@ final class DrainCommand implements Callable<Integer> {
       return RingCommand.dryRun(invocation, "drain", node);
     }
     AdminClient client = waiting.client();
-    Json answer = client.ask(Request.post(body(), "nodes", node, "drain"));
+    String body =
+        Json.object("bytesPerSecond", WarmupCommand.bytesPerSecond(rate), "force", isForced);
+    Json answer = client.ask(Request.post(body, "nodes", node, "drain"));
     if (!waiting.isWanted()) {
       invocation.print(answer, node + " drains; --wait follows it");
       return 0;
@@ -93,15 +95,6 @@ final class DrainCommand implements Callable<Integer> {
                 Human.bytes(answer.number("movedBytes")),
                 Human.millis(answer.number("elapsedMillis")),
                 left(answer)));
-  }
-
-  private String body() throws CommandFailure {
-    try {
-      long bytes = rate.isEmpty() ? 0 : Human.rate(rate);
-      return Json.object("bytesPerSecond", bytes, "force", isForced);
-    } catch (IllegalArgumentException e) {
-      throw new CommandFailure(ExitCode.USAGE, "--rate: " + e.getMessage());
-    }
   }
 
   private int end(Json answer, ExitCode code, String text) {

@@ -172,7 +172,7 @@ final class WarmupCommand implements Callable<Integer> {
     add(fields, "schedule", schedule, !schedule.isEmpty());
     add(fields, "ttlSeconds", ttl.toSeconds(), !ttl.isZero());
     add(fields, "priority", priority.name(), priority != Priority.normal);
-    add(fields, "bytesPerSecond", bytesPerSecond(), !rate.isEmpty());
+    add(fields, "bytesPerSecond", bytesPerSecond(rate), !rate.isEmpty());
     add(fields, "maxOriginRequests", maxOriginRequests, maxOriginRequests != 0);
     add(fields, "dryRun", isDryRun, isDryRun);
     return Json.object(fields.toArray());
@@ -185,7 +185,8 @@ final class WarmupCommand implements Callable<Integer> {
     }
   }
 
-  private long bytesPerSecond() throws CommandFailure {
+  /** Reads the option {@code --rate}; 0 without it. */
+  static long bytesPerSecond(String rate) throws CommandFailure {
     try {
       return rate.isEmpty() ? 0 : Human.rate(rate);
     } catch (IllegalArgumentException e) {
