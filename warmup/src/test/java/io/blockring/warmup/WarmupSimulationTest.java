@@ -34,7 +34,7 @@ class WarmupSimulationTest {
   private static final WarmSet TREE =
       WarmSets.checked(WarmSet.newBuilder().setName("tree").addPaths("/t/").build());
 
-  /** Trouble of every kind, until it has been drawn so many times. */
+  /** Trouble of every kind, until it has been drawn a given number of times. */
   private static final class Trouble extends Faults {
     private final FakeCluster cluster;
     private final RandomGenerator random;
@@ -161,9 +161,8 @@ class WarmupSimulationTest {
       ends.merge(end.getState(), 1, Integer::sum);
       assertRight(end, cluster, trouble, seed);
     }
-    assertThat(ends)
-        .as("the trouble leads everywhere")
-        .containsKeys(State.COMPLETE, State.INCOMPLETE, State.DOES_NOT_FIT);
+    // The order of threads decides whether any run ends incomplete. WarmupRunTest covers that end.
+    assertThat(ends).as("runs succeed and fail").containsKeys(State.COMPLETE, State.DOES_NOT_FIT);
   }
 
   @Test
