@@ -168,7 +168,7 @@ class ConsoleIT {
     for (int number = 1; number <= 3; number++) {
       awaitText(node(page, number).locator(".pill"), "alive");
     }
-    awaitText(node(page, 2).locator("td[data-label=Fill]"), "2.00 GiB");
+    awaitText(node(page, 2).locator("td[data-label=Fill]"), "of 1.9"); // 2 GiB less the index.
     String ringBefore = Stage.status(stage.node(2)).text("ringFingerprint");
 
     node(page, 1).getByText("Weight…").click();

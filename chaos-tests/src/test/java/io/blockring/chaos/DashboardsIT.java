@@ -360,7 +360,9 @@ class DashboardsIT {
   private static void cachectl(Stage stage, @Nullable Integer status, String... words) {
     CachectlRun run = CachectlRun.at(stage.node(1), words);
     if (status != null) {
-      assertThat(run.code()).as("cachectl %s: %s", List.of(words), run.err()).isEqualTo(status);
+      assertThat(run.code())
+          .as("cachectl %s: %s", List.of(words), run.err() + run.out())
+          .isEqualTo(status);
     }
   }
 }

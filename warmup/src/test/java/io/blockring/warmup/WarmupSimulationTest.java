@@ -153,7 +153,11 @@ class WarmupSimulationTest {
     for (long seed = 1; seed <= 300; seed++) {
       RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(seed);
       FakeCluster cluster = tree(random);
-      Trouble trouble = new Trouble(cluster, random, random.nextInt(60), true);
+      // Trouble that ends, or a full disk, seldom leaves a run incomplete.
+      Trouble trouble =
+          seed % 5 == 0
+              ? new Trouble(cluster, random, Integer.MAX_VALUE, false)
+              : new Trouble(cluster, random, random.nextInt(60), true);
       cluster.faults = trouble;
 
       Warmup end = run(cluster);
