@@ -183,7 +183,7 @@ final class MountBindings implements AutoCloseable {
         new BucketHealth(
             name,
             deadlineNanos -> origin.getFirst(BucketHealth.PROBE_KEY, 1, deadlineNanos).close(),
-            () -> counted.succeeded.sum() + counted.bytes.sum(),
+            counted::progress,
             set.isMirror() ? set.mirror().sourcePatience() : BucketHealth.PROBE_TIMEOUT,
             set.staleIfError(),
             System::nanoTime);

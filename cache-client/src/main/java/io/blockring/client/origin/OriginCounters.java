@@ -52,6 +52,11 @@ public final class OriginCounters {
     return Objects.requireNonNull(failed.get(kind));
   }
 
+  /** Grows while the origin works. "Not found" is an answer too. */
+  public long progress() {
+    return succeeded.sum() + failed(Kind.NOT_FOUND).sum() + bytes.sum();
+  }
+
   /** All requests that ended. */
   public long requests() {
     long failures = failed.values().stream().mapToLong(LongAdder::sum).sum();

@@ -211,7 +211,7 @@ public final class ListingIndexes implements AutoCloseable {
 
   /** A key changed: until the next import the bucket answers for its mount. */
   public void changed(MountId mount) {
-    changedEpochMillis.put(mount, System.currentTimeMillis());
+    changedEpochMillis.merge(mount, System.currentTimeMillis(), Math::max);
   }
 
   /** What the cluster state says of a mount; the default when nothing was imported. */
@@ -352,6 +352,10 @@ public final class ListingIndexes implements AutoCloseable {
 
   /** Answers from an index from now on; copies its file first where it is not here. */
   void use(MountId mount, IndexRecord record) throws IOException {
+    if (record.getAsOfEpochMillis() > System.currentTimeMillis()) {
+      // The importer's clock is ahead, so the age of this index is unknown: it is never fresh.
+      changedEpochMillis.merge(mount, record.getAsOfEpochMillis() + 1, Math::max);
+    }
     Open now = open.get(mount);
     String sha256 = record.getSha256();
     Path file = folder.resolve(sha256);

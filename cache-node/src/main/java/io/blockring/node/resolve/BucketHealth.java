@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -159,7 +160,7 @@ public final class BucketHealth {
     long successesBefore = successes.getAsLong();
     Outage now = null;
     try {
-      probe.send(System.nanoTime() + limit.toNanos());
+      send(System.nanoTime() + limit.toNanos(), successesBefore);
     } catch (OriginException e) {
       boolean isStalled = successes.getAsLong() == successesBefore;
       Cause cause = causeOf(e, isStalled);
@@ -176,6 +177,22 @@ public final class BucketHealth {
       log.warn("mount /{}: {}", mount, describe(now));
     } else if (now == null && before != null) {
       log.info("mount /{}: the bucket answers again", mount);
+    }
+  }
+
+  /** A full queue refuses the probe at once, too soon to see whether other requests get through. */
+  private void send(long deadlineNanos, long successesBefore) throws OriginException {
+    while (true) {
+      try {
+        probe.send(deadlineNanos);
+        return;
+      } catch (OriginException e) {
+        boolean isLate = deadlineNanos - System.nanoTime() <= 0;
+        if (e.isOfOrigin() || isLate || successes.getAsLong() != successesBefore) {
+          throw e;
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+      }
     }
   }
 

@@ -77,8 +77,8 @@ public final class FakeOrigin implements Origin {
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    heads.incrementAndGet();
     CountDownLatch held = headGate;
+    heads.incrementAndGet();
     if (held != null) {
       try {
         held.await();

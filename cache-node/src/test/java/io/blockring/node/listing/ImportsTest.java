@@ -151,6 +151,18 @@ class ImportsTest {
   }
 
   @Test
+  void an_index_from_a_member_whose_clock_is_ahead_hides_no_event() throws Exception {
+    imports.start(mount.mount());
+    awaitState(Import.State.DONE);
+    Files.writeString(directory.resolve("files/b"), "b");
+    long ahead = System.currentTimeMillis() + 20 * MINUTE;
+    indexes.edit(id, record -> record.toBuilder().setAsOfEpochMillis(ahead).build());
+    indexes.use(id, indexes.record(id));
+    indexes.changed(id);
+    assertThat(listed()).containsExactly("a", "b");
+  }
+
+  @Test
   void an_interrupted_reader_leaves_the_index_open_for_the_others() throws Exception {
     imports.start(mount.mount());
     awaitState(Import.State.DONE);

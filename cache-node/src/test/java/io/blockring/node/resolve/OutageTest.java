@@ -118,6 +118,17 @@ class OutageTest {
   }
 
   @Test
+  void a_full_queue_before_a_working_bucket_is_no_outage() {
+    probe =
+        _ -> {
+          successes.set(probes.get() - 1); // No request ends during the first refusal.
+          throw OriginException.ofCaller(Kind.THROTTLED, "the queue is full", Duration.ZERO, null);
+        };
+    probeAgain();
+    assertThat(health.outage()).isNull();
+  }
+
+  @Test
   void a_refusal_by_policy_is_no_outage() throws Exception {
     know(1);
     origin.refusal = Kind.DENIED;

@@ -173,6 +173,22 @@ class ResolverTest {
   }
 
   @Test
+  void an_open_after_an_event_does_not_join_a_request_from_before_it() throws Exception {
+    CountDownLatch slow = new CountDownLatch(1);
+    origin.headGate = slow;
+    Thread early = startResolving(ttl(30), false);
+    while (origin.heads.get() == 0) {
+      Thread.sleep(1);
+    }
+    origin.headGate = null;
+    origin.put("k", "\"2\"", FakeOrigin.content(2, 20));
+    resolver.versions().announceReplaced(name);
+    assertThat(resolve(ttl(30), Intent.STAT, false).size()).isEqualTo(20);
+    slow.countDown();
+    early.join();
+  }
+
+  @Test
   void asks_whenever_told_to() throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
     resolve(Resolver.IMMUTABLE, Intent.STAT, false);

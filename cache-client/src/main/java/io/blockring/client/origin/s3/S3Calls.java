@@ -60,7 +60,7 @@ final class S3Calls {
     for (int failures = 0; ; ) {
       Permit permit = limiter.acquire(deadlineNanos);
       try {
-        int hedges = failures == 0 ? limits.maxAttempts() - 1 : 0;
+        int hedges = limits.maxAttempts() - 1 - failures;
         return new Attempt<>(question).run(permit, hedges, deadlineNanos);
       } catch (OriginException e) {
         if (!isClockCorrected && S3Errors.mayBeOfClock(e)) {

@@ -43,6 +43,16 @@ class HedgedRequestsTest extends ScriptedBucketTests {
   }
 
   @Test
+  void a_lost_retry_is_sent_again_too() throws Exception {
+    origin.close();
+    // The first request must fail before its own hedge, or the retry is not tested.
+    OriginLimits limits = PATIENT.withMaxAttempts(3).withHedgeAfter(Duration.ofMillis(300));
+    origin = open(limits.withTimeouts(LONG, LONG, LONG), IdentityMode.AUTO);
+    bucket.then(error(500, "InternalError", Map.of())).then(bucket.hang()).then(found());
+    assertThat(origin.head("key", in(60_000)).size()).isEqualTo(9);
+  }
+
+  @Test
   void a_slow_answer_counts_although_its_hedge_was_refused() throws Exception {
     hedgeAtOnce(2);
     bucket
