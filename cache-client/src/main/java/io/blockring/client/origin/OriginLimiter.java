@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * queue.
  */
 public final class OriginLimiter {
+  /** The length of the queue; further callers get THROTTLED. */
+  public static final int MOST_WAITING = 1024;
+
   private static final Duration COME_BACK = Duration.ofSeconds(1);
 
   private final String origin;

@@ -8,7 +8,6 @@ import java.time.Duration;
  *
  * @param maxConcurrentRequests requests at once, 1 to 10000; throttling brings it down for a while.
  *     For a directory the number of its disk threads
- * @param maxWaiting callers that may wait for a free request, 0 to 1000000; more get THROTTLED
  * @param maxAttempts how often one question is asked before its first byte has come, 1 to 10
  * @param connectTimeout for a connection to stand, TLS not counted
  * @param firstByteTimeout from asking to the response's headers, for one attempt
@@ -18,7 +17,6 @@ import java.time.Duration;
  */
 public record OriginLimits(
     int maxConcurrentRequests,
-    int maxWaiting,
     int maxAttempts,
     Duration connectTimeout,
     Duration firstByteTimeout,
@@ -31,17 +29,10 @@ public record OriginLimits(
   /** For an origin without settings. It hedges no request. */
   public static final OriginLimits DEFAULT =
       new OriginLimits(
-          64,
-          1024,
-          3,
-          Duration.ofSeconds(2),
-          Duration.ofSeconds(5),
-          Duration.ofSeconds(10),
-          LONGEST);
+          64, 3, Duration.ofSeconds(2), Duration.ofSeconds(5), Duration.ofSeconds(10), LONGEST);
 
   public OriginLimits {
     requireWithin("maxConcurrentRequests", maxConcurrentRequests, 1, 10_000);
-    requireWithin("maxWaiting", maxWaiting, 0, 1_000_000);
     requireWithin("maxAttempts", maxAttempts, 1, 10);
     requireTimeout("connectTimeout", connectTimeout);
     requireTimeout("firstByteTimeout", firstByteTimeout);
@@ -51,19 +42,12 @@ public record OriginLimits(
 
   public OriginLimits withMaxConcurrentRequests(int requests) {
     return new OriginLimits(
-        requests,
-        maxWaiting,
-        maxAttempts,
-        connectTimeout,
-        firstByteTimeout,
-        stallTimeout,
-        hedgeAfter);
+        requests, maxAttempts, connectTimeout, firstByteTimeout, stallTimeout, hedgeAfter);
   }
 
   public OriginLimits withMaxAttempts(int attempts) {
     return new OriginLimits(
         maxConcurrentRequests,
-        maxWaiting,
         attempts,
         connectTimeout,
         firstByteTimeout,
@@ -73,18 +57,12 @@ public record OriginLimits(
 
   public OriginLimits withTimeouts(Duration connect, Duration firstByte, Duration stall) {
     return new OriginLimits(
-        maxConcurrentRequests, maxWaiting, maxAttempts, connect, firstByte, stall, hedgeAfter);
+        maxConcurrentRequests, maxAttempts, connect, firstByte, stall, hedgeAfter);
   }
 
   public OriginLimits withHedgeAfter(Duration delay) {
     return new OriginLimits(
-        maxConcurrentRequests,
-        maxWaiting,
-        maxAttempts,
-        connectTimeout,
-        firstByteTimeout,
-        stallTimeout,
-        delay);
+        maxConcurrentRequests, maxAttempts, connectTimeout, firstByteTimeout, stallTimeout, delay);
   }
 
   private static void requireWithin(String key, int value, int least, int most) {

@@ -22,7 +22,6 @@ public record OriginSettings(
   private static final Pattern ROLE = Pattern.compile("(arn:[^\\s]{1,2000})?");
 
   public OriginSettings {
-
     if (!ROLE.matcher(assumeRoleArn).matches()) {
       throw new IllegalArgumentException(
           "assumeRoleArn: '" + assumeRoleArn + "' does not look like arn:aws:iam::…:role/…");

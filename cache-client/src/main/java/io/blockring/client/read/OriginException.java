@@ -47,6 +47,10 @@ public final class OriginException extends Exception {
     this(kind, message, Duration.ZERO, null);
   }
 
+  public OriginException(Kind kind, String message, @Nullable Throwable cause) {
+    this(kind, message, Duration.ZERO, cause);
+  }
+
   public OriginException(
       Kind kind, String message, Duration retryAfter, @Nullable Throwable cause) {
     this(kind, message, retryAfter, cause, Culprit.ORIGIN);

@@ -9,7 +9,6 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /**
  * The directory of a mount: turns keys into files below it and nowhere else. Symbolic links are
@@ -43,8 +42,7 @@ record DirectoryRoot(Path path) {
     try {
       return path.toRealPath();
     } catch (NoSuchFileException e) {
-      throw new OriginException(
-          Kind.NO_BUCKET, "directory " + path + " does not exist", Duration.ZERO, e);
+      throw new OriginException(Kind.NO_BUCKET, "directory " + path + " does not exist", e);
     } catch (IOException e) {
       throw translate("the directory", e);
     }
@@ -62,10 +60,7 @@ record DirectoryRoot(Path path) {
       return path.resolve(key);
     } catch (InvalidPathException e) {
       throw new OriginException(
-          Kind.NOT_FOUND,
-          path + ": '" + key + "' names no file in this system's encoding",
-          Duration.ZERO,
-          e);
+          Kind.NOT_FOUND, path + ": '" + key + "' names no file in this system's encoding", e);
     }
   }
 
@@ -83,7 +78,7 @@ record DirectoryRoot(Path path) {
           case DENIED -> "may not be read by this user";
           default -> e.getClass().getSimpleName() + ": " + e.getMessage();
         };
-    return new OriginException(kind, path + ": " + subject + " " + why, Duration.ZERO, e);
+    return new OriginException(kind, path + ": " + subject + " " + why, e);
   }
 
   /** ENOTDIR and ENAMETOOLONG, which Java has no types for. */

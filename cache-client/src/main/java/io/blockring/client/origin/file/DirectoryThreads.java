@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -73,19 +72,17 @@ final class DirectoryThreads implements AutoCloseable {
           whenFailed.run();
         };
     try {
-      T result = DeadlineCall.run(threads, task::run, discard, giveUp, deadlineNanos);
+      T result = new DeadlineCall<>(task::run, discard).await(giveUp, deadlineNanos);
       permit.release(Verdict.SUCCEEDED);
       return result;
     } catch (TimeoutException e) {
-      throw new OriginException(
-          Kind.UNAVAILABLE, what + ": the disk did not answer in time", Duration.ZERO, e);
+      throw new OriginException(Kind.UNAVAILABLE, what + ": the disk did not answer in time", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw OriginException.ofCaller(Kind.UNAVAILABLE, what + ": interrupted", Duration.ZERO, e);
     } catch (RejectedExecutionException e) {
       giveUp.run();
-      throw new OriginException(
-          Kind.UNAVAILABLE, what + ": the origin was closed", Duration.ZERO, e);
+      throw new OriginException(Kind.UNAVAILABLE, what + ": the origin was closed", e);
     } catch (ExecutionException e) {
       giveUp.run();
       throw known(what, e.getCause());
@@ -96,8 +93,7 @@ final class DirectoryThreads implements AutoCloseable {
     return switch (thrown) {
       case OriginException known -> known;
       case IOException e -> root.translate(what, e);
-      case null, default ->
-          new OriginException(Kind.UNAVAILABLE, what + ": " + thrown, Duration.ZERO, thrown);
+      case null, default -> new OriginException(Kind.UNAVAILABLE, what + ": " + thrown, thrown);
     };
   }
 
@@ -110,7 +106,7 @@ final class DirectoryThreads implements AutoCloseable {
    * Runs a blocking call on another thread, so that the caller is free at its deadline even if the
    * disk hangs. An abandoned call is interrupted and cleans up after itself.
    */
-  private static final class DeadlineCall<T> extends FutureTask<T> {
+  private final class DeadlineCall<T> extends FutureTask<T> {
     private final Consumer<T> discard;
 
     private DeadlineCall(Callable<T> call, Consumer<T> discard) {
@@ -121,35 +117,29 @@ final class DirectoryThreads implements AutoCloseable {
     /**
      * Returns what the call returns, or throws what it throws.
      *
-     * @param threads runs the call; what it throws when it is full is passed on
-     * @param discard takes a result that came too late, on the call's own thread
      * @param whenOrphaned runs once an abandoned call has really ended, on its own thread
      */
-    static <T> T run(
-        Executor threads,
-        Callable<T> call,
-        Consumer<T> discard,
-        Runnable whenOrphaned,
-        long deadlineNanos)
+    T await(Runnable whenOrphaned, long deadlineNanos)
         throws TimeoutException, InterruptedException, ExecutionException {
-      DeadlineCall<T> task = new DeadlineCall<>(call, discard);
       threads.execute(
           () -> {
-            task.run();
-            if (task.isCancelled()) {
+            run();
+            if (isCancelled()) {
               whenOrphaned.run();
             }
           });
       try {
-        return task.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        return get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
-        if (task.cancel(true)) {
+        if (cancel(true)) {
           throw e;
         }
-        return task.get(); // it ended in this very moment
+        return get(); // it ended in this very moment
       } catch (InterruptedException e) {
-        if (!task.cancel(true)) {
-          task.discardIfReturned();
+        if (!cancel(true)) {
+          if (state() == State.SUCCESS) {
+            discard.accept(resultNow());
+          }
           whenOrphaned.run();
         }
         throw e;
@@ -161,12 +151,6 @@ final class DirectoryThreads implements AutoCloseable {
       super.set(value);
       if (isCancelled()) {
         discard.accept(value);
-      }
-    }
-
-    private void discardIfReturned() {
-      if (state() == State.SUCCESS) {
-        discard.accept(resultNow());
       }
     }
   }

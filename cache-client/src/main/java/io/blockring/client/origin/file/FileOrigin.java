@@ -19,7 +19,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +49,7 @@ public final class FileOrigin implements Origin {
     this.counters = counters;
     int count = limits.maxConcurrentRequests();
     OriginLimiter limiter =
-        new OriginLimiter("file://" + directory, count, limits.maxWaiting(), counters);
+        new OriginLimiter("file://" + directory, count, OriginLimiter.MOST_WAITING, counters);
     this.threads = new DirectoryThreads(root, count, limiter);
   }
 
@@ -177,7 +176,7 @@ public final class FileOrigin implements Origin {
 
   private static OriginException changedIfGone(OriginException e) {
     return e.kind() == Kind.NOT_FOUND
-        ? new OriginException(Kind.CHANGED, String.valueOf(e.getMessage()), Duration.ZERO, e)
+        ? new OriginException(Kind.CHANGED, String.valueOf(e.getMessage()), e)
         : e;
   }
 
@@ -202,8 +201,7 @@ public final class FileOrigin implements Origin {
     try {
       TimeUnit.NANOSECONDS.sleep(nanos);
     } catch (InterruptedException e) {
-      throw new OriginException(
-          Kind.UNAVAILABLE, "interrupted while a file settled", Duration.ZERO, e);
+      throw new OriginException(Kind.UNAVAILABLE, "interrupted while a file settled", e);
     }
   }
 }

@@ -146,9 +146,8 @@ final class RangeCheck {
 
   private Expected expected(GetObjectResponse response, long size, int length)
       throws OriginException {
-    boolean isCounted = isCounted(response, length);
     ObjectMetadata metadata = identities.metadata(response.sdkHttpResponse(), size);
-    return new Expected(metadata, length, isCounted);
+    return new Expected(metadata, length, isCounted(response, length));
   }
 
   private boolean isCounted(GetObjectResponse response, int length) throws OriginException {

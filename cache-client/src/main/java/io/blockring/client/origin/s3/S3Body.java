@@ -9,7 +9,6 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -189,7 +188,6 @@ final class S3Body implements Origin.Body {
     return new OriginException(
         Kind.UNAVAILABLE,
         "%s: broke off after %d of %d bytes: %s".formatted(what, delivered, length(), why),
-        Duration.ZERO,
         cause);
   }
 

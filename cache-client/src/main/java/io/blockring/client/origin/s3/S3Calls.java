@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
@@ -27,16 +28,13 @@ import java.util.function.Consumer;
  * the deadline. The SDK's own retries are off, so what is counted here is what the bucket sees.
  */
 final class S3Calls {
-
   private final OriginLimiter limiter;
   private final OriginLimits limits;
   private final OriginCounters counters;
-
   private final RetryBudget retries;
 
   S3Calls(
       OriginLimiter limiter, OriginLimits limits, OriginCounters counters, RetryBudget retries) {
-
     this.retries = retries;
     this.limiter = limiter;
     this.limits = limits;
@@ -110,7 +108,7 @@ final class S3Calls {
         }
         if (isSilentFor(end - System.nanoTime())) {
           String why = "%s: no answer within %d ms".formatted(question.what(), millis(end - start));
-          giveUp(new OriginException(Kind.UNAVAILABLE, why, Duration.ZERO, new TimeoutException()));
+          giveUp(new OriginException(Kind.UNAVAILABLE, why, new TimeoutException()));
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -227,23 +225,21 @@ final class S3Calls {
     }
 
     void succeeded() {
-      if (isOver.compareAndSet(false, true)) {
-        counters.succeeded.increment();
-        permit.release(Verdict.SUCCEEDED);
-      }
+      end(counters.succeeded, Verdict.SUCCEEDED);
     }
 
     void failed(Kind kind) {
-      if (isOver.compareAndSet(false, true)) {
-        counters.failed(kind).increment();
-        permit.release(kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
-      }
+      end(counters.failed(kind), kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
     }
 
     void abandoned() {
+      end(counters.abandoned, Verdict.NEUTRAL);
+    }
+
+    private void end(LongAdder outcome, Verdict verdict) {
       if (isOver.compareAndSet(false, true)) {
-        counters.abandoned.increment();
-        permit.release(Verdict.NEUTRAL);
+        outcome.increment();
+        permit.release(verdict);
       }
     }
   }

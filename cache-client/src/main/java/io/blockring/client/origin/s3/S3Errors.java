@@ -63,7 +63,6 @@ final class S3Errors {
     return new OriginException(
         Kind.UNAVAILABLE,
         question.what() + ": no answer: " + root.getClass().getSimpleName() + ": " + text(root),
-        Duration.ZERO,
         thrown);
   }
 
@@ -76,7 +75,7 @@ final class S3Errors {
             : byService.statusCode() >= 500 || byService.statusCode() == 429;
     String message = question.what() + ": no credentials: " + text(failure);
     return isOutage
-        ? new OriginException(Kind.UNAVAILABLE, message, Duration.ZERO, failure)
+        ? new OriginException(Kind.UNAVAILABLE, message, failure)
         : OriginException.ofCredentials(message, failure);
   }
 

@@ -61,12 +61,9 @@ public final class S3Origin implements Origin {
     this.s3 = connection.s3();
     this.identities = new S3Identities(settings.identityMode());
     this.counters = counters;
+    int most = settings.limits().maxConcurrentRequests();
     OriginLimiter limiter =
-        new OriginLimiter(
-            location.toString(),
-            settings.limits().maxConcurrentRequests(),
-            settings.limits().maxWaiting(),
-            counters);
+        new OriginLimiter(location.toString(), most, OriginLimiter.MOST_WAITING, counters);
     this.calls = new S3Calls(limiter, settings.limits(), counters, retries);
     this.alarms = new S3Body.Alarms(bucket, settings.limits());
     this.listings =
@@ -101,8 +98,7 @@ public final class S3Origin implements Origin {
       ask(what, deadlineNanos, () -> s3.headBucket(h -> h.bucket(bucket)));
     } catch (OriginException e) {
       if (e.kind() == Kind.NOT_FOUND || e.kind() == Kind.NO_BUCKET) {
-        throw new OriginException(
-            Kind.NO_BUCKET, what + ": there is no such bucket", Duration.ZERO, e);
+        throw new OriginException(Kind.NO_BUCKET, what + ": there is no such bucket", e);
       }
       if (e.kind() != Kind.DENIED) {
         throw e; // not known; a bucket that may not be asked about does exist
@@ -316,8 +312,7 @@ public final class S3Origin implements Origin {
     } catch (RejectedExecutionException e) {
       stream.abort();
       call.failed(Kind.UNAVAILABLE);
-      throw new OriginException(
-          Kind.UNAVAILABLE, what + ": the origin was closed", Duration.ZERO, e);
+      throw new OriginException(Kind.UNAVAILABLE, what + ": the origin was closed", e);
     }
   }
 
