@@ -2,6 +2,7 @@ package io.blockring.mirror;
 
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
+import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.Copies;
 import io.blockring.client.origin.ObjectMetadata;
@@ -12,7 +13,6 @@ import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.function.LongConsumer;
@@ -90,7 +90,7 @@ final class CopyJob {
 
   private void store(String key, OpenObject object, ObjectMetadata wanted)
       throws ReadException, OriginException, InterruptedException, IOException {
-    MessageDigest md5 = md5();
+    MessageDigest md5 = Digest.algorithm("MD5");
     int partBytes = partBytes(key, wanted.size());
     if (wanted.size() <= partBytes) {
       ByteBuffer bytes = read(object, 0, (int) wanted.size());
@@ -153,13 +153,5 @@ final class CopyJob {
 
   private long deadline() {
     return System.nanoTime() + callTimeout.toNanos();
-  }
-
-  private static MessageDigest md5() {
-    try {
-      return MessageDigest.getInstance("MD5");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has MD5", e);
-    }
   }
 }

@@ -14,12 +14,7 @@ public record Digest(long high, long low) implements Comparable<Digest> {
 
   /** Digest of the fields in this order. {@code ("ab", "c")} and {@code ("a", "bc")} differ. */
   public static Digest of(String... fields) {
-    MessageDigest sha256;
-    try {
-      sha256 = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    MessageDigest sha256 = algorithm("SHA-256");
     for (String field : fields) {
       byte[] bytes = field.getBytes(StandardCharsets.UTF_8);
       sha256.update(ByteBuffer.allocate(4).putInt(bytes.length).flip());
@@ -27,6 +22,15 @@ public record Digest(long high, long low) implements Comparable<Digest> {
     }
     ByteBuffer hash = ByteBuffer.wrap(sha256.digest());
     return new Digest(hash.getLong(), hash.getLong());
+  }
+
+  /** A new digest of a kind that every Java platform has: MD5, SHA-1 or SHA-256. */
+  public static MessageDigest algorithm(String name) {
+    try {
+      return MessageDigest.getInstance(name);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java platform has " + name, e);
+    }
   }
 
   /** Reads what {@link #toString} wrote: 32 hex digits. */

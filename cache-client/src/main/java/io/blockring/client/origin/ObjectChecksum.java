@@ -1,9 +1,9 @@
 package io.blockring.client.origin;
 
+import io.blockring.client.namespace.Digest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.function.Supplier;
@@ -23,8 +23,8 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
     CRC32C(() -> new Crc(new CRC32C(), Integer.BYTES)),
     CRC32(() -> new Crc(new CRC32(), Integer.BYTES)),
     CRC64NVME(() -> new Crc(new Crc64Nvme(), Long.BYTES)),
-    SHA1(() -> Digest.of("SHA-1")),
-    SHA256(() -> Digest.of("SHA-256"));
+    SHA1(() -> new Hash(Digest.algorithm("SHA-1"))),
+    SHA256(() -> new Hash(Digest.algorithm("SHA-256")));
 
     private final Supplier<Sum> sum;
 
@@ -61,15 +61,7 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
     }
   }
 
-  private record Digest(MessageDigest digest) implements Sum {
-    static Digest of(String algorithm) {
-      try {
-        return new Digest(MessageDigest.getInstance(algorithm));
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every Java platform has " + algorithm, e);
-      }
-    }
-
+  private record Hash(MessageDigest digest) implements Sum {
     @Override
     public void add(ByteBuffer more) {
       digest.update(more);

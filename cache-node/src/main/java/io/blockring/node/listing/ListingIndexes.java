@@ -3,6 +3,7 @@ package io.blockring.node.listing;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.OriginException;
@@ -29,7 +30,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -408,15 +408,11 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   private static String sha256(Path file) throws IOException {
-    try {
-      MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      try (InputStream in = new DigestInputStream(Files.newInputStream(file), sha256)) {
-        in.transferTo(OutputStream.nullOutputStream());
-      }
-      return HexFormat.of().formatHex(sha256.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
+    MessageDigest sha256 = Digest.algorithm("SHA-256");
+    try (InputStream in = new DigestInputStream(Files.newInputStream(file), sha256)) {
+      in.transferTo(OutputStream.nullOutputStream());
     }
+    return HexFormat.of().formatHex(sha256.digest());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.blockring.node.security;
 
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.client.namespace.Digest;
 import io.blockring.node.config.KeysFileSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -106,10 +106,6 @@ public final class ApiKeys {
   }
 
   private static byte[] digest(String text) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    return Digest.algorithm("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
   }
 }

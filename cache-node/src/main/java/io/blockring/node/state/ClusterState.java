@@ -1,10 +1,10 @@
 package io.blockring.node.state;
 
 import com.google.protobuf.ByteString;
+import io.blockring.client.namespace.Digest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -408,14 +408,10 @@ public final class ClusterState implements AutoCloseable {
   }
 
   private static Contents contentsOf(SortedMap<RecordKey, StateRecord> records) {
-    try {
-      MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      records.values().forEach(r -> sha256.update(r.stamp().toWire().toByteArray()));
-      String fingerprint = HexFormat.of().formatHex(sha256.digest(), 0, 16);
-      int tombstones = (int) records.values().stream().filter(StateRecord::isTombstone).count();
-      return new Contents(records, tombstones, fingerprint);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    MessageDigest sha256 = Digest.algorithm("SHA-256");
+    records.values().forEach(r -> sha256.update(r.stamp().toWire().toByteArray()));
+    String fingerprint = HexFormat.of().formatHex(sha256.digest(), 0, 16);
+    int tombstones = (int) records.values().stream().filter(StateRecord::isTombstone).count();
+    return new Contents(records, tombstones, fingerprint);
   }
 }

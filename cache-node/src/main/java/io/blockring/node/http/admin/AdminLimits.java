@@ -1,6 +1,5 @@
 package io.blockring.node.http.admin;
 
-import io.blockring.warmup.WarmSets;
 import java.time.Duration;
 
 /** What the admin API takes at most. In {@code docs/reference/admin-api.md}, checked by a test. */
@@ -33,10 +32,7 @@ public final class AdminLimits {
   /** Levels of directories that get sums of their own. */
   public static final int MAX_DEPTH = 16;
 
-  public static final int MAX_WARMUP_PATHS = WarmSets.MOST_PATHS;
   public static final int MAX_WARMUPS_SHOWN = 1000;
-
-  public static final int MAX_FAILURES_SHOWN = 100;
   public static final int MAX_WEIGHT = 1_000_000;
 
   /** Of a maintenance or a bypass. */

@@ -1,5 +1,6 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.client.namespace.Digest;
 import io.blockring.node.http.s3.S3Request.Parameter;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
@@ -158,11 +159,7 @@ final class SigV4 {
   }
 
   private static byte[] sha256(String text) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has SHA-256", e);
-    }
+    return Digest.algorithm("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
   }
 
   private static byte[] hmac(byte[] key, String text) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.ReadException;
+import io.blockring.warmup.WarmSets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -303,8 +304,8 @@ class AdminServerTest {
         .contains("| a path | " + AdminLimits.MAX_PATH_BYTES + " bytes |")
         .contains(AdminLimits.MAX_LIST_ENTRIES + " (" + AdminLimits.DEFAULT_LIST_ENTRIES + " when")
         .contains("| `depth` of a usage | " + AdminLimits.MAX_DEPTH + " |")
-        .contains("| `paths` of one warm-up | " + AdminLimits.MAX_WARMUP_PATHS + " |")
-        .contains("| " + AdminLimits.MAX_WARMUPS_SHOWN + "; " + AdminLimits.MAX_FAILURES_SHOWN)
+        .contains("| `paths` of one warm-up | " + WarmSets.MOST_PATHS + " |")
+        .contains("| " + AdminLimits.MAX_WARMUPS_SHOWN + "; ")
         .contains("| `seconds` of history | " + AdminLimits.MAX_HISTORY.toSeconds() + " |")
         .contains("| a weight | " + AdminLimits.MAX_WEIGHT + " |")
         .contains("| `forSeconds` | " + AdminLimits.MAX_FOR.toSeconds() + " |")
