@@ -67,13 +67,16 @@ public final class Resolver {
   /** The age of an asker's last answer does not include the time that its request travelled. */
   private static final long TRAVEL_MILLIS = 2_000;
 
+  /** An open after an event must not join a request from before the event. */
+  private record SharedOpen(ObjectName name, long replacedAt) {}
+
   private final KnownVersions versions;
   private final Function<ObjectName, @Nullable ListPage> index;
   private final Fills fills;
   private final Duration originDeadline;
   private final Predicate<ObjectName> mayBeHeld;
   private final LongSupplier nanoTime;
-  private final ConcurrentMap<ObjectName, Future<ObjectMetadata>> asking =
+  private final ConcurrentMap<SharedOpen, Future<ObjectMetadata>> asking =
       new ConcurrentHashMap<>();
 
   /**
@@ -175,13 +178,14 @@ public final class Resolver {
               return found(
                   known != null ? known.metadata() : askBucket(name, mount, intent, last, scope));
             });
+    SharedOpen key = new SharedOpen(name, versions.replacedAt(name));
     Future<ObjectMetadata> running =
-        mayJoin ? asking.merge(name, request, (old, _) -> old.isDone() ? request : old) : request;
+        mayJoin ? asking.merge(key, request, (old, _) -> old.isDone() ? request : old) : request;
     if (running == request) {
       Runnable run =
           () -> {
             request.run();
-            asking.remove(name, request);
+            asking.remove(key, request);
           };
       Thread.ofVirtual().name("resolve-" + scope.traceId()).start(run);
     }
