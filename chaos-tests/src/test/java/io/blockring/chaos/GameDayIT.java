@@ -110,7 +110,11 @@ class GameDayIT {
     MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
     return plan.withMount(
             Stage.MOUNT,
-            models.with("replicas", "2").with("freshness", "ttl:2s").with("blockBytes", "1MiB"))
+            models
+                .with("replicas", "2")
+                .with("freshness", "ttl:2s")
+                .with("origin.hedgeAfter", "2s")
+                .with("blockBytes", "1MiB"))
         .withSetting("memory.size", "4MiB")
         .withSetting("store.localCopies", "0%");
   }
