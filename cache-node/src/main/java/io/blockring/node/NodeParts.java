@@ -294,7 +294,14 @@ final class NodeParts implements AutoCloseable {
     OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
     BlockCalls held = new BlockCalls(keys, base.store, filling.fills, memory, takeover, background);
     LocalCopies copies =
-        closing(new LocalCopies(base.store, filling.buffers, memory, filling.tiers::peekAtOwners));
+        closing(
+            new LocalCopies(
+                base.store,
+                filling.buffers,
+                memory,
+                filling.tiers::peekAtOwners,
+                filling.tiers::isOwner,
+                System::nanoTime));
     PeerMeters.bindCopies(metrics, copies);
     NodeReads reads =
         new NodeReads(mounts, base.store, memory, filling.tiers, filling.fills, copies);

@@ -119,7 +119,10 @@ public final class ObjectReads {
    * first byte of a block is asked for: its owner brings in all of it, and nothing is kept here.
    */
   private void fetchAhead(Version version, long offset, long length, ReadScope scope) {
-    if (length == 0 || scope.trafficClass() != TrafficClass.READ) {
+    // Nothing follows the last block, so small objects need not take the lock of the sequences.
+    boolean endsInLastBlock =
+        (offset + length - 1) / version.blockBytes() + 1 == version.blockCount();
+    if (length == 0 || endsInLastBlock || scope.trafficClass() != TrafficClass.READ) {
       return;
     }
     SequentialReads.Coming coming = sequences.begins(version, offset, length);

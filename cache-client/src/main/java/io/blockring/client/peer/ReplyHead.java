@@ -154,7 +154,7 @@ final class ReplyHead {
     try {
       return id == null ? null : WireText.unescape(id);
     } catch (IllegalArgumentException e) {
-      throw broken(BlockWire.COPY + " '" + id + "'");
+      return null; // The peer only repeats what another reader called itself.
     }
   }
 

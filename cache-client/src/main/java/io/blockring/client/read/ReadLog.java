@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +20,18 @@ public final class ReadLog {
   private static final int DEBUG_LINES_PER_SECOND = 1_000;
   private static final String DEBUG = "debug";
 
+  /** Each reason has its own limit, so that slow and marked reads never hide a failure. */
+  private enum Reason {
+    FAILED,
+    SLOW,
+    MARKED
+  }
+
   private final Consumer<String> out;
   private final LongSupplier nanoTime;
   // All guarded by this.
   private long secondStartNanos;
-  private int lines;
+  private final int[] lines = new int[Reason.values().length];
   private long suppressed;
 
   public ReadLog() {
@@ -52,13 +60,14 @@ public final class ReadLog {
       ReadScope scope, long now, long millis, Object step, @Nullable Object failure) {
     if (now - secondStartNanos >= SECOND_NANOS) {
       secondStartNanos = now;
-      lines = 0;
+      Arrays.fill(lines, 0);
     }
-    if (lines >= (scope.traceId().startsWith(DEBUG) ? DEBUG_LINES_PER_SECOND : LINES_PER_SECOND)) {
+    boolean isMarked = scope.traceId().startsWith(DEBUG);
+    Reason reason = isMarked ? Reason.MARKED : failure == null ? Reason.SLOW : Reason.FAILED;
+    if (lines[reason.ordinal()]++ >= (isMarked ? DEBUG_LINES_PER_SECOND : LINES_PER_SECOND)) {
       suppressed++;
       return;
     }
-    lines++;
     String outcome =
         failure == null ? "took " + millis + " ms" : "failed after " + millis + " ms: " + failure;
     String gap = suppressed == 0 ? "" : " (" + suppressed + " earlier lines suppressed)";

@@ -28,6 +28,17 @@ class ReadLogTest {
   }
 
   @Test
+  void marked_and_slow_reads_do_not_hide_a_failure() {
+    now = 1_000_000_000;
+    for (int i = 0; i < 20; i++) {
+      log.ended(new ReadScope("debug-1", TrafficClass.READ, 0), now, "marked", null);
+      log.ended(SCOPE, 0, "slow", null);
+    }
+    log.ended(SCOPE, now, "k", "no route");
+    assertThat(lines).hasSize(31).last().asString().contains("no route");
+  }
+
+  @Test
   void writes_ten_lines_a_second_and_counts_the_rest() {
     for (int i = 0; i < 100; i++) {
       log.ended(SCOPE, 0, "k", "no route");

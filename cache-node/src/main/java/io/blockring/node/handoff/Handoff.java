@@ -220,6 +220,7 @@ public final class Handoff implements AutoCloseable {
       try {
         Situation now = Situation.of(view());
         if (!now.equals(known)) {
+          account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
           ownCopies();
           known = now;
           phase = Phase.IDLE;

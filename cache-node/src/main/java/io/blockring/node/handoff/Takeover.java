@@ -186,12 +186,10 @@ public final class Takeover {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
       try {
-        if (store.contains(key(block))) {
-          // The previous owner relies on this node from now on.
-          store.setCopy(key(block), false);
-          return Outcome.HAD;
-        }
-        return move(block, mount);
+        Outcome outcome = store.contains(key(block)) ? Outcome.HAD : move(block, mount);
+        // The previous owner relies on this node from now on, even for a copy that came meanwhile.
+        store.setCopy(key(block), false);
+        return outcome;
       } finally {
         arriving.remove(key(block));
       }

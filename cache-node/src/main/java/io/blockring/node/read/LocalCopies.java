@@ -23,6 +23,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -42,10 +44,21 @@ public final class LocalCopies implements AutoCloseable {
   /** Pauses between attempts double up to this one: 10 s in all. */
   private static final long LAST_PAUSE_MILLIS = 5_120;
 
+  /** An owner that lacks a block this long after the read will not store it. */
+  private static final long OWNER_WRITE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private enum Attempt {
+    STORED,
+    BUSY,
+    MISSING
+  }
+
   private final BlockStore store;
   private final ByteBudget budget;
   private final MemoryTier memory;
   private final BlockSource owners;
+  private final Predicate<BlockRange> isOwner;
+  private final LongSupplier nanoTime;
   private final LongAdder skipped = new LongAdder();
   private final Set<BlockKey> pending = ConcurrentHashMap.newKeySet();
   private final ThreadPoolExecutor threads =
@@ -67,7 +80,15 @@ public final class LocalCopies implements AutoCloseable {
   /**
    * @param owners asked for what memory lacks; it must never cause a request to a bucket
    */
-  public LocalCopies(BlockStore store, ByteBudget budget, MemoryTier memory, BlockSource owners) {
+  public LocalCopies(
+      BlockStore store,
+      ByteBudget budget,
+      MemoryTier memory,
+      BlockSource owners,
+      Predicate<BlockRange> isOwner,
+      LongSupplier nanoTime) {
+    this.isOwner = isOwner;
+    this.nanoTime = nanoTime;
     this.memory = memory;
     this.store = store;
     this.budget = budget;
@@ -82,7 +103,8 @@ public final class LocalCopies implements AutoCloseable {
   void onRead(BlockRange range) {
     if (completesBlock(range) && pending.add(range.key())) {
       try {
-        threads.execute(() -> copy(BlockRange.whole(range.version(), range.blockIndex())));
+        long now = nanoTime.getAsLong();
+        threads.execute(() -> copy(BlockRange.whole(range.version(), range.blockIndex()), now));
       } catch (RejectedExecutionException e) {
         pending.remove(range.key());
         skipped.increment();
@@ -105,14 +127,22 @@ public final class LocalCopies implements AutoCloseable {
   /**
    * Tries again while this node is busy, or the owner has not yet stored a block that it filled.
    */
-  private void copy(BlockRange block) {
+  private void copy(BlockRange block, long readNanos) {
     try {
-      for (long pause = 20; !store.contains(block.key()) && !tryCopy(block); pause *= 2) {
-        if (pause > LAST_PAUSE_MILLIS) {
+      for (long pause = 20; !store.contains(block.key()); pause *= 2) {
+        Attempt attempt = tryCopy(block);
+        if (attempt == Attempt.STORED) {
+          break;
+        }
+        boolean isLate = nanoTime.getAsLong() - readNanos > OWNER_WRITE_NANOS;
+        if (pause > LAST_PAUSE_MILLIS || (attempt == Attempt.MISSING && isLate)) {
           skipped.increment();
           return;
         }
         Thread.sleep(pause);
+      }
+      if (isOwner.test(block)) { // The ring has changed since the read.
+        store.setCopy(block.key(), false);
       }
       // A full memory tier would turn away the parts of the next blocks.
       memory.forget(block);
@@ -123,7 +153,7 @@ public final class LocalCopies implements AutoCloseable {
     }
   }
 
-  private boolean tryCopy(BlockRange block) {
+  private Attempt tryCopy(BlockRange block) {
     MountId mount = block.version().name().mount();
     try (ByteBudget.Loan loan = budget.borrowIfQuiet();
         BlockStore.Reservation room =
@@ -131,15 +161,18 @@ public final class LocalCopies implements AutoCloseable {
                 ? null
                 : store.reserveCopy(block.key(), mount, block.placementHash(), block.length())) {
       if (loan == null || room == null) {
-        return false;
+        return Attempt.BUSY;
       }
       ByteBuffer bytes = loan.buffer().limit(block.length());
       ReadScope scope =
           new ReadScope(
               ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + DEADLINE_NANOS);
       Answer answer = memory.read(owners, block, new ByteSink.IntoBuffer(bytes), scope);
+      if (!(answer instanceof Answer.Complete)) {
+        return Attempt.MISSING;
+      }
       // The buffer belongs to the store until the write has ended.
-      return answer instanceof Answer.Complete && room.commit(bytes.flip()).join();
+      return room.commit(bytes.flip()).join() ? Attempt.STORED : Attempt.BUSY;
     } catch (IOException e) {
       throw new IllegalStateException("a buffer never refuses bytes", e);
     }

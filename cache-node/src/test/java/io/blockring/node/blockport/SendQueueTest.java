@@ -35,6 +35,7 @@ class SendQueueTest {
   private static final int HOUR_MILLIS = 3_600_000;
 
   @TempDir Path folder;
+  private String memberId = "gpu-07";
   private final List<PortFixture> ports = new ArrayList<>();
   private final List<RawReader> readers = new ArrayList<>();
   private final PeerClient client =
@@ -117,6 +118,17 @@ class SendQueueTest {
     expectBlock(read);
   }
 
+  @Test
+  void a_malformed_name_from_another_reader_is_not_held_against_the_owner() throws Exception {
+    memberId = "%zz";
+    PortFixture owner = crowded(Duration.ofHours(1));
+    Future<byte[]> read = readBehindCopier(owner, owner);
+    PortFixture.eventually(
+        "keep-alives", () -> read.isDone() || client.counters().keepAlives.sum() > 1);
+    readers.get(1).close();
+    expectBlock(read);
+  }
+
   private static void expectBlock(Future<byte[]> read) throws Exception {
     assertThat(read.get(60, TimeUnit.SECONDS)).isEqualTo(FakeBlocks.content(FILE, 0));
   }
@@ -184,7 +196,7 @@ class SendQueueTest {
         owner,
         BlockWire.FORM + ": verified",
         BlockWire.DEADLINE + ": 600000",
-        BlockWire.MEMBER + ": gpu-07");
+        BlockWire.MEMBER + ": " + memberId);
   }
 
   private RawReader ask(PortFixture owner, String... fields) throws IOException {

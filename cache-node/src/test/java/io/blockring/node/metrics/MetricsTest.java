@@ -134,7 +134,9 @@ class MetricsTest {
                 new FakeStore(),
                 new ByteBudget(4, 1),
                 new MemoryTier(0, 4096),
-                (_, _, _) -> new Answer.Absent(""))) {
+                (_, _, _) -> new Answer.Absent(""),
+                _ -> false,
+                System::nanoTime)) {
           PeerMeters.bindCopies(metrics, copies);
         }
 

@@ -40,6 +40,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +74,9 @@ class LocalCopiesTest {
   private LocalCopies copies;
   private NodeReads reads;
   private BlockRange block;
+  private final AtomicLong clock = new AtomicLong();
+  private volatile long clockStep;
+  private volatile boolean isOwner;
 
   @BeforeEach
   void start() throws Exception {
@@ -106,7 +110,14 @@ class LocalCopiesTest {
 
   private void useMemory(int bytes) {
     memory = new MemoryTier(bytes, 16_384);
-    copies = new LocalCopies(store, budget, memory, tiers::peekAtOwners);
+    copies =
+        new LocalCopies(
+            store,
+            budget,
+            memory,
+            tiers::peekAtOwners,
+            _ -> isOwner,
+            () -> clock.addAndGet(clockStep));
     parts.push(copies);
     reads = new NodeReads(mounts, store, memory, tiers, fills, copies);
   }
@@ -187,6 +198,25 @@ class LocalCopiesTest {
     Eventually.within(
         Duration.ofMinutes(1), () -> peers.counters().absent.sum() >= 2, copies::pending);
     assertThat(bucket.gets).hasValue(1);
+  }
+
+  @Test
+  void an_old_block_that_no_owner_has_does_not_hold_up_the_queue() throws Exception {
+    ownersStore.drop(block.key(), BlockStore.DropReason.ASKED);
+    clockStep = Duration.ofMinutes(1).toNanos();
+    copies.onRead(block);
+    awaitIdle();
+    assertThat(peers.counters().absent.sum()).isEqualTo(1);
+    assertThat(copies.skipped()).isEqualTo(1);
+  }
+
+  @Test
+  void a_block_that_the_ring_gave_to_this_node_meanwhile_counts_as_owned() throws Exception {
+    isOwner = true;
+    copies.onRead(block);
+    awaitIdle();
+    assertThat(store.contains(block.key())).isTrue();
+    assertThat(store.isCopy(block.key())).isFalse();
   }
 
   @Test
