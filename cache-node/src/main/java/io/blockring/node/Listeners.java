@@ -72,11 +72,10 @@ final class Listeners {
     BlockPort port =
         closeables.add(
             new BlockPort(
-                BlockPortSettings.defaults()
-                    .sizedFor(
-                        threads(Pool.BLOCK_LOOPS),
-                        threads(Pool.PROOFS),
-                        settings.limits().connections()),
+                BlockPortSettings.sizedFor(
+                    threads(Pool.BLOCK_LOOPS),
+                    threads(Pool.PROOFS),
+                    settings.limits().connections()),
                 admission,
                 blocks,
                 () -> cluster.view().ring().fingerprint(),

@@ -42,7 +42,7 @@ record BlockPortServer(BlockStore store) implements BlockService {
     try (SsdBlockStore store = SsdBlockStore.open(StoreSettings.of(List.of(disk)));
         BlockPort port =
             new BlockPort(
-                settings.sizedFor(1, settings.verifyThreads(), settings.maxConnections()),
+                BlockPortSettings.sizedFor(1, settings.verifyThreads(), settings.maxConnections()),
                 PeerAdmission.everyone(),
                 new BlockPortServer(store),
                 () -> "",

@@ -110,7 +110,7 @@ public final class MemoryTier {
     try {
       int from = at - number * segmentBytes;
       int count = Math.min(end - at, segmentBytes - from);
-      copy(segment.bytes(from, count), sink, TierName.MEMORY);
+      sink.write(segment.bytes(from, count), TierName.MEMORY);
       return count;
     } finally {
       segment.letGo();
@@ -130,16 +130,6 @@ public final class MemoryTier {
       @Nullable SegmentKey key, SegmentPool.@Nullable Segment segment, RemovalCause cause) {
     if (segment != null) {
       segment.letGo();
-    }
-  }
-
-  private static void copy(ByteBuffer source, ByteSink sink, TierName tier) throws IOException {
-    while (source.hasRemaining()) {
-      ByteBuffer room = sink.claim(source.remaining());
-      int step = Math.min(room.remaining(), source.remaining());
-      room.put(source.slice(source.position(), step));
-      source.position(source.position() + step);
-      sink.commit(step, tier);
     }
   }
 
@@ -179,7 +169,7 @@ public final class MemoryTier {
       int start = Math.max(from, wanted.offset());
       int stop = Math.min(at, wanted.offset() + wanted.length());
       if (start < stop) {
-        copy(current().slice(start % segmentBytes, stop - start), reader, tier);
+        reader.write(current().slice(start % segmentBytes, stop - start), tier);
         delivered += stop - start;
       }
       if (at % segmentBytes == 0 || at == wanted.blockLength()) {

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  * The bytes a reader wants, on their way into its sink. Positions are offsets in the block.
  * Remembers what has been committed, so that a second attempt goes on there.
  */
-final class Delivery {
+final class Delivery implements ByteSink {
   private final BlockRange wanted;
   private final ByteSink sink;
   private final PeerCounters counters;
@@ -50,13 +50,13 @@ final class Delivery {
     return wanted.offset() + wanted.length();
   }
 
-  /** Room for bytes from {@link #next}. */
-  ByteBuffer claim(int maxBytes) throws IOException {
+  @Override
+  public ByteBuffer claim(int maxBytes) throws IOException {
     return sink.claim(maxBytes);
   }
 
-  /** The first bytes of the claimed room are right. */
-  void commit(int bytes, TierName tier) throws IOException {
+  @Override
+  public void commit(int bytes, TierName tier) throws IOException {
     sink.commit(bytes, tier);
     delivered += bytes;
     counters.bytes.add(bytes);
@@ -70,12 +70,8 @@ final class Delivery {
   void copy(ByteBuffer verified, int position, TierName tier) throws IOException {
     int from = next() - position;
     int to = Math.min(verified.limit(), end() - position);
-    while (from < to) {
-      ByteBuffer room = sink.claim(to - from);
-      int part = Math.min(room.remaining(), to - from);
-      room.put(room.position(), verified, from, part);
-      commit(part, tier);
-      from += part;
+    if (from < to) {
+      write(verified.slice(from, to - from), tier);
     }
   }
 }

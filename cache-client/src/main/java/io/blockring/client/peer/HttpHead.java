@@ -117,28 +117,11 @@ public final class HttpHead {
    * @throws MalformedHeadException when it stands there twice
    */
   public @Nullable String value(String name) throws MalformedHeadException {
-    int field = only(name);
+    int field = next(0, name);
+    if (field >= 0 && next(field + 1, name) >= 0) {
+      throw new MalformedHeadException("two fields are called " + name);
+    }
     return field < 0 ? null : text(offsets[field * OFFSETS + 2], offsets[field * OFFSETS + 3]);
-  }
-
-  /**
-   * Whether a field has this value, its case included.
-   *
-   * @param name in lower case
-   * @param value ASCII only
-   * @throws MalformedHeadException when it stands there twice
-   */
-  public boolean is(String name, String value) throws MalformedHeadException {
-    int field = only(name);
-    if (field < 0) {
-      return false;
-    }
-    int start = offsets[field * OFFSETS + 2];
-    boolean isValue = offsets[field * OFFSETS + 3] - start == value.length();
-    for (int i = 0; i < value.length() && isValue; i++) {
-      isValue = bytes[start + i] == value.charAt(i);
-    }
-    return isValue;
   }
 
   /**
@@ -147,23 +130,11 @@ public final class HttpHead {
    * @return -1 when there is no such field
    */
   public long number(String name) throws MalformedHeadException {
-    int field = only(name);
-    if (field < 0) {
-      return -1;
+    String text = value(name);
+    if (text != null && !isDigits(text)) {
+      throw new MalformedHeadException(name + " is not a number from 0 to 10^18: '" + text + "'");
     }
-    int start = offsets[field * OFFSETS + 2];
-    int end = offsets[field * OFFSETS + 3];
-    long number = 0;
-    boolean isNumber = start < end && end - start <= MOST_DIGITS;
-    for (int i = start; i < end && isNumber; i++) {
-      isNumber = bytes[i] >= '0' && bytes[i] <= '9';
-      number = 10 * number + bytes[i] - '0';
-    }
-    if (!isNumber) {
-      throw new MalformedHeadException(
-          name + " is not a number from 0 to 10^18: '" + text(start, end) + "'");
-    }
-    return number;
+    return text == null ? -1 : Long.parseLong(text);
   }
 
   /** Whether this is 1 to 18 decimal digits and nothing else. */
@@ -205,15 +176,6 @@ public final class HttpHead {
     offsets[at + 2] = valueStart;
     offsets[at + 3] = valueEnd;
     offsets[at + 4] = hash;
-  }
-
-  /** The one field of this name, or -1. */
-  private int only(String name) throws MalformedHeadException {
-    int field = next(0, name);
-    if (field >= 0 && next(field + 1, name) >= 0) {
-      throw new MalformedHeadException("two fields are called " + name);
-    }
-    return field;
   }
 
   /** The first field of this name from one on, or -1. Names have been hashed as strings are. */

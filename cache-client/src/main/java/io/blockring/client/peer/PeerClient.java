@@ -294,18 +294,6 @@ public final class PeerClient implements AutoCloseable {
       throws IOException {
     hedges.read();
     Answer answer = ask(question, range, sink, scope);
-    count(answer);
-    return answer;
-  }
-
-  /** Reads a whole block that is known by its digest only from a peer's store; as {@link #read}. */
-  public Answer readHeld(PeerAddress peer, BlockKey key, int length, ByteSink sink, ReadScope scope)
-      throws IOException {
-    Version version = Version.unnamed(key.version(), key.index(), length);
-    return read(peer, BlockWire.Kind.PEEK, BlockRange.whole(version, key.index()), sink, scope, "");
-  }
-
-  private void count(Answer answer) {
     switch (answer) {
       case Answer.Complete complete -> counters.complete.increment();
       case Answer.Absent absent -> counters.absent.increment();
@@ -314,6 +302,14 @@ public final class PeerClient implements AutoCloseable {
       case Answer.OriginTrouble trouble -> counters.originTrouble.increment();
       case Answer.Failed failed -> counters.failed.increment();
     }
+    return answer;
+  }
+
+  /** Reads a whole block that is known by its digest only from a peer's store; as {@link #read}. */
+  public Answer readHeld(PeerAddress peer, BlockKey key, int length, ByteSink sink, ReadScope scope)
+      throws IOException {
+    Version version = Version.unnamed(key.version(), key.index(), length);
+    return read(peer, BlockWire.Kind.PEEK, BlockRange.whole(version, key.index()), sink, scope, "");
   }
 
   private Answer ask(Question question, BlockRange range, ByteSink sink, ReadScope scope)

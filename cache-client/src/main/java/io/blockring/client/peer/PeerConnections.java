@@ -7,7 +7,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The connections to one peer. The number in use is limited; a new one is made by a thread that may
@@ -59,8 +58,14 @@ final class PeerConnections {
 
   /** The most recently used idle connection, else a new one. */
   PeerConnection take(ReadScope scope) throws PeerFault {
-    PeerConnection kept = takeIdle();
-    return kept != null ? kept : connect(scope);
+    long now = System.nanoTime();
+    for (PeerConnection kept = idle.pollFirst(); kept != null; kept = idle.pollFirst()) {
+      if (kept.isReusable() && !kept.isIdleFor(settings.idleTimeout().toNanos(), now)) {
+        return kept;
+      }
+      kept.close();
+    }
+    return connect(scope);
   }
 
   /** A new one. A kept one was dead, so the others, of the same age and past, are dropped. */
@@ -69,17 +74,6 @@ final class PeerConnections {
       kept.close();
     }
     return connect(scope);
-  }
-
-  private @Nullable PeerConnection takeIdle() {
-    long now = System.nanoTime();
-    for (PeerConnection kept = idle.pollFirst(); kept != null; kept = idle.pollFirst()) {
-      if (kept.isReusable() && !kept.isIdleFor(settings.idleTimeout().toNanos(), now)) {
-        return kept;
-      }
-      kept.close();
-    }
-    return null;
   }
 
   private PeerConnection connect(ReadScope scope) throws PeerFault {

@@ -26,10 +26,6 @@ final class ReplyHead {
     this.status = status(head.startLine());
   }
 
-  static ReplyHead read(PeerConnection connection, PeerAddress peer) throws PeerFault {
-    return new ReplyHead(readOne(connection, peer), peer);
-  }
-
   boolean isKeepAlive() {
     return status == PROCESSING;
   }
@@ -39,7 +35,7 @@ final class ReplyHead {
     return BlockWire.RESIDENT.equals(value(BlockWire.FORM));
   }
 
-  private static HttpHead readOne(PeerConnection connection, PeerAddress peer) throws PeerFault {
+  static ReplyHead read(PeerConnection connection, PeerAddress peer) throws PeerFault {
     byte[] bytes = new byte[512];
     int length = 0;
     try {
@@ -56,7 +52,7 @@ final class ReplyHead {
         int end = HttpHead.end(bytes, scanned, length);
         if (end >= 0) {
           connection.unread(length - end);
-          return HttpHead.parse(bytes, end);
+          return new ReplyHead(HttpHead.parse(bytes, end), peer);
         }
       }
     } catch (HttpHead.MalformedHeadException e) {

@@ -56,10 +56,6 @@ public final class ArrivingBlock implements ByteSink {
     buffer = room;
   }
 
-  public int length() {
-    return length;
-  }
-
   /** The byte that arrives first. */
   public int first() {
     return first;
@@ -152,15 +148,12 @@ public final class ArrivingBlock implements ByteSink {
     int at = offset;
     int end = offset + count;
     while (at < end) {
-      int there = awaitBeyond(at, scope);
+      int there = Math.min(end, awaitBeyond(at, scope));
       if (there <= at) {
         return whyNoMore(at);
       }
-      ByteBuffer room = reader.claim(Math.min(end, there) - at);
-      int step = Math.min(room.remaining(), Math.min(end, there) - at);
-      room.put(room().slice(at, step));
-      reader.commit(step, deepest);
-      at += step;
+      reader.write(room().slice(at, there - at), deepest);
+      at = there;
     }
     return new Answer.Complete();
   }

@@ -25,6 +25,17 @@ public interface ByteSink {
    */
   void commit(int bytes, TierName tier) throws IOException;
 
+  /** Delivers the rest of a buffer of proved bytes. */
+  default void write(ByteBuffer source, TierName tier) throws IOException {
+    while (source.hasRemaining()) {
+      ByteBuffer room = claim(source.remaining());
+      int step = Math.min(room.remaining(), source.remaining());
+      room.put(room.position(), source, source.position(), step);
+      source.position(source.position() + step);
+      commit(step, tier);
+    }
+  }
+
   /** Fills the rest of a buffer; it never refuses bytes. */
   record IntoBuffer(ByteBuffer target) implements ByteSink {
     @Override

@@ -89,21 +89,12 @@ class HttpHeadTest {
   }
 
   @Test
-  void compares_values_byte_by_byte() throws Exception {
+  void an_empty_field_differs_from_a_missing_one() throws Exception {
     HttpHead head = parse("GET / HTTP/1.1\r\nKind: peek\r\nempty:\r\ntwice: a\r\ntwice: a\r\n\r\n");
-    assertThat(head.is("kind", "peek")).isTrue();
-    assertThat(List.of("Peek", "pee", "peeks", "", "peel")).noneMatch(value -> is(head, value));
-    assertThat(head.is("empty", "")).isTrue();
-    assertThat(head.is("other", "")).isFalse();
-    assertThatThrownBy(() -> head.is("twice", "a")).isInstanceOf(MalformedHeadException.class);
-  }
-
-  private static boolean is(HttpHead head, String value) {
-    try {
-      return head.is("kind", value);
-    } catch (MalformedHeadException e) {
-      throw new AssertionError(e);
-    }
+    assertThat(head.value("kind")).isEqualTo("peek");
+    assertThat(head.value("empty")).isEmpty();
+    assertThat(head.value("other")).isNull();
+    assertThatThrownBy(() -> head.value("twice")).isInstanceOf(MalformedHeadException.class);
   }
 
   @Test

@@ -48,38 +48,25 @@ public record BlockPortSettings(
   }
 
   public static BlockPortSettings defaults() {
+    return sizedFor(2, 2, 4096);
+  }
+
+  /** The default limits for this many event loops, verifying threads and connections. */
+  public static BlockPortSettings sizedFor(int loops, int proofs, int connections) {
     return new BlockPortSettings(
-        2,
+        loops,
         256 * 1024,
         256 * 1024,
-        4096,
+        connections,
         Duration.ofSeconds(60),
         Duration.ofSeconds(5),
         Duration.ofSeconds(30),
         Duration.ofMillis(250),
         Duration.ofMinutes(5),
         Duration.ofSeconds(30),
-        2,
+        proofs,
         256,
         Duration.ofSeconds(5));
-  }
-
-  /** These limits with n event loops, threads that prove, and connections. */
-  public BlockPortSettings sizedFor(int loops, int proofs, int connections) {
-    return new BlockPortSettings(
-        loops,
-        sendBufferBytes,
-        chunkBytes,
-        connections,
-        idleTimeout,
-        headTimeout,
-        stallTimeout,
-        permitTimeout,
-        plainReplyTime,
-        defaultDeadline,
-        proofs,
-        verifyQueue,
-        drain);
   }
 
   private static void requireAtLeast(String name, int value, int least) {

@@ -78,9 +78,9 @@ record BlockRequest(
         isVerified(head),
         head.value("range"),
         scope(head, defaultDeadline),
-        token(head, BlockWire.RING, ""),
+        token(head, BlockWire.RING),
         member(head),
-        head.is(BlockWire.SUSPECT, "1"),
+        "1".equals(head.value(BlockWire.SUSPECT)),
         connection != null && connection.toLowerCase(Locale.ROOT).contains("close"));
   }
 
@@ -88,9 +88,12 @@ record BlockRequest(
 
   private static NamedBlock block(String target, HttpHead head, @Nullable NamedVersion previous)
       throws RefusedException, HttpHead.MalformedHeadException {
-    int mountEnd = target.indexOf('/', requirePath(target));
+    int mountEnd = target.indexOf('/', BlockWire.PATH.length());
     int indexEnd = target.indexOf('/', mountEnd + 1);
-    if (mountEnd < 0 || indexEnd < 0 || indexEnd == target.length() - 1) {
+    if (!target.startsWith(BlockWire.PATH)
+        || mountEnd < 0
+        || indexEnd < 0
+        || indexEnd == target.length() - 1) {
       throw new RefusedException(
           Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.PATH + "<mount>/<block>/<key>");
     }
@@ -159,15 +162,8 @@ record BlockRequest(
     if (!isWhole) {
       throw new RefusedException(
           Refusal.MISALIGNED,
-          "verified range from "
-              + range.offset()
-              + " to "
-              + end
-              + ": both must be multiples of "
-              + Blocks.CELL_BYTES
-              + ", or the end "
-              + range.blockLength()
-              + " of the block");
+          "verified range from %d to %d: both must be multiples of %d, or the end %d of the block"
+              .formatted(range.offset(), end, Blocks.CELL_BYTES, range.blockLength()));
     }
   }
 
@@ -203,15 +199,6 @@ record BlockRequest(
     }
     throw new RefusedException(
         Refusal.METHOD, "GET is allowed here, and HEAD with " + BlockWire.KIND + ": peek");
-  }
-
-  /** Where the mount starts in the target of a request. */
-  private static int requirePath(String target) throws RefusedException {
-    if (!target.startsWith(BlockWire.PATH)) {
-      throw new RefusedException(
-          Refusal.UNKNOWN_PATH, "only " + BlockWire.PATH + "<mount>/<block>/<key> is here");
-    }
-    return BlockWire.PATH.length();
   }
 
   private static int blockIndex(String digits) throws RefusedException {
@@ -261,14 +248,11 @@ record BlockRequest(
 
   private static boolean isVerified(HttpHead head)
       throws RefusedException, HttpHead.MalformedHeadException {
-    if (head.is(BlockWire.FORM, BlockWire.VERIFIED)) {
-      return true;
-    }
     String form = head.value(BlockWire.FORM);
-    if (form != null) {
+    if (form != null && !form.equals(BlockWire.VERIFIED)) {
       throw malformed(BlockWire.FORM + " '" + form + "' is not " + BlockWire.VERIFIED);
     }
-    return false;
+    return form != null;
   }
 
   private static ReadScope scope(HttpHead head, Duration defaultDeadline)
@@ -276,7 +260,7 @@ record BlockRequest(
     long given = head.number(BlockWire.DEADLINE);
     long millis =
         Math.min(given < 0 ? defaultDeadline.toMillis() : given, BlockWire.MAX_DEADLINE_MILLIS);
-    String trace = token(head, BlockWire.TRACE, "");
+    String trace = token(head, BlockWire.TRACE);
     return new ReadScope(
         trace.isEmpty() ? ReadScope.newTraceId() : trace,
         trafficClass(head),
@@ -284,18 +268,15 @@ record BlockRequest(
   }
 
   private static TrafficClass trafficClass(HttpHead head) throws HttpHead.MalformedHeadException {
-    if (head.is(BlockWire.TRAFFIC_CLASS, TrafficClass.READ.label())) {
-      return TrafficClass.READ;
-    }
     String label = head.value(BlockWire.TRAFFIC_CLASS);
     return label == null ? TrafficClass.READ : TrafficClass.of(label);
   }
 
-  private static String token(HttpHead head, String name, String otherwise)
+  private static String token(HttpHead head, String name)
       throws RefusedException, HttpHead.MalformedHeadException {
     String token = head.value(name);
     if (token == null) {
-      return otherwise;
+      return "";
     }
     if (!BlockWire.isToken(token)) {
       throw malformed(

@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Filling extends AutoCloseable {
 
-  /** Bytes of the whole block. */
-  int length();
-
   /**
    * How many bytes from this one on are there, without a gap. Grows; read it before {@link
    * #outcome}.

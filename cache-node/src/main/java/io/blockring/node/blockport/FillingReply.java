@@ -50,19 +50,6 @@ final class FillingReply implements PortExchange.Body {
   }
 
   void start() {
-    if (filling.length() != range.blockLength()) {
-      abandon();
-      exchange.refuse(
-          new Trouble(
-              Refusal.FAILED,
-              "block "
-                  + range.key()
-                  + " is filled with "
-                  + filling.length()
-                  + " bytes, by the object's size it has "
-                  + range.blockLength()));
-      return;
-    }
     if (request.isVerified()) {
       filling.leaveToSlot();
     }

@@ -93,10 +93,10 @@ final class PortExchange {
             ? port.service().held(resolved.key())
             : port.service().lease(resolved.version(), resolved.blockIndex());
     if (lease == null) {
-      missed();
+      missed(resolved);
     } else {
-      ResidentReply resident =
-          new ResidentReply(this, port, request, resolved, lease, reportedTier(resolved));
+      TierName tier = isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
+      ResidentReply resident = new ResidentReply(this, port, request, resolved, lease, tier);
       reply = resident;
       resident.start();
     }
@@ -119,33 +119,17 @@ final class PortExchange {
     return request.kind() != BlockWire.Kind.PEEK && !request.isHead();
   }
 
-  private TierName reportedTier(BlockRange resolved) {
-    return isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
-  }
-
   /** The store does not have the block, or not any more. */
-  void missed() {
-    BlockRange asked = range();
+  void missed(BlockRange asked) {
     boolean isFilled = isRead() && !connection.isLeft();
     Filling filling = isFilled ? port.service().fill(asked, request.scope(), request.kind()) : null;
     if (filling == null) {
-      refuse(absent(asked));
+      refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));
     } else {
       FillingReply following = new FillingReply(this, port, request, asked, filling);
       reply = following;
       following.start();
     }
-  }
-
-  private static Trouble absent(BlockRange asked) {
-    return new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here");
-  }
-
-  private BlockRange range() {
-    if (range == null) {
-      throw new IllegalStateException("not resolved: " + request);
-    }
-    return range;
   }
 
   private void compareRings() {

@@ -74,12 +74,8 @@ final class ResidentReply implements PortExchange.Body {
       exchange.refuse(
           new Trouble(
               Refusal.FAILED,
-              "block "
-                  + range.key()
-                  + " has "
-                  + lease.length()
-                  + " bytes here, by the object's size it has "
-                  + range.blockLength()));
+              "block %s has %d bytes here, by the object's size it has %d"
+                  .formatted(range.key(), lease.length(), range.blockLength())));
     } else if (request.isHead()) {
       send(true);
     } else if (isCopied) {
@@ -186,7 +182,7 @@ final class ResidentReply implements PortExchange.Body {
               new Answer.Busy("too many reads wait for a disk here", Duration.ofMillis(100))));
     } else {
       // Unreadable or wrong: to readers that is a miss.
-      exchange.missed();
+      exchange.missed(range);
     }
   }
 
@@ -195,7 +191,8 @@ final class ResidentReply implements PortExchange.Body {
    *     can be had at once
    */
   private void send(boolean isLoaded) {
-    ByteBuf out = exchange.buffer(bufferBytes());
+    ByteBuf out =
+        exchange.buffer(ReplyHeads.HEAD_BYTES + checksumBytes() + (isCopied ? range.length() : 0));
     boolean isFilled;
     try {
       isFilled = fill(out, isLoaded);
@@ -221,10 +218,6 @@ final class ResidentReply implements PortExchange.Body {
       exchange.write(out, false, written -> {});
       sendChunk();
     }
-  }
-
-  private int bufferBytes() {
-    return ReplyHeads.HEAD_BYTES + checksumBytes() + (isCopied ? range.length() : 0);
   }
 
   private int checksumBytes() {

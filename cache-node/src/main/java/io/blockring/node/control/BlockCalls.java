@@ -284,7 +284,6 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
 
   private FillResult object(Version listed, ReadScope scope) {
     if (listed.blockCount() == 1 && store.contains(listed.block(0))) {
-      own(listed, 0);
       return bringInObject(listed, scope);
     }
     try {

@@ -151,11 +151,6 @@ final class Fill {
     }
 
     @Override
-    public int length() {
-      return arriving.length();
-    }
-
-    @Override
     public int availableFrom(int offset) {
       return arriving.availableFrom(offset);
     }

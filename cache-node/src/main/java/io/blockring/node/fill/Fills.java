@@ -475,11 +475,10 @@ public final class Fills {
             && !fill.isDuplicate()
             && fill.arriving().tier() != TierName.SSD;
     if (reservation == null || !isWorthKeeping) {
-      if (isWorthKeeping) {
-        counters.unstored.increment();
-      }
       if (reservation != null) {
         reservation.close();
+      } else if (isWorthKeeping) {
+        counters.unstored.increment();
       }
       end(fill, answer);
       return;

@@ -165,7 +165,11 @@ final class HandoffWalk {
     for (Member target : targets) {
       // One pin in the cluster is enough.
       boolean isPinned = block.isPinned() && !isKept && target.equals(targets.getFirst());
-      offer(block, isPinned, target);
+      if (failing.contains(target.id())) {
+        left(offered(block, isPinned), true, "");
+      } else {
+        add(offered(block, isPinned), target);
+      }
     }
   }
 
@@ -177,16 +181,6 @@ final class HandoffWalk {
     return held.contains(slot)
         || handoff.hasNewOwner(view.ring(), slot, replicas)
         || Targets.isLeaving(view);
-  }
-
-  private void offer(BlockWalk.KeptBlock block, boolean isPinned, Member target)
-      throws InterruptedException {
-    OfferedBlock offered = offered(block, isPinned);
-    if (failing.contains(target.id())) {
-      left(offered, true, "");
-    } else {
-      add(offered, target);
-    }
   }
 
   private static OfferedBlock offered(BlockWalk.KeptBlock block, boolean isPinned) {
@@ -218,10 +212,12 @@ final class HandoffWalk {
               long moved = 0;
               try {
                 moved = settle(batch);
-              } catch (RuntimeException e) {
-                LOG.error("an offer to {} broke", batch.target.id(), e);
+              } catch (ControlException | RuntimeException e) {
+                if (e instanceof RuntimeException) {
+                  LOG.error("an offer to {} broke", batch.target.id(), e);
+                }
                 failing.add(batch.target.id());
-                batch.blocks.forEach(block -> left(block, true, String.valueOf(e)));
+                batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
               } finally {
                 handoff.unmoved(batch.bytes - moved);
                 permits.release();
@@ -230,15 +226,8 @@ final class HandoffWalk {
   }
 
   /** Returns the bytes that moved. */
-  private long settle(Batch batch) {
-    BlockOfferReply answer;
-    try {
-      answer = handoff.offer(batch.target, batch.blocks);
-    } catch (ControlException e) {
-      failing.add(batch.target.id());
-      batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
-      return 0;
-    }
+  private long settle(Batch batch) throws ControlException {
+    BlockOfferReply answer = handoff.offer(batch.target, batch.blocks);
     long moved = 0;
     for (int i = 0; i < batch.blocks.size(); i++) {
       OfferedBlock block = batch.blocks.get(i);

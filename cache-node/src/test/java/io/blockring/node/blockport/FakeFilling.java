@@ -46,8 +46,7 @@ final class FakeFilling implements Filling {
     end(new Answer.Complete());
   }
 
-  @Override
-  public int length() {
+  int length() {
     return bytes.limit();
   }
 
