@@ -216,7 +216,7 @@ public final class Fills {
    */
   public TierName tierOfResident(BlockKey key) {
     // Every hit comes here, and only the removal takes a lock.
-    TierName first = unread.containsKey(key) ? unread.remove(key) : null;
+    TierName first = !unread.isEmpty() && unread.containsKey(key) ? unread.remove(key) : null;
     return first == null ? TierName.SSD : first;
   }
 
