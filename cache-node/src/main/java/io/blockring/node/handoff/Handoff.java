@@ -187,9 +187,14 @@ public final class Handoff implements AutoCloseable {
     }
   }
 
-  /** All owners of the block have confirmed it. */
-  void keepAsCopy(OfferedBlock block) {
-    if (!Targets.isOwn(view(), block.getPlacementHash(), replicasOf(block.getMount()))) {
+  /**
+   * All owners of that epoch have confirmed the block. A later ring may have an owner that lacks
+   * it, so the block then stays owned for the next walk.
+   */
+  void keepAsCopy(OfferedBlock block, long epoch) {
+    ClusterView view = view();
+    if (view.epoch() == epoch
+        && !Targets.isOwn(view, block.getPlacementHash(), replicasOf(block.getMount()))) {
       store.setCopy(key(block), true);
     }
   }

@@ -40,6 +40,7 @@ final class HandoffWalk {
 
   private final Handoff handoff;
   private final RoaringBitmap held;
+  private final long epoch;
   private final Map<String, Batch> batches = new HashMap<>();
   private final Semaphore permits = new Semaphore(OFFERS_AT_ONCE);
 
@@ -80,6 +81,7 @@ final class HandoffWalk {
   HandoffWalk(Handoff handoff, RoaringBitmap held) {
     this.handoff = handoff;
     this.held = held;
+    this.epoch = handoff.view().epoch();
   }
 
   /** Returns early when it is stopped. */
@@ -256,7 +258,7 @@ final class HandoffWalk {
       AtomicInteger owners = unconfirmed.get(key(block));
       if (owners != null && owners.decrementAndGet() == 0) {
         unconfirmed.remove(key(block));
-        handoff.keepAsCopy(block);
+        handoff.keepAsCopy(block, epoch);
       }
     } else if (handoff.isHere(block)) {
       left(block, outcome != Outcome.REFUSED, reason);
