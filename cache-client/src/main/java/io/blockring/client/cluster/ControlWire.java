@@ -79,9 +79,7 @@ public final class ControlWire {
     return switch (reply.getOutcomeCase()) {
       case VERSION -> metadata(reply.getVersion());
       case TROUBLE -> throw trouble(reply.getTrouble());
-      case NOT_FOUND ->
-          throw new OriginException(
-              OriginException.Kind.NOT_FOUND, "there is no key '" + key + "'");
+      case NOT_FOUND -> throw new OriginException(OriginException.Kind.NOT_FOUND, "no such key");
       case WORKING, OUTCOME_NOT_SET ->
           throw new OriginException(
               OriginException.Kind.BROKEN, "the resolver of '" + key + "' sent an empty reply");

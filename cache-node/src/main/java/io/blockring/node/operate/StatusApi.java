@@ -213,10 +213,10 @@ public final class StatusApi {
           degraded(
               "repair_held",
               clusterName,
-              "too much weight vanished at once to give its slots away: waiting for "
+              "too much weight vanished at once, so no blocks are moved: waiting for "
                   + String.join(", ", held.subList(0, Math.min(5, held.size())))
                   + (held.size() > 5 ? " and " + (held.size() - 5) + " more" : "")
-                  + "; cachectl repair --start waits no longer"));
+                  + "; run cachectl repair --start if they will not return"));
     }
   }
 

@@ -57,7 +57,7 @@ final class NodesCommand implements Callable<Integer> {
       node.text("id"),
       node.text("state"),
       node.text("zone"),
-      node.number("weight") + (node.flag("weightIsPinned") ? " pinned" : ""),
+      node.number("weight") + (node.flag("weightIsPinned") ? " manual" : ""),
       Human.percent(node.decimal("ownedPercent")),
       figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
       figures == null ? "-" : Human.bytes(figures.number("storeCapacityBytes")),
