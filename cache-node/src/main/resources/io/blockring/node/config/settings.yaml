@@ -319,8 +319,8 @@ mounts:
       # on each disk in proportion, so leave a twentieth above what must always fit.
       floor: 0%
 
-      # Part of the node's budget beyond which the mount's blocks make room for its own, free space or not.
-      # At least two slots of each disk.
+      # Largest part of the node's budget that the mount may use. Beyond it, new blocks evict the mount's older ones.
+      # The mount always gets at least 8 MiB of each disk.
       ceiling: 100%
 
       # Blocks are dropped this long after they were filled, or up to a sixteenth of it later. At least 1m; 0s: never.
