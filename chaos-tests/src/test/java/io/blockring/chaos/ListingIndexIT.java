@@ -134,7 +134,7 @@ class ListingIndexIT {
       String event =
           "{\"Records\": [{\"eventName\":\"s3:ObjectCreated:Put\",\"s3\":{\"bucket\":{\"name\":\"%s\"},\"object\":{\"key\":\"%s\"}}}]}"
               .formatted(Stage.BUCKET, URLEncoder.encode(CHANGED, StandardCharsets.UTF_8));
-      assertThat(send(first, event, signature("another body")).statusCode()).isEqualTo(403);
+      assertThat(send(first, event, signature("another body")).statusCode()).isEqualTo(401);
       assertThat(send(first, event, signature(event)).body()).contains("\"taken\":1");
       while (Stage.metric(first, "blockring_changed_keys_total") == toldBefore) {
         Thread.sleep(50);

@@ -198,7 +198,7 @@ public final class ListingApi {
     String signature = call.signature();
     if (signature != null && !listings.isSigned(call.body(), signature)) {
       throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
+          OperationException.Kind.UNAUTHORIZED,
           "the signature, password or token does not match security.eventsSecretFile");
     }
     if (signature == null && call.asker().equals(ApiKey.ANYONE) && listings.mustBeSigned()) {

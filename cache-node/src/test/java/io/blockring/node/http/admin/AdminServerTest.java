@@ -236,7 +236,7 @@ class AdminServerTest {
         """;
     node.listings.mustBeSigned = true;
     error(post("/api/v1/events", event), 401, "unauthorized");
-    error(signed(event, "sha256=00"), 403, "forbidden");
+    error(signed(event, "sha256=00"), 401, "unauthorized");
     assertThat(node.listings.asked).isEmpty();
     JsonNode taken = JSON.readTree(signed(event, FakeListings.SIGNATURE).body());
     assertThat(taken.path("taken").asInt()).isEqualTo(1);
@@ -257,10 +257,10 @@ class AdminServerTest {
     sns.header("x-amz-sns-message-type", "Notification");
     assertThat(send(sns).headers().allValues("www-authenticate"))
         .containsExactly("Basic realm=\"blockring\"");
-    error(send(sns.setHeader("authorization", "Basic !")), 403, "forbidden");
+    error(send(sns.setHeader("authorization", "Basic !")), 401, "unauthorized");
     sns.setHeader("authorization", "Basic c25zOmdlaGVpbQ=="); // sns:geheim
     assertThat(send(sns).statusCode()).isEqualTo(200);
-    error(post("/api/v1/events?token=wrong", event), 403, "forbidden");
+    error(post("/api/v1/events?token=wrong", event), 401, "unauthorized");
     assertThat(post("/api/v1/events?token=geheim", event).statusCode()).isEqualTo(200);
     error(post("/api/v1/events?token=geheim", "{}"), 400, "bad_input");
   }
