@@ -137,8 +137,14 @@ final class Fill {
     private final List<Runnable> mine = new CopyOnWriteArrayList<>();
     // Guarded by this: nobody copies from a buffer that was given back.
     private boolean isClosed;
+    private volatile boolean isHit;
 
     private View() {}
+
+    /** Reports the SSD if the block has arrived and only waits for its write. */
+    void countAsHitIfArrived() {
+      isHit = reservation != null && arriving.arrived() == block.length();
+    }
 
     /** See {@link Fill#end}. */
     CompletableFuture<FillEnd> end() {
@@ -157,7 +163,7 @@ final class Fill {
 
     @Override
     public TierName tier() {
-      return arriving.tier();
+      return isHit ? TierName.SSD : arriving.tier();
     }
 
     @Override

@@ -305,7 +305,9 @@ public final class Fills {
       return null;
     }
     known.servesToo(scope.trafficClass());
-    unread.remove(key);
+    if (unread.remove(key) == null) {
+      joined.countAsHitIfArrived();
+    }
     counters.followed.increment();
     return joined;
   }

@@ -304,6 +304,20 @@ class FillsTest {
   }
 
   @Test
+  void the_second_read_is_a_hit_while_the_block_still_waits_for_its_write() throws Exception {
+    store.disk = new CompletableFuture<>();
+    BlockRange block = BlockRange.whole(version, 1);
+    try (Filling first = fills.fill(block, scope, Kind.READ)) {
+      await(() -> first.outcome() != null);
+      try (Filling second = fills.fill(block, scope, Kind.READ)) {
+        assertThat(first.tier()).isEqualTo(TierName.ORIGIN);
+        assertThat(second.tier()).isEqualTo(TierName.SSD);
+      }
+    }
+    assertThat(origin.gets).hasValue(1);
+  }
+
+  @Test
   void tells_readers_to_come_back_beyond_its_limit() throws Exception {
     Fills narrow = fills(1, Duration.ofMillis(200));
     CountDownLatch gate = new CountDownLatch(1);

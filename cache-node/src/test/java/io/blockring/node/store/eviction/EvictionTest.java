@@ -73,6 +73,13 @@ class EvictionTest {
   }
 
   @Test
+  void a_new_file_stays_for_its_second_read_after_a_hot_file_and_a_scan() {
+    hitRatio(600, 1, i -> i % 100);
+    hitRatio(3 * ENTRIES, 1, i -> 1_000 + i);
+    assertThat(hitRatio(200, 100, i -> 10_000 + i % 100)).isEqualTo(1);
+  }
+
+  @Test
   void block_read_in_small_ranges_was_used_once() {
     for (int i = 0; i < ENTRIES; i++) {
       isHit(i);
