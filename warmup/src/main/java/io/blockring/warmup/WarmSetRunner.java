@@ -11,6 +11,7 @@ import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -231,7 +232,8 @@ public final class WarmSetRunner implements AutoCloseable {
       return now - ownersSinceEpochMillis >= wait.toMillis();
     }
     Warmup found = Objects.requireNonNullElse(entry.found(), last);
-    if (found.getState() == State.DOES_NOT_FIT && !mayFitNow(entry.state().getRunsList(), found)) {
+    if (found.getState() == State.DOES_NOT_FIT
+        && !mayFitNow(entry.state().getRunsList(), found, restMillis)) {
       return false;
     }
     Duration rest = isComplete && found.getState() == State.COMPLETE ? RECHECK : RETRY;
@@ -240,18 +242,23 @@ public final class WarmSetRunner implements AutoCloseable {
 
   /**
    * Whether to try a set again that did not fit. A run that was promised room and found none is
-   * repeated once, because a disk may have been busy. After that a check must find more room.
+   * repeated once, because a disk may have been busy. After that a check must find more room. If a
+   * store refused blocks, the run is also repeated after pauses that grow tenfold.
    */
-  private static boolean mayFitNow(List<Warmup> runs, Warmup found) {
+  private static boolean mayFitNow(List<Warmup> runs, Warmup found, long restMillis) {
     boolean hasFailedTwice =
         runs.stream()
                 .limit(2)
                 .filter(run -> run.getState() == State.DOES_NOT_FIT && run.getSpareBytes() >= 0)
                 .count()
             == 2;
-    return hasFailedTwice
-        ? found.getSpareBytes() > runs.getFirst().getSpareBytes() + found.getNeededBytes() / 100
-        : found.getSpareBytes() >= 0;
+    if (!hasFailedTwice || found.getSpareBytes() < 0) {
+      return found.getSpareBytes() >= 0;
+    }
+    Warmup last = runs.getFirst();
+    long lastPause = last.getStartedEpochMillis() - endedEpochMillis(runs.get(1));
+    return found.getSpareBytes() > last.getSpareBytes() + found.getNeededBytes() / 100
+        || (last.getObjects().getFailed() > 0 && restMillis >= 10 * lastPause);
   }
 
   /** A set is checked when its owners have changed, then at growing intervals. See ADR 0029. */
@@ -308,8 +315,7 @@ public final class WarmSetRunner implements AutoCloseable {
         checks.remove(entry.id()); // One-time sets use the same ids again.
       }
       WarmupRun run =
-          new WarmupRun(
-              cluster, set, pinned, pinnedBeside(entry.id()), reservedBytes(entry), clock);
+          new WarmupRun(cluster, set, pinned, pinnedBeside(entry.id()), keptAhead(entry), clock);
       one = new Running(entry, owners, run, isCheck);
       running.put(entry.id(), one);
     }
@@ -327,12 +333,9 @@ public final class WarmSetRunner implements AutoCloseable {
         .reduce(path -> false, Predicate::or);
   }
 
-  /**
-   * The room of the kept sets that come first. Two sets would otherwise evict each other for ever.
-   */
-  private long reservedBytes(Entry entry) {
-    WarmSet set = entry.record().getSet();
-    long bytes = 0;
+  /** The kept sets whose room comes first. Two sets would otherwise evict each other for ever. */
+  private List<Warmup> keptAhead(Entry entry) {
+    List<Warmup> ahead = new ArrayList<>();
     for (Entry other : records.all()) {
       WarmSet its = other.record().getSet();
       Warmup found = other.found();
@@ -340,12 +343,11 @@ public final class WarmSetRunner implements AutoCloseable {
       if (isKept
           && found != null
           && found.getState() != State.DOES_NOT_FIT
-          && ORDER.compare(other, entry) < 0
-          && !WarmSets.overlap(set, its)) {
-        bytes += found.getNeededBytes();
+          && ORDER.compare(other, entry) < 0) {
+        ahead.add(found.toBuilder().setSet(its).build());
       }
     }
-    return set.getPin() ? 0 : bytes;
+    return entry.record().getSet().getPin() ? List.of() : ahead;
   }
 
   private void run(Running one) {

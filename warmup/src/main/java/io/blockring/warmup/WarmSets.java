@@ -151,15 +151,6 @@ public final class WarmSets {
         .toList();
   }
 
-  /** Whether two sets may have objects in common. */
-  static boolean overlap(WarmSet one, WarmSet other) {
-    return one.getPathsList().stream()
-        .anyMatch(
-            path ->
-                other.getPathsList().stream()
-                    .anyMatch(its -> path.equals(its) || isBelow(path, its) || isBelow(its, path)));
-  }
-
   private static boolean isBelow(String path, String other) {
     return !path.equals(other) && path.startsWith(other.endsWith("/") ? other : other + "/");
   }

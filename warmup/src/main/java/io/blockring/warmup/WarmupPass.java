@@ -61,6 +61,7 @@ final class WarmupPass {
   private final WarmupCounts progress;
   private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
+  private final Predicate<String> hasRoom;
 
   private final Map<String, Long> needs = new ConcurrentHashMap<>();
 
@@ -72,6 +73,7 @@ final class WarmupPass {
   /**
    * @param pins of the runs before
    * @param isPinnedBeside which paths other sets pin too
+   * @param hasRoom which paths have their room through other sets
    */
   WarmupPass(
       Kind kind,
@@ -80,7 +82,9 @@ final class WarmupPass {
       BoundedCalls calls,
       WarmupCounts progress,
       PinnedVersions pins,
-      Predicate<String> isPinnedBeside) {
+      Predicate<String> isPinnedBeside,
+      Predicate<String> hasRoom) {
+    this.hasRoom = hasRoom;
     this.kind = kind;
     this.cluster = cluster;
     this.set = set;
@@ -153,7 +157,7 @@ final class WarmupPass {
 
   /** Resident blocks need room as well: the rest of the set could evict them. */
   private void addNeeds(ListPage.Entry listed, Version version) {
-    if (kind == Kind.LOOK && !isPinnedBeside.test(listed.name())) {
+    if (kind == Kind.LOOK && !hasRoom.test(listed.name())) {
       addNeeds(cluster.needs(version));
     }
   }

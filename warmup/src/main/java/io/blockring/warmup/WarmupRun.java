@@ -10,6 +10,7 @@ import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
+import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,6 +36,7 @@ final class WarmupRun {
   private final WarmSet set;
   private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
+  private final Predicate<String> hasRoom;
   private final long reservedBytes;
   private final WarmupClock clock;
   private final BoundedCalls calls;
@@ -53,16 +55,22 @@ final class WarmupRun {
   /**
    * @param pins of the runs before
    * @param isPinnedBeside which paths other sets pin too
-   * @param reservedBytes the room on disk that kept sets ahead of this one need
+   * @param keptAhead the kept sets whose room comes first; shared objects count as theirs
    */
   WarmupRun(
       WarmupCluster cluster,
       WarmSet set,
       PinnedVersions pins,
       Predicate<String> isPinnedBeside,
-      long reservedBytes,
+      List<Warmup> keptAhead,
       WarmupClock clock) {
-    this.reservedBytes = reservedBytes;
+    this.reservedBytes = keptAhead.stream().mapToLong(Warmup::getNeededBytes).sum();
+    this.hasRoom =
+        keptAhead.stream()
+            .map(Warmup::getSet)
+            .filter(other -> other.getReplicas() >= set.getReplicas())
+            .map(WarmSets::taken)
+            .reduce(isPinnedBeside, Predicate::or);
     this.cluster = cluster.withReplicas(set.getReplicas());
     this.set = set;
     this.pins = pins;
@@ -168,7 +176,7 @@ final class WarmupRun {
   }
 
   private WarmupPass pass(Kind kind) {
-    return new WarmupPass(kind, cluster, set, calls, progress, pins, isPinnedBeside);
+    return new WarmupPass(kind, cluster, set, calls, progress, pins, isPinnedBeside, hasRoom);
   }
 
   /** Ends a run after a pass that found nothing to fetch. */
@@ -248,7 +256,8 @@ final class WarmupRun {
   private State fetch() throws InterruptedException {
     if (progress.has(Outcome.MISSING) && now().getBytes().getResident() > 0) {
       // The rest of a set that lost blocks is next to be evicted: each fetch would evict another.
-      new WarmupPass(Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isPinnedBeside)
+      new WarmupPass(
+              Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isPinnedBeside, hasRoom)
           .run();
     }
     fetchNanos = clock.nanoTime();

@@ -15,6 +15,7 @@ import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,7 +54,12 @@ class SmallObjectsTest {
   private Warmup run() {
     WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
     return new WarmupRun(
-            cluster, WarmSets.checked(set), new PinnedVersions(), path -> false, 0, new FakeClock())
+            cluster,
+            WarmSets.checked(set),
+            new PinnedVersions(),
+            path -> false,
+            List.of(),
+            new FakeClock())
         .run();
   }
 
@@ -129,7 +135,7 @@ class SmallObjectsTest {
                 WarmSets.checked(set),
                 new PinnedVersions(),
                 path -> false,
-                0,
+                List.of(),
                 new FakeClock())
             .run();
 

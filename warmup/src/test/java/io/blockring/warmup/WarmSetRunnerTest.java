@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.ReadException;
 import io.blockring.client.namespace.Version;
 import io.blockring.warmup.FakeCluster.Faults;
+import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -454,6 +455,42 @@ class WarmSetRunnerTest {
 
     assertThat(cluster.pinned).isEmpty();
     assertThat(records.view().all()).isEmpty();
+  }
+
+  @Test
+  void overlapping_kept_sets_need_room_for_each_object_once() {
+    cluster.members = 1;
+    cluster.put("/models/c", FakeCluster.BLOCK).put("/models/d", FakeCluster.BLOCK);
+    cluster.room = 4L * FakeCluster.BLOCK;
+    records.put(set("a", "/models/a").addPaths("/models/c").setKeep(true));
+    records.put(set("b", "/models/a").addPaths("/models/d").setKeep(true));
+    runner.tick();
+    assertThat(found("b").getState()).isEqualTo(State.DOES_NOT_FIT);
+
+    cluster.room += FakeCluster.BLOCK;
+    passHours(1);
+    assertThat(found("b").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void a_kept_set_that_a_store_refused_is_tried_again_after_growing_pauses() {
+    cluster.faults =
+        new Faults() {
+          @Override
+          FillResult onFill(String member, Version version, int block) {
+            return FillResult.newBuilder()
+                .setBlock(block)
+                .setOutcome(FillResult.Outcome.NO_SPACE)
+                .build();
+          }
+        };
+    records.put(set("kept", "/models/a").setKeep(true));
+    passHours(1);
+    assertThat(records.ends).hasSize(3);
+
+    cluster.faults = new Faults();
+    passHours(1);
+    assertThat(found("kept").getState()).isEqualTo(State.COMPLETE);
   }
 
   @Test

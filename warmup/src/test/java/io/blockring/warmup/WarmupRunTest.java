@@ -49,7 +49,12 @@ class WarmupRunTest {
 
   private WarmupRun run(WarmSet.Builder set) {
     return new WarmupRun(
-        cluster, WarmSets.checked(set.build()), new PinnedVersions(), path -> false, 0, clock);
+        cluster,
+        WarmSets.checked(set.build()),
+        new PinnedVersions(),
+        path -> false,
+        List.of(),
+        clock);
   }
 
   private Warmup warm(String... paths) {
@@ -446,7 +451,7 @@ class WarmupRunTest {
                 WarmSets.checked(set("/models").build()),
                 new PinnedVersions(),
                 path -> false,
-                0,
+                List.of(),
                 clock)
             .run();
 

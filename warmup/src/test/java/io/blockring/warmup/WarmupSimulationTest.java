@@ -143,7 +143,8 @@ class WarmupSimulationTest {
   }
 
   private static Warmup run(FakeCluster cluster) {
-    return new WarmupRun(cluster, TREE, new PinnedVersions(), path -> false, 0, new FakeClock())
+    return new WarmupRun(
+            cluster, TREE, new PinnedVersions(), path -> false, List.of(), new FakeClock())
         .run();
   }
 
