@@ -21,6 +21,7 @@ import io.blockring.wire.v1.HandoffProgress.Phase;
 import io.blockring.wire.v1.OfferedBlock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -77,15 +78,17 @@ public final class Handoff implements AutoCloseable {
    *
    * @param isDraining and the ring knows it: that follows the record within half a second
    */
-  private record Situation(long epoch, boolean isDraining, boolean isIsolated) {
-    static Situation of(ClusterView view) {
+  private record Situation(
+      long epoch, boolean isDraining, boolean isIsolated, Map<String, Integer> replicas) {
+    static Situation of(ClusterView view, Mounts mounts) {
       Member self = view.member(view.selfId()).orElse(null);
       boolean ownsNothing =
           view.ring().owningMembers().stream().noneMatch(one -> one.id().equals(view.selfId()));
       return new Situation(
           view.epoch(),
           self != null && self.isDraining() && ownsNothing,
-          self == null || self.isIsolated());
+          self == null || self.isIsolated(),
+          mounts.replicated());
     }
   }
 
@@ -223,7 +226,7 @@ public final class Handoff implements AutoCloseable {
     int waits = 0;
     while (!isClosed) {
       try {
-        Situation now = Situation.of(view());
+        Situation now = Situation.of(view(), mounts);
         if (!now.equals(known)) {
           account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
           ownCopies();
@@ -266,7 +269,7 @@ public final class Handoff implements AutoCloseable {
   }
 
   private boolean mayLackCopies() {
-    return settled.ring() != view().ring() && mounts.haveReplicas();
+    return settled.ring() != view().ring() && !mounts.replicated().isEmpty();
   }
 
   /** Nothing is taken from an isolated member. */
@@ -290,7 +293,7 @@ public final class Handoff implements AutoCloseable {
       walk = new HandoffWalk(this, held);
       account.begin(walk);
       walk.run(store.walk(), this::isStopped);
-      if (isClosed || !now.equals(Situation.of(view()))) {
+      if (isClosed || !now.equals(Situation.of(view(), mounts))) {
         return Phase.MOVING;
       }
       // Blocks may have come in behind it: by readers who did not know the new ring yet. But full
@@ -329,13 +332,15 @@ public final class Handoff implements AutoCloseable {
     Set<String> asked = view().asked();
     long began = System.nanoTime();
     while (!isClosed
-        && now.equals(Situation.of(view()))
+        && now.equals(Situation.of(view(), mounts))
         && (phase != Phase.WAITING || asked.equals(view().asked()))
         && System.nanoTime() - began < pause) {
-      wake.tryAcquire(pause - (System.nanoTime() - began), TimeUnit.NANOSECONDS);
+      // A change of the mounts does not wake this thread.
+      long left = pause - (System.nanoTime() - began);
+      wake.tryAcquire(Math.min(left, limits.retry().toNanos()), TimeUnit.NANOSECONDS);
       wake.drainPermits();
     }
-    return !now.equals(Situation.of(view())) || !asked.equals(view().asked());
+    return !now.equals(Situation.of(view(), mounts)) || !asked.equals(view().asked());
   }
 
   /** As if the blocks lay evenly over the slots that this node holds and owns. */

@@ -6,7 +6,9 @@ import io.blockring.node.membership.Member;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +83,11 @@ final class Targets {
       return mount == null ? 1 : mount.replicas();
     }
 
-    /** Whether several members keep the blocks of any. */
-    boolean haveReplicas() {
-      return all.get().stream().anyMatch(mount -> mount.replicas() > 1);
+    /** The replicas of the mounts that have more than one, by name. */
+    Map<String, Integer> replicated() {
+      return all.get().stream()
+          .filter(mount -> mount.replicas() > 1)
+          .collect(Collectors.toMap(Namespace.Mount::name, Namespace.Mount::replicas, Math::max));
     }
   }
 }

@@ -87,7 +87,9 @@ public final class NodesApi {
     return member;
   }
 
-  private NodeStatus setWeight(Call call) throws OperationException, InterruptedException {
+  /** Synchronized with drain and remove: two changes must not each count on the other's node. */
+  private synchronized NodeStatus setWeight(Call call)
+      throws OperationException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("weight", "force"));
     int weight = fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
     boolean isForced = fields.flag("force", false);
@@ -107,7 +109,8 @@ public final class NodesApi {
     return node(node);
   }
 
-  private HandoffProgress drain(Call call) throws OperationException, InterruptedException {
+  private synchronized HandoffProgress drain(Call call)
+      throws OperationException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("bytesPerSecond", "force"));
     long rate = fields.bytes("bytesPerSecond");
     boolean isForced = fields.flag("force", false);
@@ -157,7 +160,8 @@ public final class NodesApi {
     return node(node);
   }
 
-  private Map<String, String> remove(Call call) throws OperationException, InterruptedException {
+  private synchronized Map<String, String> remove(Call call)
+      throws OperationException, InterruptedException {
     boolean isForced = call.fields(Set.of("force")).flag("force", false);
     Member member = removable(member(call));
     if (!isForced) {

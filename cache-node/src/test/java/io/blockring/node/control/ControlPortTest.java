@@ -507,6 +507,12 @@ class ControlPortTest {
             ControlWire.filled(0, FillResult.Outcome.RESIDENT_BEFORE, ""));
     assertThat(client.residency(address, version, DEADLINE).toArray()).containsExactly(0);
 
+    store.setCopy(version.block(0), true);
+    assertThat(client.residency(address, version, DEADLINE).toArray()).isEmpty();
+    client.fill(address, version, List.of(0), scope, filled::add);
+    assertThat(store.isCopy(version.block(0))).as("a warm-up makes a copy owned").isFalse();
+    assertThat(origin.gets).hasValue(1);
+
     RoaringBitmap both = RoaringBitmap.bitmapOf(0, 1);
     KeepBlocksReply kept =
         client.keepBlocks(address, version, both, KeepBlocksRequest.Action.PIN, DEADLINE);

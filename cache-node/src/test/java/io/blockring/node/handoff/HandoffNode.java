@@ -65,6 +65,7 @@ final class HandoffNode implements AutoCloseable {
     }
   }
 
+  volatile List<Namespace.Mount> mounts = mounts();
   final Plan plan;
   final SsdBlockStore store;
   final FakeMember service = new FakeMember();
@@ -106,7 +107,7 @@ final class HandoffNode implements AutoCloseable {
         new Handoff(
             cluster,
             store,
-            HandoffNode::mounts,
+            () -> mounts,
             (member, blocks) ->
                 client.offer(member.address().control(), plan.id(), blocks, Duration.ofSeconds(10)),
             view -> {},
@@ -116,7 +117,7 @@ final class HandoffNode implements AutoCloseable {
         new Takeover(
             cluster::view,
             withRoom(store, plan.room()),
-            HandoffNode::mounts,
+            () -> mounts,
             (previousOwner, key, length, sink, scope) ->
                 peers.readHeld(
                     new PeerAddress(previousOwner.host(), previousOwner.blockPort()),

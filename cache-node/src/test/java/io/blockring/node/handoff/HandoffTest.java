@@ -2,6 +2,7 @@ package io.blockring.node.handoff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
@@ -452,6 +453,20 @@ class HandoffTest {
         block.assertRightAt(owner);
       }
     }
+  }
+
+  @Test
+  void a_copy_becomes_owned_when_its_mount_gets_more_replicas() throws Exception {
+    HandoffNode a = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode b = start(HandoffNode.Plan.of("b", 10));
+    awaitNothingHeld();
+    Block block = Block.of(1);
+    HandoffNode other = owner(block) == a ? b : a;
+    block.putInto(other);
+    other.store.setCopy(block.version().block(0), true);
+    other.mounts =
+        List.of(new Namespace.Mount("plain", HandoffNode.MOUNT, HandoffNode.BLOCK_BYTES, 2));
+    eventually(() -> !block.isCopyAt(other));
   }
 
   @Test
