@@ -380,6 +380,7 @@ final class NodeParts implements AutoCloseable {
             nodeId,
             base.store,
             reading.counters,
+            at -> mounted.table.all().stream().anyMatch(one -> one.health().hasRecoveredSince(at)),
             mounted.budgets::spent,
             filling.peers.health(),
             live::problems);

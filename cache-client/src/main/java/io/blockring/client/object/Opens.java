@@ -84,6 +84,18 @@ public final class Opens {
       throw new ReadException(ReadException.Kind.NOT_FOUND, "'' is not a key of " + mount.name());
     }
     ObjectName name = new ObjectName(mount.id(), key);
+    return open(
+        mount, name, intent, isFresh, isFresh ? null : lastAnswers.getIfPresent(name), scope);
+  }
+
+  private OpenObject open(
+      Namespace.Mount mount,
+      ObjectName name,
+      Namespace.Intent intent,
+      boolean isFresh,
+      @Nullable LastAnswer last,
+      ReadScope scope)
+      throws ReadException {
     StringJoiner refusals = new StringJoiner("; ");
     Deque<Routes.Member> candidates = new ArrayDeque<>(routes.candidates(name.placement().hash(0)));
     Set<String> postponed = new HashSet<>();
@@ -94,7 +106,7 @@ public final class Opens {
         continue;
       }
       try {
-        return OpenObject.of(mount, name, ask(member, name, intent, isFresh, scope));
+        return OpenObject.of(mount, name, ask(member, name, intent, isFresh, last, scope));
       } catch (ControlException e) {
         if (e.kind() == ControlException.Kind.BUSY) {
           throw new ReadException(
@@ -105,13 +117,13 @@ public final class Opens {
         if (e.kind() == OriginException.Kind.NOT_FOUND) {
           lastAnswers.invalidate(name);
         }
-        throw refusal(mount, key, e);
+        throw refusal(mount, name.key(), e);
       }
     }
     throw new ReadException(
         ReadException.Kind.UNAVAILABLE,
         "/%s/%s: no member could say which version is current (%s)"
-            .formatted(mount.name(), key, refusals));
+            .formatted(mount.name(), name.key(), refusals));
   }
 
   /** If a read found its version replaced, has the resolver ask the bucket. Does not block. */
@@ -123,10 +135,14 @@ public final class Opens {
     ReadScope own =
         new ReadScope(
             scope.traceId(), scope.trafficClass(), System.nanoTime() + REOPEN_DEADLINE.toNanos());
+    ObjectMetadata seen =
+        new ObjectMetadata(
+            null, object.size(), object.lastModifiedEpochMillis(), object.etag(), "");
+    LastAnswer replaced = new LastAnswer(seen, System.nanoTime());
     Runnable reopen =
         () -> {
           try {
-            open(object.mount(), object.name().key(), Namespace.Intent.STAT, true, own);
+            open(object.mount(), object.name(), Namespace.Intent.STAT, true, replaced, own);
           } catch (ReadException e) {
             // The next open meets the same error, and has a reader to report it to.
           }
@@ -139,9 +155,9 @@ public final class Opens {
       ObjectName name,
       Namespace.Intent intent,
       boolean isFresh,
+      @Nullable LastAnswer last,
       ReadScope scope)
       throws ControlException, OriginException {
-    LastAnswer last = lastAnswers.getIfPresent(name);
     if (member.isSelf() && self != null) {
       return self.resolve(name, intent, isFresh, last, scope);
     }

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /** What is not as it should be with this node, and which only it can see: its reads, its disks. */
@@ -34,6 +35,7 @@ public final class OwnProblems {
   private final String nodeId;
   private final BlockStore store;
   private final ReadCounters reads;
+  private final LongPredicate hasOutageEndedSince;
   private final Supplier<List<String>> spentBudgets;
   private final PeerHealth peers;
   private final Supplier<List<Problem>> others;
@@ -48,6 +50,7 @@ public final class OwnProblems {
       String nodeId,
       BlockStore store,
       ReadCounters reads,
+      LongPredicate hasOutageEndedSince,
       Supplier<List<String>> spentBudgets,
       PeerHealth peers,
       Supplier<List<Problem>> others) {
@@ -56,6 +59,7 @@ public final class OwnProblems {
     this.nodeId = nodeId;
     this.store = store;
     this.reads = reads;
+    this.hasOutageEndedSince = hasOutageEndedSince;
     this.spentBudgets = spentBudgets;
   }
 
@@ -75,7 +79,9 @@ public final class OwnProblems {
   List<Problem> at(long nowNanos) {
     List<Problem> problems = new ArrayList<>();
     ReadCounters.Failure last = reads.lastFailure();
-    if (last != null && nowNanos - last.atNanos() < RECENT_NANOS) {
+    if (last != null
+        && nowNanos - last.atNanos() < RECENT_NANOS
+        && !hasOutageEndedSince.test(last.atNanos())) {
       problems.add(
           StatusApi.problem(
               Problem.Health.READERS_AFFECTED,

@@ -191,7 +191,7 @@ public final class StatusApi {
     return switch (effect.getCode()) {
       case "reads_failing" -> isOfBucket && cause.getNodesList().contains(effect.getSubject());
       case "warm_set_incomplete" -> isOfBucket || isOfNode;
-      case "warm_set_does_not_fit" -> isOfNode;
+      case "warm_set_does_not_fit" -> code.startsWith("disk_");
       case NODE_SLOW ->
           code.equals(NODE_SLOW)
               ? isOutvoted(effect, cause)

@@ -91,6 +91,7 @@ public final class BucketHealth {
   private final LongSupplier nanoTime;
   private final LongAdder staleAnswers = new LongAdder();
   private volatile @Nullable Outage outage;
+  private volatile @Nullable Long recoveredNanos;
 
   // Guarded by this.
   private CompletableFuture<Void> lastProbe = CompletableFuture.completedFuture(null);
@@ -172,11 +173,13 @@ public final class BucketHealth {
     } catch (RuntimeException e) {
       log.error("mount /{}: the probe of the bucket broke", mount, e);
     }
+    if (now == null && before != null) {
+      recoveredNanos = nanoTime.getAsLong();
+      log.info("mount /{}: the bucket answers again", mount);
+    }
     outage = now;
     if (now != null && (before == null || before.cause() != now.cause())) {
       log.warn("mount /{}: {}", mount, describe(now));
-    } else if (now == null && before != null) {
-      log.info("mount /{}: the bucket answers again", mount);
     }
   }
 
@@ -335,6 +338,12 @@ public final class BucketHealth {
 
   private Duration duration(Outage now) {
     return Duration.ofNanos(nanoTime.getAsLong() - now.sinceNanos());
+  }
+
+  /** Whether an outage has ended after this time. */
+  public boolean hasRecoveredSince(long nanos) {
+    Long recovered = recoveredNanos;
+    return recovered != null && recovered - nanos >= 0;
   }
 
   /** Null while the bucket answers. */

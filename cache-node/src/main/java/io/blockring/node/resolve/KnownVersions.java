@@ -261,14 +261,15 @@ public final class KnownVersions {
     isSaved = false;
   }
 
-  private synchronized void learn(Entry entry) {
+  private synchronized void learn(Entry entry, boolean isOwn) {
     ObjectName name = entry.name();
     long asOf = entry.asOfEpochMillis();
     if (entry.metadata() != null) {
       Known old = get(name);
       boolean isNews =
           old == null || (old.asOfEpochMillis() < asOf && !entry.metadata().equals(old.metadata()));
-      if (isNews && asOf >= replacedAt(name)) {
+      // Another member may have missed a replacement that this node no longer has by key.
+      if (isNews && (isOwn ? asOf >= replacedAt(name) : !isReplacedSince(name, asOf))) {
         known.put(name, Known.secondHand(entry.metadata(), asOf));
         isSaved = false;
       }
@@ -286,11 +287,15 @@ public final class KnownVersions {
   }
 
   /**
-   * Takes what {@link #encode} made, here or on another member.
+   * Takes what {@link #encode} made on another member.
    *
    * @throws IOException when the bytes are damaged: nothing is taken then
    */
   public void learn(byte[] encoded) throws IOException {
+    learn(encoded, false);
+  }
+
+  private void learn(byte[] encoded, boolean isOwn) throws IOException {
     try (InputStream check = new InflaterInputStream(new ByteArrayInputStream(encoded));
         InputStream in =
             new BufferedInputStream(new InflaterInputStream(new ByteArrayInputStream(encoded)))) {
@@ -299,7 +304,9 @@ public final class KnownVersions {
       for (KnownVersion one; (one = KnownVersion.parseDelimitedFrom(in)) != null; ) {
         MountId mount = mounts.computeIfAbsent(one.getMountId(), MountId::parse);
         ObjectMetadata metadata = one.hasVersion() ? ControlWire.metadata(one.getVersion()) : null;
-        learn(new Entry(new ObjectName(mount, one.getKey()), metadata, one.getAsOfEpochMillis()));
+        learn(
+            new Entry(new ObjectName(mount, one.getKey()), metadata, one.getAsOfEpochMillis()),
+            isOwn);
       }
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException("the known versions are damaged: " + e.getMessage(), e);
@@ -354,7 +361,7 @@ public final class KnownVersions {
   /** {@link #learn}s a saved {@link #snapshot}, if the file exists. */
   public void restore(Path file) throws IOException {
     if (Files.exists(file)) {
-      learn(Files.readAllBytes(file));
+      learn(Files.readAllBytes(file), true);
     }
   }
 }

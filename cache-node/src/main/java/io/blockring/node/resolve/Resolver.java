@@ -109,7 +109,8 @@ public final class Resolver {
    * Returns the current version of a key.
    *
    * @param isFresh the asker saw the known version replaced: only the bucket may answer
-   * @param last the asker's last answer for this key, from any resolver
+   * @param last the asker's last answer for this key, from any resolver; with {@code isFresh}, the
+   *     replaced version
    * @throws OriginException when there is no such key, or no version is known
    */
   public ObjectMetadata resolve(
@@ -132,11 +133,21 @@ public final class Resolver {
               () -> isFresh ? null : lastKnown(name, mount, last, scope),
               scope.deadlineNanos());
     } catch (OriginException e) {
-      if (isFresh && e.kind() != OriginException.Kind.NOT_FOUND) {
+      if (isFresh && e.kind() != OriginException.Kind.NOT_FOUND && !knowsNewer(name, last)) {
         versions.announceReplaced(name);
       }
       throw e;
     }
+  }
+
+  private boolean knowsNewer(ObjectName name, @Nullable LastAnswer replaced) {
+    Known known = versions.get(name);
+    return replaced != null
+        && known != null
+        && known.metadata() != null
+        && !isSame(known.metadata(), replaced.metadata())
+        && known.metadata().lastModifiedEpochMillis()
+            > replaced.metadata().lastModifiedEpochMillis();
   }
 
   private @Nullable Known fresh(ObjectName name, Mounted mount) {

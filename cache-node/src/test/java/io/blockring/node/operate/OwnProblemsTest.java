@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OwnProblemsTest {
   @TempDir Path directory;
   private long now;
+  private boolean hasOutageEnded;
   private final ReadCounters reads = new ReadCounters(tier -> took -> {});
   private final PeerHealth peers =
       new PeerHealth(1, Duration.ofMillis(100), Duration.ofMillis(100), () -> now);
@@ -100,6 +101,9 @@ class OwnProblemsTest {
 
       reads.onFailure(late, new ReadScope("no-byte", TrafficClass.READ, past), 0);
       now = Objects.requireNonNull(reads.lastFailure()).atNanos();
+      hasOutageEnded = true;
+      assertThat(of(store).at(now)).as("the bucket was the cause").isEmpty();
+      hasOutageEnded = false;
       assertThat(during(60, false, of(store)))
           .hasSize(9)
           .extracting(Problem::getMessage)
@@ -108,7 +112,8 @@ class OwnProblemsTest {
   }
 
   private OwnProblems of(BlockStore store) {
-    return new OwnProblems("gpu-01", store, reads, () -> spent, peers, List::of);
+    return new OwnProblems(
+        "gpu-01", store, reads, _ -> hasOutageEnded, () -> spent, peers, List::of);
   }
 
   @Test

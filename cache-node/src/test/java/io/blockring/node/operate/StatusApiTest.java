@@ -61,6 +61,13 @@ class StatusApiTest {
   }
 
   @Test
+  void a_dead_node_does_not_hide_a_set_without_room() {
+    report("a", "node_gone", "c");
+    report("a", "warm_set_does_not_fit", "sd");
+    assertThat(lines()).hasSize(2);
+  }
+
+  @Test
   void problems_with_different_causes_all_stay() {
     report("a", "disk_full", "a");
     report("a", "node_slow", "c");

@@ -89,10 +89,14 @@ class OutageTest {
     clock.addAndGet(Duration.ofMinutes(1).toNanos());
     assertRefused(cause == Cause.THROTTLING ? Kind.THROTTLED : Kind.UNAVAILABLE);
 
+    long during = clock.get();
+    assertThat(health.hasRecoveredSince(during)).isFalse();
     origin.refusal = null;
     probe = _ -> {};
     probeAgain();
     assertThat(health.outage()).isNull();
+    assertThat(health.hasRecoveredSince(during)).isTrue();
+    assertThat(health.hasRecoveredSince(clock.get() + 1)).isFalse();
     know(2);
   }
 
@@ -214,10 +218,12 @@ class OutageTest {
         assertThatThrownBy(() -> open(true)).isInstanceOf(OriginException.class);
       }
       case TOO_MANY_EVENTS -> {
+        byte[] ofReturningMember = KnownVersions.encode(replica.versions().entries().iterator());
         resolver.versions().forget(name);
         for (int i = 0; i < KnownVersions.MOST_REPLACED; i++) {
           resolver.versions().forget(new ObjectName(name.mount(), "k" + i));
         }
+        resolver.versions().learn(ofReturningMember);
       }
     }
     fail(Cause.UNREACHABLE);
@@ -236,6 +242,21 @@ class OutageTest {
         .versions()
         .learn(KnownVersions.encode(List.of(new KnownVersions.Entry(name, null, 1)).iterator()));
     assertThat(open()).isEqualTo(2);
+  }
+
+  @Test
+  void a_failed_reopen_keeps_only_a_version_that_is_newer_than_the_replaced_one() throws Exception {
+    ObjectMetadata second =
+        new ObjectMetadata(version(2).identity(), 2, 2_000, version(2).etag(), "");
+    resolver.versions().put(name, second, clock.get(), 0, false);
+    fail(Cause.UNREACHABLE);
+    last = new LastAnswer(new ObjectMetadata(null, 1, 1_000, "", ""), System.nanoTime());
+    assertThatThrownBy(() -> open(true)).isInstanceOf(OriginException.class);
+    assertThat(open()).isEqualTo(2);
+
+    last = new LastAnswer(new ObjectMetadata(null, 3, 3_000, "", ""), System.nanoTime());
+    assertThatThrownBy(() -> open(true)).isInstanceOf(OriginException.class);
+    assertRefused(Kind.UNAVAILABLE);
   }
 
   @Test
