@@ -60,8 +60,7 @@ final class WarmupPass {
   private final BoundedCalls calls;
   private final WarmupCounts progress;
   private final PinnedVersions pins;
-  private final Predicate<String> isPinnedBeside;
-  private final Predicate<String> hasRoom;
+  private final Predicate<String> isKeptBeside;
 
   private final Map<String, Long> needs = new ConcurrentHashMap<>();
 
@@ -72,8 +71,7 @@ final class WarmupPass {
 
   /**
    * @param pins of the runs before
-   * @param isPinnedBeside which paths other sets pin too
-   * @param hasRoom which paths have their room through other sets
+   * @param isKeptBeside which paths other sets pin or, for a set without pins, have room for
    */
   WarmupPass(
       Kind kind,
@@ -82,9 +80,7 @@ final class WarmupPass {
       BoundedCalls calls,
       WarmupCounts progress,
       PinnedVersions pins,
-      Predicate<String> isPinnedBeside,
-      Predicate<String> hasRoom) {
-    this.hasRoom = hasRoom;
+      Predicate<String> isKeptBeside) {
     this.kind = kind;
     this.cluster = cluster;
     this.set = set;
@@ -92,7 +88,7 @@ final class WarmupPass {
     this.calls = calls;
     this.progress = progress;
     this.pins = pins;
-    this.isPinnedBeside = isPinnedBeside;
+    this.isKeptBeside = isKeptBeside;
   }
 
   /** The room on disk that the set takes, by owner; known after a pass that looks. */
@@ -157,7 +153,7 @@ final class WarmupPass {
 
   /** Resident blocks need room as well: the rest of the set could evict them. */
   private void addNeeds(ListPage.Entry listed, Version version) {
-    if (kind == Kind.LOOK && !hasRoom.test(listed.name())) {
+    if (kind == Kind.LOOK && !isKeptBeside.test(listed.name())) {
       addNeeds(cluster.needs(version));
     }
   }
@@ -403,7 +399,7 @@ final class WarmupPass {
       String reason = "has no identity: it is read through and never stored";
       end(listed, listed.size(), new End(Outcome.REFUSED, reason));
     } else if (kind == Kind.UNPIN) {
-      String trouble = isPinnedBeside.test(path) ? "" : unpin(version);
+      String trouble = isKeptBeside.test(path) ? "" : unpin(version);
       if (!trouble.isEmpty()) {
         progress.failure(path, "is still pinned: " + trouble);
       }
@@ -529,7 +525,7 @@ final class WarmupPass {
   }
 
   /** Unpins what earlier runs have pinned and this pass, which is over, has not seen. */
-  void unpinOutdated() throws InterruptedException {
+  void unpinOutdated(Predicate<String> isPinnedBeside) throws InterruptedException {
     // Other versions of the set's own objects are of no use to anybody.
     Predicate<String> isOwn = WarmSets.taken(set);
     Predicate<String> isOfOthers = path -> !isOwn.test(path) && isPinnedBeside.test(path);

@@ -36,7 +36,7 @@ final class WarmupRun {
   private final WarmSet set;
   private final PinnedVersions pins;
   private final Predicate<String> isPinnedBeside;
-  private final Predicate<String> hasRoom;
+  private final Predicate<String> isKeptBeside;
   private final long reservedBytes;
   private final WarmupClock clock;
   private final BoundedCalls calls;
@@ -65,7 +65,7 @@ final class WarmupRun {
       List<Warmup> keptAhead,
       WarmupClock clock) {
     this.reservedBytes = keptAhead.stream().mapToLong(Warmup::getNeededBytes).sum();
-    this.hasRoom =
+    this.isKeptBeside =
         keptAhead.stream()
             .map(Warmup::getSet)
             .filter(other -> other.getReplicas() >= set.getReplicas())
@@ -95,7 +95,7 @@ final class WarmupRun {
         () -> {
           WarmupPass pass = pass(Kind.UNPIN);
           isListed = pass.run() || progress.has(Outcome.REFUSED);
-          pass.unpinOutdated(); // What is not listed any more, too.
+          pass.unpinOutdated(isPinnedBeside); // What is not listed any more, too.
           return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
         });
   }
@@ -176,13 +176,13 @@ final class WarmupRun {
   }
 
   private WarmupPass pass(Kind kind) {
-    return new WarmupPass(kind, cluster, set, calls, progress, pins, isPinnedBeside, hasRoom);
+    return new WarmupPass(kind, cluster, set, calls, progress, pins, isKeptBeside);
   }
 
   /** Ends a run after a pass that found nothing to fetch. */
   private State end(WarmupPass pass) throws InterruptedException {
     if (!progress.has(Outcome.REFUSED)) { // Else it may not have seen all that is current.
-      pass.unpinOutdated();
+      pass.unpinOutdated(isPinnedBeside);
     }
     return endOr(State.COMPLETE);
   }
@@ -256,9 +256,7 @@ final class WarmupRun {
   private State fetch() throws InterruptedException {
     if (progress.has(Outcome.MISSING) && now().getBytes().getResident() > 0) {
       // The rest of a set that lost blocks is next to be evicted: each fetch would evict another.
-      new WarmupPass(
-              Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isPinnedBeside, hasRoom)
-          .run();
+      new WarmupPass(Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isKeptBeside).run();
     }
     fetchNanos = clock.nanoTime();
     state = State.FETCHING;
