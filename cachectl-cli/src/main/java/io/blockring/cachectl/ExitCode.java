@@ -1,8 +1,8 @@
 package io.blockring.cachectl;
 
 /**
- * What a command ends with, for scripts. Those from 64 on are those of {@code sysexits.h} where it
- * has one that fits.
+ * The exit status of a command, for scripts. Those from 64 on are those of {@code sysexits.h} where
+ * it has one that fits.
  */
 public enum ExitCode {
   OK(0, "done; `status`: all is well; `warmup --wait`: complete"),

@@ -85,10 +85,8 @@ public final class AdminClient {
         if (isSent && !request.isRepeatable()) {
           throw new CommandFailure(
               ExitCode.UNAVAILABLE,
-              address
-                  + " was asked and did not answer ("
-                  + reasonOf(e)
-                  + "): it may have been done");
+              "%s was asked and did not answer (%s): it may have been done"
+                  .formatted(address, reasonOf(e)));
         }
         tried.append("\n  ").append(address).append(": ").append(reasonOf(e));
       }
@@ -111,10 +109,8 @@ public final class AdminClient {
       socket.close();
       throw new CommandFailure(
           ExitCode.PROTOCOL,
-          address
-              + ": its certificate is not believed ("
-              + e.getMessage()
-              + "): name its authority with --ca-file");
+          "%s: its certificate is not believed (%s): name its authority with --ca-file"
+              .formatted(address, e.getMessage()));
     } catch (SSLException e) {
       socket.close();
       throw new CommandFailure(

@@ -127,6 +127,11 @@ public final class Json {
     return source;
   }
 
+  /** Whether the field is there and not null. */
+  public boolean has(String name) {
+    return fields.get(name) != null;
+  }
+
   public String text(String name) throws CommandFailure {
     return required(name, String.class);
   }
@@ -155,7 +160,7 @@ public final class Json {
 
   /** An object, or null where the field is. */
   public @Nullable Json objectOrNull(String name) throws CommandFailure {
-    return fields.get(name) == null ? null : object(name);
+    return has(name) ? object(name) : null;
   }
 
   public List<Json> objects(String name) throws CommandFailure {

@@ -1,6 +1,7 @@
 package io.blockring.cachectl.admin;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -79,11 +80,10 @@ public final class Response implements AutoCloseable {
       head.append("content-length: ").append(body.length).append("\r\n");
     }
     head.append("\r\n");
-    byte[] message = new byte[head.length() + body.length];
-    System.arraycopy(
-        head.toString().getBytes(StandardCharsets.US_ASCII), 0, message, 0, head.length());
-    System.arraycopy(body, 0, message, head.length(), body.length);
-    socket.getOutputStream().write(message);
+    ByteArrayOutputStream message = new ByteArrayOutputStream();
+    message.writeBytes(head.toString().getBytes(StandardCharsets.US_ASCII));
+    message.writeBytes(body);
+    message.writeTo(socket.getOutputStream());
     InputStream in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
     return readHead(socket, in);
   }
@@ -185,13 +185,12 @@ public final class Response implements AutoCloseable {
       throw new NotHttpException(
           "the answer has " + length + " bytes, the limit is " + MAX_JSON_BYTES);
     }
-    byte[] body = new byte[(int) length];
+    ByteArrayOutputStream body = new ByteArrayOutputStream((int) length);
     byte[] part = new byte[8192];
-    for (int at = 0, count = read(part); count > 0; count = read(part)) {
-      System.arraycopy(part, 0, body, at, count);
-      at += count;
+    for (int count = read(part); count > 0; count = read(part)) {
+      body.write(part, 0, count);
     }
-    return new String(body, StandardCharsets.UTF_8);
+    return body.toString(StandardCharsets.UTF_8);
   }
 
   @Override

@@ -16,14 +16,8 @@ import picocli.CommandLine.Parameters;
             + " XDG_CONFIG_HOME).",
     synopsisSubcommandLabel = "COMMAND",
     footer = {"  cachectl context set prod gpu-01 gpu-02 gpu-03", "  cachectl context use prod"})
-final class ContextCommand {
+record ContextCommand(Invocation invocation) {
   private static final String KNOWN = "As in cachectl context list.";
-
-  private final Invocation invocation;
-
-  ContextCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Command(
       description = "Lists the contexts; a star marks the current one.",

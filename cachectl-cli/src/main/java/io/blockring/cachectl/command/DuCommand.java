@@ -7,6 +7,7 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -60,13 +61,11 @@ final class DuCommand implements Callable<Integer> {
     }
     sums.put(directory, all);
     if (invocation.isJson()) {
+      PrintStream out = invocation.out();
       sums.forEach(
           (name, sum) ->
-              invocation
-                  .out()
-                  .println(
-                      Json.object(
-                          "path", name, "objects", sum.objects(), "sizeBytes", sum.bytes())));
+              out.println(
+                  Json.object("path", name, "objects", sum.objects(), "sizeBytes", sum.bytes())));
       return 0;
     }
     Table table = new Table(">", ">", "");

@@ -7,6 +7,7 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import java.util.Locale;
+import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -19,27 +20,24 @@ final class Entries {
   @Option(names = "--limit", paramLabel = "N", description = "Stop after N entries. Default: all.")
   private long limit = Long.MAX_VALUE;
 
-  /** Asks for a page. */
-  interface Page {
-    /**
-     * @param most entries, as a parameter
-     */
-    Request of(NamesFrom from, String most);
-  }
-
   NamesFrom from() {
     return from;
   }
 
-  /** Returns how many there were. */
-  long print(Invocation invocation, AdminClient client, Page page) throws CommandFailure {
+  /**
+   * Returns how many entries there were.
+   *
+   * @param page makes the request for at most that number of entries
+   */
+  long print(Invocation invocation, AdminClient client, Function<String, Request> page)
+      throws CommandFailure {
     if (limit < 1) {
       throw new CommandFailure(ExitCode.USAGE, "--limit is " + limit + ", but must be at least 1");
     }
     long shown = 0;
     String startAfter = "";
     do {
-      Request request = page.of(from, Long.toString(Math.min(PAGE, limit - shown)));
+      Request request = page.apply(Long.toString(Math.min(PAGE, limit - shown)));
       Json answer =
           client.ask(startAfter.isEmpty() ? request : request.with("start-after", startAfter));
       from.printAge(invocation, answer);

@@ -58,7 +58,7 @@ final class FindCommand implements Callable<Integer> {
   public Integer call() throws CommandFailure {
     long size = size();
     entries.print(
-        invocation, invocation.client(PATIENCE), (from, most) -> request(from, size, most));
+        invocation, invocation.client(PATIENCE), most -> request(entries.from(), size, most));
     return 0;
   }
 

@@ -55,21 +55,20 @@ final class GetCommand implements Callable<Integer> {
     long startNanos = System.nanoTime();
     long bytes = download(client, file);
     long millis = Math.max(1, (System.nanoTime() - startNanos) / 1_000_000);
-    invocation
-        .out()
-        .println(
-            invocation.isJson()
-                ? Json.object(
-                    "path", path,
-                    "destination", file.toString(),
-                    "sizeBytes", bytes,
-                    "elapsedMillis", millis)
-                : "%s: %s in %s, %s/s"
-                    .formatted(
-                        file,
-                        Human.bytes(bytes),
-                        Human.millis(millis),
-                        Human.bytes((long) (bytes * 1000.0 / millis))));
+    String json =
+        Json.object(
+            "path",
+            path,
+            "destination",
+            file.toString(),
+            "sizeBytes",
+            bytes,
+            "elapsedMillis",
+            millis);
+    String rate = Human.bytes((long) (bytes * 1000.0 / millis));
+    String words =
+        "%s: %s in %s, %s/s".formatted(file, Human.bytes(bytes), Human.millis(millis), rate);
+    invocation.out().println(invocation.isJson() ? json : words);
     return 0;
   }
 

@@ -61,7 +61,7 @@ final class ImportCommand implements Callable<Integer> {
     AdminClient client = invocation.client();
     Json answer = client.ask(Request.post(Json.object("path", mount), "imports"));
     if (isLeft) {
-      printTable(answer, List.of(answer));
+      invocation.print(answer, List.of(answer), columns());
       return 0;
     }
     ProgressLine progress = new ProgressLine(invocation);
@@ -96,24 +96,17 @@ final class ImportCommand implements Callable<Integer> {
   private void printEnd(Json one) throws CommandFailure {
     boolean isNews = one.number("added") + one.number("changed") + one.number("deleted") > 0;
     boolean isDone = one.text("state").equals("done");
-    invocation
-        .out()
-        .println(
-            one.text("path")
-                + ": "
-                + (isDone && !isNews ? "nothing changed" : one.text("state"))
-                + ": "
-                + one.number("listed")
-                + " objects, "
-                + Human.bytes(one.number("bytes"))
-                + "; "
-                + one.number("added")
-                + " new, "
-                + one.number("changed")
-                + " changed, "
-                + one.number("deleted")
-                + " deleted, in "
-                + Human.millis(one.number("elapsedMillis")));
+    PrintStream out = invocation.out();
+    out.printf(
+        "%s: %s: %s objects, %s; %s new, %s changed, %s deleted, in %s%n",
+        one.text("path"),
+        isDone && !isNews ? "nothing changed" : one.text("state"),
+        one.number("listed"),
+        Human.bytes(one.number("bytes")),
+        one.number("added"),
+        one.number("changed"),
+        one.number("deleted"),
+        Human.millis(one.number("elapsedMillis")));
     printRefused(one);
     if (!one.text("reason").isEmpty()) {
       invocation.environment().err().println("cachectl: " + one.text("reason"));
@@ -133,38 +126,21 @@ final class ImportCommand implements Callable<Integer> {
     }
   }
 
-  private void printTable(Json answer, List<Json> imports) throws CommandFailure {
-    invocation.print(
-        answer,
-        imports,
-        ImportCommand::cells,
-        "ID",
-        "NODE",
-        "STATE",
-        ">LISTED",
-        ">NEW",
-        ">CHANGED",
-        ">DELETED",
-        "STARTED",
-        "PATH");
-  }
-
-  private static String[] cells(Json one) throws CommandFailure {
-    return new String[] {
-      one.text("id"),
-      one.text("node"),
-      one.text("state"),
-      Long.toString(one.number("listed")),
-      Long.toString(one.number("added")),
-      Long.toString(one.number("changed")),
-      Long.toString(one.number("deleted")),
-      Human.instant(one.number("startedEpochMillis")),
-      one.text("path")
-    };
+  private static Columns columns() {
+    return new Columns()
+        .add("ID", one -> one.text("id"))
+        .add("NODE", one -> one.text("node"))
+        .add("STATE", one -> one.text("state"))
+        .add(">LISTED", one -> one.number("listed"))
+        .add(">NEW", one -> one.number("added"))
+        .add(">CHANGED", one -> one.number("changed"))
+        .add(">DELETED", one -> one.number("deleted"))
+        .add("STARTED", one -> Human.instant(one.number("startedEpochMillis")))
+        .add("PATH", one -> one.text("path"));
   }
 
   private void printOne(Json one) throws CommandFailure {
-    printTable(one, List.of(one));
+    invocation.print(one, List.of(one), columns());
     if (!invocation.isJson()) {
       printRefused(one);
       if (!one.text("reason").isEmpty()) {
@@ -178,7 +154,7 @@ final class ImportCommand implements Callable<Integer> {
       footer = "  cachectl import list")
   void list() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("imports"));
-    printTable(answer, answer.objects("imports"));
+    invocation.print(answer, answer.objects("imports"), columns());
   }
 
   @Command(

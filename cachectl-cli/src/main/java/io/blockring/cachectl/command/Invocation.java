@@ -8,7 +8,6 @@ import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.context.ContextFile;
-import io.blockring.cachectl.screen.Table;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -117,26 +116,9 @@ public final class Invocation {
     }
   }
 
-  /** What a table shows of an object. */
-  interface Row {
-    String[] of(Json object) throws CommandFailure;
-  }
-
-  /**
-   * The same for people as a table.
-   *
-   * @param titles of the columns, as {@link Table} takes them
-   */
-  void print(Json answer, List<Json> objects, Row row, String... titles) throws CommandFailure {
-    print(
-        answer,
-        _ -> {
-          Table table = new Table(titles);
-          for (Json object : objects) {
-            table.add(row.of(object));
-          }
-          table.print(out());
-        });
+  /** The same for people as a table. */
+  void print(Json answer, List<Json> objects, Columns columns) throws CommandFailure {
+    print(answer, _ -> columns.table(objects).print(out()));
   }
 
   /** The same for people in one line. */

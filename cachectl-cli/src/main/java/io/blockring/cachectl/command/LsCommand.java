@@ -43,7 +43,8 @@ final class LsCommand implements Callable<Integer> {
   public Integer call() throws CommandFailure {
     AdminClient client = invocation.client();
     String directory = path.endsWith("/") ? path : path + "/";
-    long shown = entries.print(invocation, client, (from, most) -> request(from, directory, most));
+    long shown =
+        entries.print(invocation, client, most -> request(entries.from(), directory, most));
     boolean isMount = directory.indexOf('/', 1) == directory.length() - 1;
     if (shown == 0 && !path.endsWith("/") && !isMount) {
       shown = listObject(client);

@@ -19,44 +19,27 @@ import picocli.CommandLine.Parameters;
     name = "mounts",
     description = "Lists the mounts and the buckets behind them.",
     footer = "  cachectl mounts")
-final class MountsCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
-  MountsCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
+record MountsCommand(Invocation invocation) implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("mounts"));
-    show(invocation, answer, answer.objects("mounts"));
+    invocation.print(answer, answer.objects("mounts"), columns());
     return 0;
   }
 
-  private static void show(Invocation invocation, Json answer, List<Json> mounts)
-      throws CommandFailure {
-    invocation.print(
-        answer,
-        mounts,
-        MountsCommand::cells,
-        "MOUNT",
-        "LOCATION",
-        "ENDPOINT",
-        ">BLOCK",
-        "FRESHNESS",
-        "BYPASS");
+  private static Columns columns() {
+    return new Columns()
+        .add("MOUNT", one -> "/" + one.text("name"))
+        .add("LOCATION", one -> one.text("location"))
+        .add("ENDPOINT", one -> one.text("endpoint").isEmpty() ? "-" : one.text("endpoint"))
+        .add(">BLOCK", one -> Human.bytes(one.number("blockBytes")))
+        .add("FRESHNESS", one -> one.text("freshness"))
+        .add("BYPASS", one -> bypass(one.number("bypassUntilEpochMillis")));
   }
 
-  private static String[] cells(Json mount) throws CommandFailure {
-    long bypass = mount.number("bypassUntilEpochMillis");
-    return new String[] {
-      "/" + mount.text("name"),
-      mount.text("location"),
-      mount.text("endpoint").isEmpty() ? "-" : mount.text("endpoint"),
-      Human.bytes(mount.number("blockBytes")),
-      mount.text("freshness"),
-      bypass == 0 ? "off" : "until " + Human.instant(bypass)
-    };
+  private static String bypass(long untilEpochMillis) {
+    return untilEpochMillis == 0 ? "off" : "until " + Human.instant(untilEpochMillis);
   }
 
   private static String withoutSlash(String mount) {
@@ -95,7 +78,7 @@ final class MountsCommand implements Callable<Integer> {
     public Integer call() throws CommandFailure {
       Json answer =
           invocation.client().ask(Request.post(body(), "mounts", withoutSlash(mount), "bypass"));
-      show(invocation, answer, List.of(answer));
+      invocation.print(answer, List.of(answer), columns());
       return 0;
     }
 
@@ -115,12 +98,7 @@ final class MountsCommand implements Callable<Integer> {
       description = "Looks at mounts with a source region behind them.",
       synopsisSubcommandLabel = "COMMAND",
       footer = "  cachectl mirror status")
-  static final class Mirror {
-    private final Invocation invocation;
-
-    Mirror(Invocation invocation) {
-      this.invocation = invocation;
-    }
+  record Mirror(Invocation invocation) {
 
     @Command(
         description = {
@@ -149,51 +127,36 @@ final class MountsCommand implements Callable<Integer> {
         throw new CommandFailure(
             ExitCode.NOT_FOUND, "no mount '" + name + "' with a source region behind it");
       }
-      invocation.print(
-          answer,
-          shown,
-          Mirror::cells,
-          "MOUNT",
-          "SOURCE",
-          "STATE",
-          "NODE",
-          ">LAG",
-          ">BYTES",
-          ">AGE",
-          ">RATE",
-          ">COPIED",
-          ">FAILED",
-          "COMPARED",
-          "BUCKETS",
-          "TROUBLE");
+      invocation.print(answer, shown, columns());
     }
 
     /** Of the oldest object that was missing when the buckets were compared. */
-    private static String age(Json lag, Json mirror) throws CommandFailure {
-      long oldest = lag.number("oldestEpochMillis");
+    private static String age(Json mirror) throws CommandFailure {
+      long oldest = mirror.has("lag") ? mirror.object("lag").number("oldestEpochMillis") : 0;
       return oldest == 0 ? "-" : Human.millis(mirror.number("comparedEpochMillis") - oldest);
     }
 
-    private static String[] cells(Json mirror) throws CommandFailure {
-      Json lag = mirror.objectOrNull("lag");
-      String node = mirror.text("node");
-      return new String[] {
-        "/" + mirror.text("mount"),
-        mirror.text("source"),
-        mirror.text("state"),
-        node.isEmpty() ? "-" : node,
-        lag == null ? "-" : Long.toString(lag.number("objects")),
-        lag == null ? "-" : Human.bytes(lag.number("bytes")),
-        lag == null ? "-" : age(lag, mirror),
-        Human.bytes(mirror.number("bytesPerSecond")) + "/s",
-        Human.bytes(mirror.object("copied").number("bytes")),
-        Long.toString(mirror.number("failedCopies")),
-        Human.instant(mirror.number("comparedEpochMillis")),
-        "own %s, source %s"
-            .formatted(mirror.text("originState"), mirror.text("sourceState"))
-            .replace('_', ' '),
-        mirror.text("trouble")
-      };
+    private static Columns columns() {
+      return new Columns()
+          .add("MOUNT", one -> "/" + one.text("mount"))
+          .add("SOURCE", one -> one.text("source"))
+          .add("STATE", one -> one.text("state"))
+          .add("NODE", one -> one.text("node").isEmpty() ? "-" : one.text("node"))
+          .add(">LAG", one -> one.has("lag") ? one.object("lag").number("objects") : "-")
+          .addBytes(">BYTES", "lag", "bytes")
+          .add(">AGE", Mirror::age)
+          .add(">RATE", one -> Human.bytes(one.number("bytesPerSecond")) + "/s")
+          .addBytes(">COPIED", "copied", "bytes")
+          .add(">FAILED", one -> one.number("failedCopies"))
+          .add("COMPARED", one -> Human.instant(one.number("comparedEpochMillis")))
+          .add("BUCKETS", Mirror::buckets)
+          .add("TROUBLE", one -> one.text("trouble"));
+    }
+
+    private static String buckets(Json mirror) throws CommandFailure {
+      String states =
+          "own " + mirror.text("originState") + ", source " + mirror.text("sourceState");
+      return states.replace('_', ' ');
     }
   }
 
@@ -202,12 +165,7 @@ final class MountsCommand implements Callable<Integer> {
       description = "Looks at buckets before they are mounted.",
       synopsisSubcommandLabel = "COMMAND",
       footer = "  cachectl origin probe s3://acme-models/prod/")
-  static final class Origin {
-    private final Invocation invocation;
-
-    Origin(Invocation invocation) {
-      this.invocation = invocation;
-    }
+  record Origin(Invocation invocation) {
 
     @Command(
         description = {
@@ -246,10 +204,10 @@ final class MountsCommand implements Callable<Integer> {
       invocation.print(
           found,
           findings,
-          one -> new String[] {one.text("check"), one.text("verdict"), one.text("message")},
-          "CHECK",
-          "VERDICT",
-          "FOUND");
+          new Columns()
+              .add("CHECK", one -> one.text("check"))
+              .add("VERDICT", one -> one.text("verdict"))
+              .add("FOUND", one -> one.text("message")));
       ExitCode code = ExitCode.OK;
       for (Json finding : findings) {
         code = finding.text("verdict").equals("fail") ? ExitCode.READERS_AFFECTED : code;

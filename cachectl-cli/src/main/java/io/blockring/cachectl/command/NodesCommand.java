@@ -17,53 +17,28 @@ import picocli.CommandLine.Parameters;
     name = "nodes",
     description = "Lists the cluster's nodes: state, weight, share of the ring, what they hold.",
     footer = {"  cachectl nodes", "  cachectl nodes -o json | jq '.nodes[].id'"})
-final class NodesCommand implements Callable<Integer> {
+record NodesCommand(Invocation invocation) implements Callable<Integer> {
   private static final String ID = "Id, as in cachectl nodes.";
   private static final String DRY_RUN = "Only says what it would do, as cachectl ring plan.";
-
-  private final Invocation invocation;
-
-  NodesCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Override
   public Integer call() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("nodes"));
-    show(invocation, answer, answer.objects("nodes"));
+    invocation.print(answer, answer.objects("nodes"), columns());
     return 0;
   }
 
-  private static void show(Invocation invocation, Json answer, List<Json> nodes)
-      throws CommandFailure {
-    invocation.print(
-        answer,
-        nodes,
-        NodesCommand::cells,
-        "NODE",
-        "STATE",
-        "ZONE",
-        ">WEIGHT",
-        ">OWNS",
-        ">HOLDS",
-        ">OF",
-        "ADMIN",
-        "NOTE");
-  }
-
-  private static String[] cells(Json node) throws CommandFailure {
-    Json figures = node.objectOrNull("figures");
-    return new String[] {
-      node.text("id"),
-      node.text("state"),
-      node.text("zone"),
-      node.number("weight") + (node.flag("weightIsPinned") ? " manual" : ""),
-      Human.percent(node.decimal("ownedPercent")),
-      figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
-      figures == null ? "-" : Human.bytes(figures.number("storeCapacityBytes")),
-      node.text("adminAddress"),
-      note(node)
-    };
+  private static Columns columns() {
+    return new Columns()
+        .add("NODE", one -> one.text("id"))
+        .add("STATE", one -> one.text("state"))
+        .add("ZONE", one -> one.text("zone"))
+        .add(">WEIGHT", one -> one.number("weight") + (one.flag("weightIsPinned") ? " manual" : ""))
+        .add(">OWNS", one -> Human.percent(one.decimal("ownedPercent")))
+        .addBytes(">HOLDS", "figures", "storeUsedBytes")
+        .addBytes(">OF", "figures", "storeCapacityBytes")
+        .add("ADMIN", one -> one.text("adminAddress"))
+        .add("NOTE", NodesCommand::note);
   }
 
   private static String note(Json node) throws CommandFailure {
@@ -99,19 +74,14 @@ final class NodesCommand implements Callable<Integer> {
         "  cachectl node isolate gpu-07 --because slow-disk",
         "  cachectl node remove gpu-07"
       })
-  static final class Node {
-    private final Invocation invocation;
-
-    Node(Invocation invocation) {
-      this.invocation = invocation;
-    }
+  record Node(Invocation invocation) {
 
     private Json order(String node, String order, String body) throws CommandFailure {
       return invocation.client().ask(Request.post(body, "nodes", node, order));
     }
 
     private void show(Json changed) throws CommandFailure {
-      NodesCommand.show(invocation, changed, List.of(changed));
+      invocation.print(changed, List.of(changed), columns());
     }
 
     @Command(

@@ -20,12 +20,7 @@ import picocli.CommandLine.Option;
           + " node still holds for others until their blocks have moved."
     },
     footer = {"  cachectl ring", "  cachectl ring plan --add gpu-09:3500:b"})
-final class RingCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
-  RingCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
+record RingCommand(Invocation invocation) implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
@@ -37,33 +32,20 @@ final class RingCommand implements Callable<Integer> {
               "epoch %d, %d slots, ring %s%n",
               ring.number("epoch"), ring.number("slots"), ring.text("fingerprint"));
     }
-    invocation.print(
-        ring,
-        ring.objects("members"),
-        RingCommand::cells,
-        "NODE",
-        ">WEIGHT",
-        ">SLOTS",
-        ">OWNS",
-        ">HOLDS",
-        ">FILL",
-        ">EXPECTED",
-        ">TO MOVE");
+    invocation.print(ring, ring.objects("members"), columns());
     return 0;
   }
 
-  private static String[] cells(Json member) throws CommandFailure {
-    Json figures = member.objectOrNull("figures");
-    return new String[] {
-      member.text("id"),
-      Long.toString(member.number("weight")),
-      Long.toString(member.number("slots")),
-      Human.percent(member.decimal("ownedPercent")),
-      figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
-      Human.percent(member.decimal("fillPercent")),
-      Human.percent(member.decimal("expectedFillPercent")),
-      toMove(member)
-    };
+  private static Columns columns() {
+    return new Columns()
+        .add("NODE", one -> one.text("id"))
+        .add(">WEIGHT", one -> one.number("weight"))
+        .add(">SLOTS", one -> one.number("slots"))
+        .add(">OWNS", one -> Human.percent(one.decimal("ownedPercent")))
+        .addBytes(">HOLDS", "figures", "storeUsedBytes")
+        .add(">FILL", one -> Human.percent(one.decimal("fillPercent")))
+        .add(">EXPECTED", one -> Human.percent(one.decimal("expectedFillPercent")))
+        .add(">TO MOVE", RingCommand::toMove);
   }
 
   /** How much is on its way, or only that something is when the node does not say how much. */
@@ -134,42 +116,32 @@ final class RingCommand implements Callable<Integer> {
         out.println(Human.bytes(plan.number("bytesToEvict")) + " would be evicted to make room");
       }
     }
-    invocation.print(
-        plan,
-        plan.objects("members"),
-        RingCommand::plannedCells,
-        "NODE",
-        ">WEIGHT",
-        ">OWNS",
-        ">HOLDS",
-        ">OUT",
-        ">IN",
-        ">OF",
-        ">FILL");
+    invocation.print(plan, plan.objects("members"), planColumns());
     if (!refusal.isEmpty() && !invocation.isJson()) {
       out.println("would be refused: " + refusal);
     }
     return (refusal.isEmpty() ? ExitCode.OK : ExitCode.CONFLICT).code();
   }
 
-  private static String[] plannedCells(Json member) throws CommandFailure {
-    Json figures = member.objectOrNull("figures");
-    return new String[] {
-      member.text("id"),
-      change(Long.toString(member.number("weight")), Long.toString(member.number("weightAfter"))),
-      change(
-          Human.percent(member.decimal("ownedPercent")),
-          Human.percent(member.decimal("ownedPercentAfter"))),
-      figures == null ? "-" : Human.bytes(figures.number("storeUsedBytes")),
-      figures == null ? "-" : Human.bytes(member.number("bytesOut")),
-      figures == null ? "-" : Human.bytes(member.number("bytesIn")),
-      figures == null ? "-" : Human.bytes(figures.number("storeCapacityBytes")),
-      Human.percent(member.decimal("fillPercentAfter"))
-    };
+  private static Columns planColumns() {
+    return new Columns()
+        .add("NODE", one -> one.text("id"))
+        .add(">WEIGHT", one -> change(one.number("weight"), one.number("weightAfter")))
+        .add(">OWNS", RingCommand::ownedChange)
+        .addBytes(">HOLDS", "figures", "storeUsedBytes")
+        .add(">OUT", one -> one.has("figures") ? Human.bytes(one.number("bytesOut")) : "-")
+        .add(">IN", one -> one.has("figures") ? Human.bytes(one.number("bytesIn")) : "-")
+        .addBytes(">OF", "figures", "storeCapacityBytes")
+        .add(">FILL", one -> Human.percent(one.decimal("fillPercentAfter")));
   }
 
-  private static String change(String from, String to) {
-    return from.equals(to) ? from : from + " -> " + to;
+  private static String ownedChange(Json member) throws CommandFailure {
+    String before = Human.percent(member.decimal("ownedPercent"));
+    return change(before, Human.percent(member.decimal("ownedPercentAfter")));
+  }
+
+  private static String change(Object from, Object to) {
+    return from.equals(to) ? from.toString() : from + " -> " + to;
   }
 
   @Command(

@@ -49,11 +49,11 @@ final class StatCommand implements Callable<Integer> {
         "blocks", object.number("blocks") + " of " + Human.bytes(object.number("blockBytes")));
     facts.add(
         "resident",
-        object.number("residentBlocks")
-            + " blocks, "
-            + Human.bytes(object.number("residentBytes"))
-            + ", "
-            + Human.percent(object.decimal("residentPercent")));
+        "%s blocks, %s, %s"
+            .formatted(
+                object.number("residentBlocks"),
+                Human.bytes(object.number("residentBytes")),
+                Human.percent(object.decimal("residentPercent"))));
     Json listed = object.objectOrNull("listed");
     if (listed != null) {
       facts.add("listed", listed(listed));

@@ -24,12 +24,7 @@ import picocli.CommandLine.Command;
       "  cachectl status -o json",
       "  cachectl status || page-someone"
     })
-final class StatusCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
-  StatusCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
+record StatusCommand(Invocation invocation) implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {

@@ -152,7 +152,7 @@ final class WarmupCommand implements Callable<Integer> {
       ExitCode end = view.end(last);
       return (isEnough(last) ? ExitCode.OK : end).code();
     }
-    WarmupView.show(invocation, answer, List.of(answer));
+    invocation.print(answer, List.of(answer), WarmupView.columns());
     return 0;
   }
 
@@ -226,7 +226,7 @@ final class WarmupCommand implements Callable<Integer> {
       footer = "  cachectl warmup list")
   void list() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("warmups"));
-    WarmupView.show(invocation, answer, answer.objects("warmups"));
+    invocation.print(answer, answer.objects("warmups"), WarmupView.columns());
   }
 
   @Command(
@@ -234,7 +234,7 @@ final class WarmupCommand implements Callable<Integer> {
       footer = "  cachectl warmup show w-1")
   void show(@Parameters(paramLabel = "NAME", description = KNOWN) String id) throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("warmups", id, "history"));
-    WarmupView.show(invocation, answer, answer.objects("runs"));
+    invocation.print(answer, answer.objects("runs"), WarmupView.columns());
     if (!invocation.isJson()) {
       WarmupView.printFailures(invocation.out(), answer.objects("runs").getFirst());
     }
@@ -275,6 +275,6 @@ final class WarmupCommand implements Callable<Integer> {
 
   private void showOne(Request request) throws CommandFailure {
     Json answer = invocation.client().ask(request);
-    WarmupView.show(invocation, answer, List.of(answer));
+    invocation.print(answer, List.of(answer), WarmupView.columns());
   }
 }

@@ -118,38 +118,18 @@ final class WarmupView {
             failures == 0 ? "" : ", " + failures + " failed");
   }
 
-  /** A table of warm-ups. */
-  static void show(Invocation invocation, Json answer, List<Json> warmups) throws CommandFailure {
-    invocation.print(
-        answer,
-        warmups,
-        WarmupView::cells,
-        "NAME",
-        "NODE",
-        "STATE",
-        "CHECKED",
-        ">OBJECTS",
-        ">RESIDENT",
-        ">OF",
-        ">FAILED",
-        "STARTED",
-        "PATHS");
-  }
-
-  private static String[] cells(Json warmup) throws CommandFailure {
-    Json set = warmup.object("set");
-    Json bytes = warmup.object("bytes");
-    return new String[] {
-      set.text("name"),
-      warmup.text("node"),
-      warmup.text("state"),
-      Human.ago(warmup.number("checkedEpochMillis")),
-      Long.toString(warmup.object("objects").number("total")),
-      Human.bytes(bytes.number("resident")),
-      Human.bytes(bytes.number("total")),
-      Long.toString(warmup.number("failures")),
-      Human.instant(warmup.number("startedEpochMillis")),
-      String.join(" ", set.texts("paths"))
-    };
+  /** Of a table of warm-ups. */
+  static Columns columns() {
+    return new Columns()
+        .add("NAME", one -> one.object("set").text("name"))
+        .add("NODE", one -> one.text("node"))
+        .add("STATE", one -> one.text("state"))
+        .add("CHECKED", one -> Human.ago(one.number("checkedEpochMillis")))
+        .add(">OBJECTS", one -> one.object("objects").number("total"))
+        .addBytes(">RESIDENT", "bytes", "resident")
+        .addBytes(">OF", "bytes", "total")
+        .add(">FAILED", one -> one.number("failures"))
+        .add("STARTED", one -> Human.instant(one.number("startedEpochMillis")))
+        .add("PATHS", one -> String.join(" ", one.object("set").texts("paths")));
   }
 }

@@ -68,11 +68,7 @@ public final class Human {
       return "-";
     }
     String digits = String.format(Locale.ROOT, "%.2f", percent);
-    int end = digits.length();
-    while (digits.charAt(end - 1) == '0') {
-      end--;
-    }
-    return digits.substring(0, digits.charAt(end - 1) == '.' ? end - 1 : end) + " %";
+    return digits.replaceFirst("\\.?0+$", "") + " %";
   }
 
   /**

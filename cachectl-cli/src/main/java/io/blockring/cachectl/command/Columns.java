@@ -1,0 +1,42 @@
+package io.blockring.cachectl.command;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.screen.Human;
+import io.blockring.cachectl.screen.Table;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The columns of a table of JSON objects. Titles are unique, and as {@link Table} takes them. */
+final class Columns {
+  /** What one column shows of an object. */
+  interface Cell {
+    Object of(Json object) throws CommandFailure;
+  }
+
+  private final Map<String, Cell> cells = new LinkedHashMap<>();
+
+  Columns add(String title, Cell cell) {
+    cells.put(title, cell);
+    return this;
+  }
+
+  /** A size in a part of the object; a dash when the node did not report that part. */
+  Columns addBytes(String title, String part, String field) {
+    return add(title, one -> one.has(part) ? Human.bytes(one.object(part).number(field)) : "-");
+  }
+
+  Table table(List<Json> objects) throws CommandFailure {
+    Table table = new Table(cells.keySet().toArray(String[]::new));
+    for (Json object : objects) {
+      List<String> row = new ArrayList<>();
+      for (Cell cell : cells.values()) {
+        row.add(cell.of(object).toString());
+      }
+      table.add(row.toArray(String[]::new));
+    }
+    return table;
+  }
+}
