@@ -129,10 +129,9 @@ final class MountCommand implements Callable<Integer> {
     if (mount == null) {
       throw new MountFailure(
           MountFailure.NOT_FOUND,
-          "no mount is called '"
-              + options.mount()
-              + "'; there are "
-              + cluster.mounts().stream().map(Namespace.Mount::name).toList());
+          "no mount is called '%s'; there are %s"
+              .formatted(
+                  options.mount(), cluster.mounts().stream().map(Namespace.Mount::name).toList()));
     }
     try {
       if (!options.prefix().isEmpty()

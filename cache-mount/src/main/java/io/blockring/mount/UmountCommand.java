@@ -45,10 +45,11 @@ final class UmountCommand implements Callable<Integer> {
       }
     }
     System.out.println(
-        source.substring("blockring:".length())
-            + " is no longer mounted at "
-            + target
-            + (state == MountPoint.State.STALE ? " (its process had died)" : ""));
+        "%s is no longer mounted at %s%s"
+            .formatted(
+                source.substring("blockring:".length()),
+                target,
+                state == MountPoint.State.STALE ? " (its process had died)" : ""));
     return 0;
   }
 
@@ -59,10 +60,8 @@ final class UmountCommand implements Callable<Integer> {
       throw e.errno() == Errno.EBUSY
           ? new MountFailure(
               MountFailure.CONFLICT,
-              target
-                  + " is in use (fuser -vm "
-                  + target
-                  + " shows by whom); --lazy takes it away nevertheless",
+              "%s is in use (fuser -vm %s shows by whom); --lazy takes it away nevertheless"
+                  .formatted(target, target),
               e)
           : Target.refused(e);
     }

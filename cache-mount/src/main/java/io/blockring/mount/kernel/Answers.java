@@ -5,23 +5,18 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Encodes what follows the header of an answer. */
-public final class Answers {
+/**
+ * Encodes what follows the header of an answer.
+ *
+ * <p>Every file and directory belongs to this user and group.
+ */
+public record Answers(int userId, int groupId) {
   static final int ENTRY_BYTES = 128;
   static final int ATTRIBUTES_BYTES = 88;
   static final int DIRENT_BYTES = 24;
 
   private static final int CACHE_PAGE = 4096;
   private static final int LONGEST_NAME = 255;
-
-  private final int userId;
-  private final int groupId;
-
-  /** Every file and directory belongs to this user and group. */
-  public Answers(int userId, int groupId) {
-    this.userId = userId;
-    this.groupId = groupId;
-  }
 
   /**
    * To INIT.

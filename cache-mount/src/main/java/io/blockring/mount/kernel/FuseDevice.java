@@ -28,7 +28,7 @@ public final class FuseDevice implements KernelChannel {
     return new FuseDevice(Libc.open(PATH, Libc.O_RDWR | Libc.O_CLOEXEC));
   }
 
-  /** A further line of the same mount; after {@link #handshake}. */
+  /** A further channel of the same mount; after {@link #handshake}. */
   public FuseDevice another() throws SystemCallException {
     FuseDevice clone = open();
     try {
@@ -74,15 +74,8 @@ public final class FuseDevice implements KernelChannel {
     }
     if (init.major() != Protocol.MAJOR || init.minor() < Protocol.OLDEST_MINOR) {
       throw new IOException(
-          "the kernel speaks FUSE "
-              + init.major()
-              + "."
-              + init.minor()
-              + ", needs "
-              + Protocol.MAJOR
-              + "."
-              + Protocol.OLDEST_MINOR
-              + " (Linux 5.4)");
+          "the kernel speaks FUSE %s.%s, needs %s.%s (Linux 5.4)"
+              .formatted(init.major(), init.minor(), Protocol.MAJOR, Protocol.OLDEST_MINOR));
     }
     answer(init.header().unique(), Answers.init(init, largestRead, readAhead, background));
   }

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line to the kernel: requests come out of it, their answers go back into the same one. One
+ * One channel to the kernel: requests come out of it, their answers go back into the same one. One
  * thread receives; any thread answers.
  */
 public interface KernelChannel extends AutoCloseable {

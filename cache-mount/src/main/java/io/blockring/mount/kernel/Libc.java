@@ -51,133 +51,112 @@ final class Libc {
   private Libc() {}
 
   static int open(String path, int flags) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      int fd = (int) OPEN.invokeExact(state, arena.allocateFrom(path), flags, 0);
-      check(fd, state, "open " + path);
-      return fd;
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    return (int)
+        run(
+            "open " + path,
+            (arena, state) -> (int) OPEN.invokeExact(state, arena.allocateFrom(path), flags, 0));
   }
 
   static void close(int fd) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      check((int) CLOSE.invokeExact(state, fd), state, "close");
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    run("close", (_, state) -> (int) CLOSE.invokeExact(state, fd));
   }
 
   /** An ioctl whose argument is a 32-bit number in memory. */
   static void ioctl(int fd, long request, int argument, String name) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      int result =
-          (int) IOCTL.invokeExact(state, fd, request, arena.allocateFrom(JAVA_INT, argument));
-      check(result, state, "ioctl " + name);
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    run(
+        "ioctl " + name,
+        (arena, state) ->
+            (int) IOCTL.invokeExact(state, fd, request, arena.allocateFrom(JAVA_INT, argument)));
   }
 
   /** Reads into a direct buffer, from its start; its limit says how much came. */
   static void read(int fd, ByteBuffer direct) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      direct.clear();
-      MemorySegment room = MemorySegment.ofBuffer(direct);
-      long count = (long) READ.invokeExact(state, fd, room, room.byteSize());
-      check(count, state, "read");
-      direct.limit((int) count);
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    MemorySegment room = MemorySegment.ofBuffer(direct.clear());
+    long count =
+        run("read", (_, state) -> (long) READ.invokeExact(state, fd, room, room.byteSize()));
+    direct.limit((int) count);
   }
 
   /** Writes what remains of all buffers in one call; heap buffers cost a copy. */
   static long writev(int fd, ByteBuffer... buffers) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      MemorySegment vector = arena.allocate((long) IOVEC_BYTES * buffers.length, 8);
-      for (int i = 0; i < buffers.length; i++) {
-        MemorySegment bytes = MemorySegment.ofBuffer(buffers[i]);
-        if (!bytes.isNative()) {
-          bytes = arena.allocate(bytes.byteSize()).copyFrom(bytes);
-        }
-        vector.set(ADDRESS, (long) IOVEC_BYTES * i, bytes);
-        vector.set(JAVA_LONG, (long) IOVEC_BYTES * i + 8, bytes.byteSize());
-      }
-      long count = (long) WRITEV.invokeExact(state, fd, vector, buffers.length);
-      check(count, state, "writev");
-      return count;
-    } catch (Throwable e) {
-      throw sneaky(e);
+    try {
+      return run(
+          "writev",
+          (arena, state) ->
+              (long) WRITEV.invokeExact(state, fd, vector(arena, buffers), buffers.length));
     } finally {
       // The kernel has read them by address only.
       Reference.reachabilityFence(buffers);
     }
   }
 
+  private static MemorySegment vector(Arena arena, ByteBuffer[] buffers) {
+    MemorySegment vector = arena.allocate((long) IOVEC_BYTES * buffers.length, 8);
+    for (int i = 0; i < buffers.length; i++) {
+      MemorySegment bytes = MemorySegment.ofBuffer(buffers[i]);
+      if (!bytes.isNative()) {
+        bytes = arena.allocate(bytes.byteSize()).copyFrom(bytes);
+      }
+      vector.set(ADDRESS, (long) IOVEC_BYTES * i, bytes);
+      vector.set(JAVA_LONG, (long) IOVEC_BYTES * i + 8, bytes.byteSize());
+    }
+    return vector;
+  }
+
   static void mount(String source, String target, String type, long flags, String data)
       throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      int result =
-          (int)
-              MOUNT.invokeExact(
-                  state,
-                  arena.allocateFrom(source),
-                  arena.allocateFrom(target),
-                  arena.allocateFrom(type),
-                  flags,
-                  arena.allocateFrom(data));
-      check(result, state, "mount " + target);
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    run(
+        "mount " + target,
+        (arena, state) ->
+            (int)
+                MOUNT.invokeExact(
+                    state,
+                    arena.allocateFrom(source),
+                    arena.allocateFrom(target),
+                    arena.allocateFrom(type),
+                    flags,
+                    arena.allocateFrom(data)));
   }
 
   static void umount2(String target, int flags) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      check(
-          (int) UMOUNT2.invokeExact(state, arena.allocateFrom(target), flags),
-          state,
-          "umount " + target);
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    run(
+        "umount " + target,
+        (arena, state) -> (int) UMOUNT2.invokeExact(state, arena.allocateFrom(target), flags));
   }
 
   /** Only whether it works is of interest. */
   static void statfs(String path) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      int result =
-          (int)
-              STATFS.invokeExact(state, arena.allocateFrom(path), arena.allocate(STATFS_BYTES, 8));
-      check(result, state, "statfs " + path);
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    run(
+        "statfs " + path,
+        (arena, state) ->
+            (int)
+                STATFS.invokeExact(
+                    state, arena.allocateFrom(path), arena.allocate(STATFS_BYTES, 8)));
   }
 
   static void setsid() throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      check((int) SETSID.invokeExact(state), state, "setsid");
-    } catch (Throwable e) {
-      throw sneaky(e);
-    }
+    run("setsid", (_, state) -> (int) SETSID.invokeExact(state));
   }
 
-  private static void check(long result, MemorySegment state, String what)
-      throws SystemCallException {
-    if (result < 0) {
-      int errno = state.get(JAVA_INT, 0);
-      throw new SystemCallException(what, errno, meaning(errno));
+  /** Takes memory for its arguments from the arena, and leaves errno in the state. */
+  private interface SystemCall {
+    long invoke(Arena arena, MemorySegment state) throws Throwable;
+  }
+
+  private static long run(String what, SystemCall call) throws SystemCallException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment state = arena.allocate(STATE);
+      long result = call.invoke(arena, state);
+      if (result < 0) {
+        int errno = state.get(JAVA_INT, 0);
+        throw new SystemCallException(what, errno, meaning(errno));
+      }
+      return result;
+    } catch (SystemCallException | RuntimeException | Error e) {
+      throw e;
+    } catch (Throwable e) {
+      // Method handles declare any Throwable; only unchecked ones come.
+      throw new IllegalStateException(e);
     }
   }
 
@@ -186,16 +165,6 @@ final class Libc {
       return ((MemorySegment) STRERROR.invokeExact(errno)).getString(0);
     } catch (Throwable e) {
       return "error";
-    }
-  }
-
-  /** Method handles declare any Throwable; only ours and unchecked ones come. */
-  private static SystemCallException sneaky(Throwable e) throws SystemCallException {
-    switch (e) {
-      case SystemCallException ours -> throw ours;
-      case RuntimeException unchecked -> throw unchecked;
-      case Error error -> throw error;
-      default -> throw new IllegalStateException(e);
     }
   }
 

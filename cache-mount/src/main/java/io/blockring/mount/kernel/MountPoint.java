@@ -10,8 +10,12 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A directory that something of ours is or may be mounted on. */
-public final class MountPoint {
+/**
+ * A directory that something of ours is or may be mounted on.
+ *
+ * @param target absolute, without symbolic links
+ */
+public record MountPoint(Path target) {
   private static final Duration PROBE = Duration.ofSeconds(5);
 
   /** The file system type of all Blockring mounts. */
@@ -39,15 +43,6 @@ public final class MountPoint {
     STALE,
     /** It is mounted and does not answer in time. */
     SILENT
-  }
-
-  private final Path target;
-
-  /**
-   * @param target absolute, without symbolic links
-   */
-  public MountPoint(Path target) {
-    this.target = target;
   }
 
   /** Asks whether what is mounted there lives; takes at most 5 s. */

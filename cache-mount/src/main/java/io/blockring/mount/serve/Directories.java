@@ -141,11 +141,11 @@ final class Directories {
     if (directory.isListOfMounts()) {
       List<Children.Child> mounts =
           cluster.mounts().stream().map(mount -> new Children.Child(mount.name(), null)).toList();
-      return DirectoryStream.of(mounts);
+      return new DirectoryStream(mounts);
     }
     Listing listing = listed.getIfPresent(directory);
     return listing != null
-        ? DirectoryStream.of(List.copyOf(listing.names().values()))
+        ? new DirectoryStream(List.copyOf(listing.names().values()))
         : new DirectoryStream(this, directory);
   }
 

@@ -30,15 +30,11 @@ final class DirectoryStream {
     rewind();
   }
 
-  private DirectoryStream(List<Children.Child> names) {
+  DirectoryStream(List<Children.Child> names) {
     this.source = null;
     this.directory = null;
     this.page = names;
     this.isLastPage = true;
-  }
-
-  static DirectoryStream of(List<Children.Child> names) {
-    return new DirectoryStream(names);
   }
 
   /** Returns null after the last. */
@@ -80,9 +76,7 @@ final class DirectoryStream {
     isFromBucket &= listed.asOfEpochMillis() == 0;
     startAfter = listed.nextStartAfter();
     isLastPage = listed.isLast();
-    if (all != null) {
-      page.forEach(this::remember);
-    }
+    page.forEach(this::remember);
     if (isLastPage && all != null) {
       source.remember(directory, new Directories.Listing(all, isFromBucket));
       all = null;

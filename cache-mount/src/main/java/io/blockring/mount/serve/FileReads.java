@@ -16,21 +16,11 @@ import java.util.Objects;
  * read fetches what it asks for and no more. Bytes go from the buffer they arrived in to the
  * kernel.
  */
-final class FileReads {
+record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
   private record Piece(Window window, long offset, int count) {
     ByteBuffer bytes() {
       return window.bytes(offset, count);
     }
-  }
-
-  private final Namespace cluster;
-  private final Windows windows;
-  private final long aheadBytes;
-
-  FileReads(Namespace cluster, Windows windows, long aheadBytes) {
-    this.cluster = cluster;
-    this.windows = windows;
-    this.aheadBytes = aheadBytes;
   }
 
   /** Answers with the bytes, fewer only at the end of the file. */

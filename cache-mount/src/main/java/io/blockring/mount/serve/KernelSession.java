@@ -29,7 +29,7 @@ public final class KernelSession {
 
   private final FileSystem files;
   private final IntPredicate isDying;
-  private final Semaphore turns = new Semaphore(MOST_AT_ONCE);
+  private final Semaphore permits = new Semaphore(MOST_AT_ONCE);
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
   private final CountDownLatch ended;
 
@@ -67,7 +67,7 @@ public final class KernelSession {
         request = channel.receive();
       }
     } catch (IOException | RuntimeException e) {
-      log.error("a line to the kernel broke; what waits on it gets no answer from here", e);
+      log.error("a channel to the kernel broke; what waits on it gets no answer from here", e);
     } finally {
       ended.countDown();
     }
@@ -80,7 +80,7 @@ public final class KernelSession {
       run(pending);
     } else {
       long unique = pending.request().header().unique();
-      turns.acquireUninterruptibly();
+      permits.acquireUninterruptibly();
       waiting.put(unique, pending);
       Thread.ofVirtual()
           .name("request-" + unique)
@@ -90,7 +90,7 @@ public final class KernelSession {
                   run(pending);
                 } finally {
                   waiting.remove(unique, pending);
-                  turns.release();
+                  permits.release();
                 }
               });
     }

@@ -10,9 +10,8 @@ import io.blockring.client.read.TierName;
 import io.blockring.mount.kernel.Errno;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +27,8 @@ final class Window {
   private final ByteBuffer bytes;
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger served = new AtomicInteger();
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition change = lock.newCondition();
-  // Guarded by lock.
+
+  // Guarded by this.
   private int arrived;
   private boolean isEnded;
   private @Nullable ErrnoException failure;
@@ -56,14 +54,7 @@ final class Window {
 
   /** Adds a reference, unless all were released. */
   boolean hold() {
-    int now = references.get();
-    while (now > 0) {
-      if (references.compareAndSet(now, now + 1)) {
-        return true;
-      }
-      now = references.get();
-    }
-    return false;
+    return references.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
   }
 
   void letGo() {
@@ -101,13 +92,13 @@ final class Window {
    *
    * @throws ErrnoException why they will not come, or that they did not until the deadline
    */
-  void await(long offset, int count, ReadScope scope) throws ErrnoException {
+  synchronized void await(long offset, int count, ReadScope scope) throws ErrnoException {
     int needed = (int) (offset - start) + count;
-    lock.lock();
     try {
       long left = scope.deadlineNanos() - System.nanoTime();
       while (arrived < needed && !isEnded && left > 0) {
-        left = Math.min(change.awaitNanos(left), scope.deadlineNanos() - System.nanoTime());
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+        left = scope.deadlineNanos() - System.nanoTime();
       }
       if (arrived < needed) {
         throw failure != null
@@ -118,8 +109,6 @@ final class Window {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ErrnoException(Errno.EIO, "interrupted");
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -137,42 +126,22 @@ final class Window {
     return served.addAndGet(count) >= length;
   }
 
-  boolean isEnded() {
-    lock.lock();
-    try {
-      return isEnded;
-    } finally {
-      lock.unlock();
-    }
+  synchronized boolean isEnded() {
+    return isEnded;
   }
 
-  boolean isFailed() {
-    lock.lock();
-    try {
-      return failure != null;
-    } finally {
-      lock.unlock();
-    }
+  synchronized boolean isFailed() {
+    return failure != null;
   }
 
-  private int arrived() {
-    lock.lock();
-    try {
-      return arrived;
-    } finally {
-      lock.unlock();
-    }
+  private synchronized int arrived() {
+    return arrived;
   }
 
-  private void end(@Nullable ErrnoException why) {
-    lock.lock();
-    try {
-      isEnded = true;
-      failure = why;
-      change.signalAll();
-    } finally {
-      lock.unlock();
-    }
+  private synchronized void end(@Nullable ErrnoException why) {
+    isEnded = true;
+    failure = why;
+    notifyAll();
   }
 
   /** Takes verified bytes straight into their place. */
@@ -185,12 +154,9 @@ final class Window {
 
     @Override
     public void commit(int count, TierName tier) {
-      lock.lock();
-      try {
+      synchronized (Window.this) {
         arrived += count;
-        change.signalAll();
-      } finally {
-        lock.unlock();
+        Window.this.notifyAll();
       }
     }
   }

@@ -5,7 +5,7 @@ import io.blockring.client.origin.ListPage;
 
 /**
  * What is known of a version before it is opened, the same from a listing and from a metadata
- * request: enough to tell two versions apart whenever the bucket gives ETags, and else as good as
+ * request: enough to distinguish two versions whenever the bucket gives ETags, and else as good as
  * size and seconds are. The exact version is bound at the first open, see {@link Inode.File}.
  *
  * @param etag with quotes; empty when there is none
