@@ -46,7 +46,7 @@ public final class ReadException extends Exception {
     return kind;
   }
 
-  /** Zero when nobody said. */
+  /** Zero when the refusal named no time. */
   public Duration retryAfter() {
     return retryAfter;
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Budgets implements AutoCloseable {
   /** A mount's budget. */
-  record Budgeted(String mount, MountId id, int blockBytes, OriginBudget budget) {}
+  record Budgeted(MountId id, int blockBytes, OriginBudget budget) {}
 
   // Both guarded by this. Of a mount that is removed the count goes on: it may come back today.
   private final Map<String, Budgeted> byMount = new TreeMap<>();
@@ -54,7 +54,7 @@ final class Budgets implements AutoCloseable {
     Budgeted before = byMount.get(mount);
     if (before != null) {
       before.budget().limit(limits);
-      byMount.put(mount, new Budgeted(mount, id, blockBytes, before.budget()));
+      byMount.put(mount, new Budgeted(id, blockBytes, before.budget()));
       return before.budget();
     }
     OriginBudget budget =
@@ -65,7 +65,7 @@ final class Budgets implements AutoCloseable {
             counters.concurrencyLimit::get,
             System::currentTimeMillis,
             System::nanoTime);
-    byMount.put(mount, new Budgeted(mount, id, blockBytes, budget));
+    byMount.put(mount, new Budgeted(id, blockBytes, budget));
     OriginBudget.Day day = restored.get(id.toString());
     if (day != null) {
       budget.restore(day);

@@ -29,20 +29,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Opens the ports of a node, each with what answers there and its metrics. */
-final class Listeners {
-  private final NodeSettings settings;
-  private final Metrics metrics;
-  private final Closeables closeables;
-
-  /**
-   * @param closeables gets each server before it starts
-   */
-  Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) {
-    this.settings = settings;
-    this.metrics = metrics;
-    this.closeables = closeables;
-  }
+/**
+ * Opens the ports of a node, each with what answers there and its metrics.
+ *
+ * @param closeables gets each server before it starts
+ */
+record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) {
 
   /** Returns the port it got, as the others do. This node itself is answered without it. */
   int startControl(

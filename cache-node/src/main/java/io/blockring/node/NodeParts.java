@@ -82,6 +82,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -184,7 +185,7 @@ final class NodeParts implements AutoCloseable {
         clusterState,
         declared,
         plan,
-        largestBlock(withDeclared, plan),
+        largestBlock(withDeclared, plan::fits),
         store,
         control,
         cluster);
@@ -521,18 +522,13 @@ final class NodeParts implements AutoCloseable {
   }
 
   private MemoryPlan memoryPlan() throws StartException {
-    long largest =
-        settings.mounts().values().stream()
-            .mapToLong(mount -> mount.blockBytes().bytes())
-            .max()
-            .orElse(Blocks.DEFAULT_BLOCK_BYTES);
     return MemoryPlan.divide(
         settings.limits(),
         settings.memory(),
         // Of this host, or of the container: the JVM knows of cgroups of both versions.
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize(),
         Runtime.getRuntime().maxMemory(),
-        (int) largest);
+        largestBlock(settings, _ -> true));
   }
 
   private void warnOfOpenDoors() {
@@ -560,7 +556,9 @@ final class NodeParts implements AutoCloseable {
             control::exchange,
             () -> joinList.controlAddresses(settings.ports().control()),
             settings.timeouts().control(),
-            () -> store.statistics().blocks() > 0);
+            () -> store.statistics().blocks() > 0,
+            System::nanoTime,
+            System::currentTimeMillis);
     ClusterMeters.bind(metrics, cluster, clusterState);
     return cluster;
   }
@@ -582,11 +580,11 @@ final class NodeParts implements AutoCloseable {
   }
 
   /** Of all mounts whose blocks fit the memory that this node was given. */
-  private static int largestBlock(NodeSettings withDeclared, MemoryPlan plan) {
+  private static int largestBlock(NodeSettings settings, LongPredicate fits) {
     return (int)
-        withDeclared.mounts().values().stream()
+        settings.mounts().values().stream()
             .mapToLong(mount -> mount.blockBytes().bytes())
-            .filter(plan::fits)
+            .filter(fits)
             .max()
             .orElse(Blocks.DEFAULT_BLOCK_BYTES);
   }

@@ -83,6 +83,8 @@ class LiveMountsTest {
         control::exchange,
         List::of,
         Duration.ofSeconds(1),
-        () -> true);
+        () -> true,
+        System::nanoTime,
+        System::currentTimeMillis);
   }
 }

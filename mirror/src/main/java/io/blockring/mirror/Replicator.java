@@ -235,103 +235,75 @@ public final class Replicator implements AutoCloseable {
   private static final class Counts {
     private static final double NANOS = 1e9;
 
-    private final String node;
     // All below: guarded by this.
-    private State state = State.STARTING;
-    private long lagObjects = -1;
-    private long lagBytes;
-    private long oldestEpochMillis;
-    private long foundObjects;
-    private long foundBytes;
-    private long foundOldest;
-    private long comparedEpochMillis;
-    private long copiedObjects;
-    private long copiedBytes;
-    private long failedCopies;
-    private String trouble = "";
+    private final MirrorStatus.Builder status = MirrorStatus.newBuilder().setState(State.STARTING);
+    private final Copied.Builder copied = Copied.newBuilder();
+    private final Lag.Builder found = Lag.newBuilder(); // by the comparison that is running
     private long copyingSinceNanos;
     private long copiedAtStart;
 
     Counts(String node) {
-      this.node = node;
+      status.setNode(node);
     }
 
     synchronized void comparing() {
-      state = State.COMPARING;
-      foundObjects = 0;
-      foundBytes = 0;
-      foundOldest = 0;
+      status.setState(State.COMPARING);
+      found.clear();
     }
 
     synchronized void lacks(ListPage.Entry object) {
-      foundObjects++;
-      foundBytes += object.size();
+      found.setObjects(found.getObjects() + 1);
+      found.setBytes(found.getBytes() + object.size());
       long written = object.lastModifiedEpochMillis();
-      foundOldest = foundOldest == 0 ? written : Math.min(foundOldest, written);
+      long oldest = found.getOldestEpochMillis();
+      found.setOldestEpochMillis(oldest == 0 ? written : Math.min(oldest, written));
     }
 
     synchronized void compared() {
-      lagObjects = foundObjects;
-      lagBytes = foundBytes;
-      oldestEpochMillis = foundOldest;
-      comparedEpochMillis = System.currentTimeMillis();
-      trouble = "";
+      status.setLag(found).setComparedEpochMillis(System.currentTimeMillis()).clearTrouble();
     }
 
     synchronized void copying() {
-      state = State.COPYING;
+      status.setState(State.COPYING);
       copyingSinceNanos = System.nanoTime();
-      copiedAtStart = copiedBytes;
+      copiedAtStart = copied.getBytes();
     }
 
     synchronized void stored(long bytes) {
-      copiedBytes += bytes;
+      copied.setBytes(copied.getBytes() + bytes);
     }
 
     /** An object is no longer missing. */
     synchronized void settled(ListPage.Entry object, boolean isCopied) {
-      copiedObjects += isCopied ? 1 : 0;
-      lagObjects = Math.max(0, lagObjects - 1);
-      lagBytes = Math.max(0, lagBytes - object.size());
+      copied.setObjects(copied.getObjects() + (isCopied ? 1 : 0));
+      Lag.Builder lag = status.getLagBuilder();
+      lag.setObjects(Math.max(0, lag.getObjects() - 1));
+      lag.setBytes(Math.max(0, lag.getBytes() - object.size()));
     }
 
     synchronized void failed(String why) {
-      failedCopies++;
-      trouble = why;
+      status.setFailedCopies(status.getFailedCopies() + 1);
+      status.setTrouble(why);
     }
 
     synchronized void waiting() {
-      state = State.WAITING;
-      if (lagObjects == 0) {
-        oldestEpochMillis = 0; // else the next comparison finds which is the oldest now
+      status.setState(State.WAITING);
+      // While objects are missing, the next comparison finds which is the oldest now.
+      if (status.getLag().getObjects() == 0) {
+        status.getLagBuilder().clearOldestEpochMillis();
       }
     }
 
     synchronized void unreachable(String why) {
-      state = State.UNREACHABLE;
-      trouble = why;
+      status.setState(State.UNREACHABLE);
+      status.setTrouble(why);
     }
 
     synchronized MirrorStatus report() {
-      boolean isCopying = state == State.COPYING;
+      boolean isCopying = status.getState() == State.COPYING;
       double seconds = Math.max(0.001, (System.nanoTime() - copyingSinceNanos) / NANOS);
-      MirrorStatus.Builder report =
-          MirrorStatus.newBuilder()
-              .setNode(node)
-              .setState(state)
-              .setCopied(Copied.newBuilder().setObjects(copiedObjects).setBytes(copiedBytes))
-              .setFailedCopies(failedCopies)
-              .setBytesPerSecond(isCopying ? (long) ((copiedBytes - copiedAtStart) / seconds) : 0)
-              .setComparedEpochMillis(comparedEpochMillis)
-              .setTrouble(trouble);
-      if (lagObjects >= 0) {
-        report.setLag(
-            Lag.newBuilder()
-                .setObjects(lagObjects)
-                .setBytes(lagBytes)
-                .setOldestEpochMillis(oldestEpochMillis));
-      }
-      return report.build();
+      long rate = isCopying ? (long) ((copied.getBytes() - copiedAtStart) / seconds) : 0;
+      return status.setCopied(copied).setBytesPerSecond(rate).build();
     }
   }
 }

@@ -15,9 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +37,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private final List<ControlAddress> seeds;
   private final String zone;
   private final Thread watcher;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition wake = lock.newCondition();
-  private boolean isWanted; // guarded by lock
+  private final Semaphore wake = new Semaphore(0);
   private volatile boolean isClosed;
   private volatile View view;
 
@@ -139,13 +136,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
 
   /** A reply came from another ring than ours: ask again now. Returns at once. */
   public void isOutdated() {
-    lock.lock();
-    try {
-      isWanted = true;
-      wake.signal();
-    } finally {
-      lock.unlock();
-    }
+    wake.release();
   }
 
   @Override
@@ -170,19 +161,12 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   private void pause() throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      if (!isWanted) {
-        boolean isWoken = wake.await(EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        if (isWoken) {
-          // A ring that changes makes many replies differ; one answer serves them all.
-          wake.await(50, TimeUnit.MILLISECONDS);
-        }
-      }
-      isWanted = false;
-    } finally {
-      lock.unlock();
+    boolean isDue = wake.tryAcquire();
+    if (!isDue && wake.tryAcquire(EVERY.toMillis(), TimeUnit.MILLISECONDS)) {
+      // A ring that changes makes many replies differ; one answer serves them all.
+      wake.tryAcquire(50, TimeUnit.MILLISECONDS);
     }
+    wake.drainPermits();
   }
 
   private List<ControlAddress> known() {
@@ -225,10 +209,8 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     }
     throw new ControlException(
         ControlException.Kind.UNAVAILABLE,
-        "none of "
-            + nodes
-            + " sent the topology"
-            + (last == null ? "" : "; the last error: " + last.getMessage()),
+        "none of %s sent the topology%s"
+            .formatted(nodes, last == null ? "" : "; the last error: " + last.getMessage()),
         last == null ? new IllegalArgumentException("no address given") : last);
   }
 

@@ -11,7 +11,6 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.OriginException;
-import io.blockring.wire.v1.Entry;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ObjectList;
@@ -131,13 +130,13 @@ public final class ControlWire {
             .setNextStartAfter(page.nextStartAfter())
             .setAsOfEpochMillis(page.asOfEpochMillis());
     for (ListPage.Entry entry : page.entries()) {
-      reply.addEntries(
-          Entry.newBuilder()
-              .setName(entry.name())
-              .setIsPrefix(entry.isPrefix())
-              .setSize(entry.size())
-              .setEtag(entry.etag())
-              .setLastModifiedEpochMillis(entry.lastModifiedEpochMillis()));
+      reply
+          .addEntriesBuilder()
+          .setName(entry.name())
+          .setIsPrefix(entry.isPrefix())
+          .setSize(entry.size())
+          .setEtag(entry.etag())
+          .setLastModifiedEpochMillis(entry.lastModifiedEpochMillis());
     }
     return reply.build();
   }

@@ -1,14 +1,12 @@
 package io.blockring.client.credentials;
 
+import io.blockring.client.namespace.Digest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Supplier;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * The secret that all nodes of a cluster share. Who holds it is a member or a fully trusted client.
@@ -52,12 +50,8 @@ public final class ClusterSecret {
     for (String line : lines) {
       if (line.length() < MIN_CHARACTERS) {
         throw new IOException(
-            file
-                + " has a secret of "
-                + line.length()
-                + " characters, at least "
-                + MIN_CHARACTERS
-                + " are needed: openssl rand -base64 48");
+            "%s has a secret of %s characters, at least %s are needed: openssl rand -base64 48"
+                .formatted(file, line.length(), MIN_CHARACTERS));
       }
     }
     return lines.stream().map(line -> line.getBytes(StandardCharsets.UTF_8)).toList();
@@ -70,13 +64,7 @@ public final class ClusterSecret {
 
   /** What proves that a minute and a name were written by somebody who holds the secret. */
   static String proof(byte[] secret, long minute, String name) {
-    try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(secret, "HmacSHA256"));
-      byte[] sum = mac.doFinal((PURPOSE + minute + "\n" + name).getBytes(StandardCharsets.UTF_8));
-      return Base64.getUrlEncoder().withoutPadding().encodeToString(sum);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has HmacSHA256", e);
-    }
+    byte[] message = (PURPOSE + minute + "\n" + name).getBytes(StandardCharsets.UTF_8);
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(Digest.hmac(secret, message));
   }
 }

@@ -6,7 +6,6 @@ import java.security.GeneralSecurityException;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
 /** TLS both ways between members and clients of one cluster: version 1.3 only. */
@@ -58,10 +57,8 @@ public final class PeerTls {
   /** The accepting side: a caller that shows no certificate of the authority gets no further. */
   public SSLEngine serverEngine() {
     SSLEngine engine = context.createSSLEngine();
-    SSLParameters parameters = engine.getSSLParameters();
-    parameters.setProtocols(PROTOCOLS);
-    parameters.setNeedClientAuth(true);
-    engine.setSSLParameters(parameters);
+    engine.setEnabledProtocols(PROTOCOLS);
+    engine.setNeedClientAuth(true);
     engine.setUseClientMode(false);
     return engine;
   }
@@ -70,9 +67,7 @@ public final class PeerTls {
   public SSLEngine clientEngine(String host, int port) {
     SSLEngine engine = context.createSSLEngine(host, port);
     engine.setUseClientMode(true);
-    SSLParameters parameters = engine.getSSLParameters();
-    parameters.setProtocols(PROTOCOLS);
-    engine.setSSLParameters(parameters);
+    engine.setEnabledProtocols(PROTOCOLS);
     return engine;
   }
 }

@@ -24,19 +24,19 @@ public final class SecretFile {
    * @throws IOException naming the file and what to change; never what is in it
    */
   public static String read(Path file) throws IOException {
-    try {
-      requirePrivate(file);
-      return bounded(file);
-    } catch (NoSuchFileException e) {
-      throw new IOException(file + " does not exist", e);
-    } catch (AccessDeniedException e) {
-      throw new IOException(file + " may not be read by this user", e);
-    }
+    return read(file, true);
   }
 
   /** The text of a file that anyone may read. */
   static String readPublic(Path file) throws IOException {
+    return read(file, false);
+  }
+
+  private static String read(Path file, boolean isSecret) throws IOException {
     try {
+      if (isSecret) {
+        requirePrivate(file);
+      }
       return bounded(file);
     } catch (NoSuchFileException e) {
       throw new IOException(file + " does not exist", e);
@@ -52,10 +52,8 @@ public final class SecretFile {
     Set<PosixFilePermission> given = Files.getPosixFilePermissions(file);
     if (!ALLOWED.containsAll(given)) {
       throw new IOException(
-          file
-              + " has permissions "
-              + PosixFilePermissions.toString(given)
-              + ", but holds secrets: chmod 600 (or 640) it");
+          "%s has permissions %s, but holds secrets: chmod 600 (or 640) it"
+              .formatted(file, PosixFilePermissions.toString(given)));
     }
   }
 

@@ -84,16 +84,12 @@ public final class TokenGate {
       known.minutes.put(token, minute);
     }
     long off = minuteNow() - minute;
+    String name = token.substring(token.lastIndexOf('.') + 1);
+    String when = Math.abs(off) + (off > 0 ? " minutes ago" : " minutes from now");
     return Math.abs(off) <= MAX_AGE.toMinutes()
         ? null
-        : "the token of "
-            + token.substring(token.lastIndexOf('.', token.length() - 1) + 1)
-            + " was made "
-            + Math.abs(off)
-            + (off > 0 ? " minutes ago" : " minutes from now")
-            + " by its clock, at most "
-            + MAX_AGE.toMinutes()
-            + " are accepted: set the clocks";
+        : "the token of %s was made %s by its clock, at most %s are accepted: set the clocks"
+            .formatted(name, when, MAX_AGE.toMinutes());
   }
 
   /** The minute that a token was made in, null when it proves nothing. */

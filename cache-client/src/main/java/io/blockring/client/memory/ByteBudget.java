@@ -35,13 +35,8 @@ public final class ByteBudget {
     this.buffers = (int) Math.min(Integer.MAX_VALUE, totalBytes / bufferBytes);
     if (buffers < 4) {
       throw new IllegalArgumentException(
-          "a byte budget of "
-              + totalBytes
-              + " holds "
-              + buffers
-              + " buffers of "
-              + bufferBytes
-              + ", needs 4");
+          "a byte budget of %s holds %s buffers of %s, needs 4"
+              .formatted(totalBytes, buffers, bufferBytes));
     }
     this.free = new Semaphore(buffers, true);
   }

@@ -76,14 +76,7 @@ final class SegmentPool {
 
     /** False when the last reference was released: the bytes may be another block's by now. */
     boolean hold() {
-      int now = references.get();
-      while (now > 0) {
-        if (references.compareAndSet(now, now + 1)) {
-          return true;
-        }
-        now = references.get();
-      }
-      return false;
+      return references.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
     }
 
     void letGo() {

@@ -14,16 +14,8 @@ public record BlockRange(Version version, int blockIndex, int offset, int length
     int blockLength = version.blockLength(blockIndex);
     if (offset < 0 || length <= 0 || offset > blockLength - length) {
       throw new IllegalArgumentException(
-          "bytes "
-              + offset
-              + "+"
-              + length
-              + " are not in block "
-              + blockIndex
-              + " of "
-              + version
-              + ", which has "
-              + blockLength);
+          "bytes %s+%s are not in block %s of %s, which has %s"
+              .formatted(offset, length, blockIndex, version, blockLength));
     }
   }
 

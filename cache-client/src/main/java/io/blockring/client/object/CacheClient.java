@@ -102,10 +102,8 @@ public final class CacheClient implements Namespace, AutoCloseable {
     if (mount == null) {
       throw new ReadException(
           ReadException.Kind.NOT_FOUND,
-          "no mount '"
-              + path.substring(1, slash)
-              + "'; there are "
-              + mounts().stream().map(Mount::name).toList());
+          "no mount '%s'; there are %s"
+              .formatted(path.substring(1, slash), mounts().stream().map(Mount::name).toList()));
     }
     return open(mount, path.substring(slash + 1), Intent.READ, scope);
   }
@@ -185,11 +183,8 @@ public final class CacheClient implements Namespace, AutoCloseable {
     }
     throw new ReadException(
         ReadException.Kind.UNAVAILABLE,
-        "no node could list /"
-            + mount.name()
-            + "/"
-            + prefix
-            + (last == null ? "" : ": " + last.getMessage()),
+        "no node could list /%s/%s%s"
+            .formatted(mount.name(), prefix, last == null ? "" : ": " + last.getMessage()),
         Duration.ZERO,
         last);
   }

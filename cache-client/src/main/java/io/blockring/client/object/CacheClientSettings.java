@@ -35,11 +35,8 @@ public record CacheClientSettings(
     }
     if (memoryBytes < 0 || parallelBlocks < 1) {
       throw new IllegalArgumentException(
-          "memoryBytes "
-              + memoryBytes
-              + " must not be negative, parallelBlocks "
-              + parallelBlocks
-              + " at least 1");
+          "memoryBytes %s must not be negative, parallelBlocks %s at least 1"
+              .formatted(memoryBytes, parallelBlocks));
     }
     if (segmentBytes < Blocks.CELL_BYTES || segmentBytes % Blocks.CELL_BYTES != 0) {
       throw new IllegalArgumentException(

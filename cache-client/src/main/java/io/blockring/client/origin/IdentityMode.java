@@ -32,9 +32,9 @@ public enum IdentityMode {
       }
     }
     throw new IllegalArgumentException(
-        "identity: '"
-            + label
-            + "' is none of "
-            + String.join(", ", Arrays.stream(values()).map(IdentityMode::label).toList()));
+        "identity: '%s' is none of %s"
+            .formatted(
+                label,
+                String.join(", ", Arrays.stream(values()).map(IdentityMode::label).toList())));
   }
 }

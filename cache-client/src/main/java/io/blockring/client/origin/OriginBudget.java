@@ -9,6 +9,7 @@ import java.time.LocalDate;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleSupplier;
@@ -69,6 +70,7 @@ public final class OriginBudget {
   private final IntSupplier requestsAtOnce;
   private final LongSupplier epochMillis;
   private final TokenBucket seconds;
+  private final LongAdder refused = new LongAdder();
 
   private final ReentrantLock lock = new ReentrantLock(true);
   private final Condition change = lock.newCondition();
@@ -80,7 +82,6 @@ public final class OriginBudget {
   private final Deque<Grant> readers = new ArrayDeque<>();
 
   private int aheadWaiting;
-  private long refused;
 
   /**
    * @param mount what messages call it
@@ -148,12 +149,7 @@ public final class OriginBudget {
 
   /** Requests that were not made because the day's bytes are spent. */
   public long refused() {
-    lock.lock();
-    try {
-      return refused;
-    } finally {
-      lock.unlock();
-    }
+    return refused.sum();
   }
 
   /** Whether not even a reader gets as much as this today. */
@@ -222,7 +218,7 @@ public final class OriginBudget {
     long today = bytesPerDay();
     if (limits.bytesPerDay() > 0
         && today().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
-      refused++;
+      refused.increment();
       throw spentFor(grant, today);
     }
     if (!isReader && (isYielding(grant) || othersInFlight >= mostOthers())) {

@@ -11,21 +11,14 @@ import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.time.Duration;
 
-/** An origin as a tier: ranges of one exact version, streamed as they arrive. */
-public final class OriginSource implements BlockSource {
+/**
+ * An origin as a tier: ranges of one exact version, streamed as they arrive.
+ *
+ * @param tier {@link TierName#ORIGIN}, or {@link TierName#SOURCE_REGION} for the bucket behind it
+ */
+public record OriginSource(Origin origin, TierName tier) implements BlockSource {
   // Small enough that followers see progress, large enough that it costs nothing.
   private static final int STEP_BYTES = 256 * 1024;
-
-  private final Origin origin;
-  private final TierName tier;
-
-  /**
-   * @param tier {@link TierName#ORIGIN}, or {@link TierName#SOURCE_REGION} for the bucket behind it
-   */
-  public OriginSource(Origin origin, TierName tier) {
-    this.origin = origin;
-    this.tier = tier;
-  }
 
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {

@@ -14,20 +14,11 @@ import java.util.concurrent.ThreadLocalRandom;
  * between attempts, at most a few times and within the origin's {@link RetryBudget}, so that a
  * bucket in trouble is not stormed. Refusals that another attempt cannot change are passed on at
  * once.
+ *
+ * @param retries the origin's own
  */
-public final class PersistentSource implements BlockSource {
+public record PersistentSource(BlockSource origin, RetryBudget retries) implements BlockSource {
   private static final int MOST_ATTEMPTS = 5;
-
-  private final BlockSource origin;
-  private final RetryBudget retries;
-
-  /**
-   * @param retries the origin's own
-   */
-  public PersistentSource(BlockSource origin, RetryBudget retries) {
-    this.origin = origin;
-    this.retries = retries;
-  }
 
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {

@@ -1,5 +1,6 @@
 package io.blockring.node.config;
 
+import io.blockring.wire.v1.DeclaredObject.Difference;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,13 +22,6 @@ public final class DeclaredMount {
       mounts.keySet().forEach(MountSettings::checkName);
     }
   }
-
-  /**
-   * A key that means something else than before.
-   *
-   * @param before as it was written, or the default
-   */
-  public record Change(String key, String before, String after) {}
 
   private DeclaredMount() {}
 
@@ -58,7 +52,7 @@ public final class DeclaredMount {
    *
    * @param before null for what was not there: everything had its default
    */
-  public static List<Change> changes(
+  public static List<Difference> changes(
       @Nullable Map<String, String> before, Map<String, String> after) {
     if (before != null && isSame(before, after)) {
       return List.of();
@@ -70,10 +64,13 @@ public final class DeclaredMount {
         .map(
             key -> {
               String otherwise = Settings.defaultOfMount(key);
-              return new Change(
-                  key, old.getOrDefault(key, otherwise), after.getOrDefault(key, otherwise));
+              return Difference.newBuilder()
+                  .setKey(key)
+                  .setBefore(old.getOrDefault(key, otherwise))
+                  .setAfter(after.getOrDefault(key, otherwise))
+                  .build();
             })
-        .filter(one -> !one.before().equals(one.after()))
+        .filter(one -> !one.getBefore().equals(one.getAfter()))
         .toList();
   }
 

@@ -30,9 +30,7 @@ public record MountOrigin(
       // Refuses what could not be opened, before anybody writes it down.
       OriginSettings.at(url.isEmpty() ? "s3://any" : url)
           .withEndpoint(endpoint, region, false)
-          .withLimits(
-              limits(maxConcurrentRequests, connectTimeout, requestTimeout)
-                  .withHedgeAfter(hedgeAfter));
+          .withLimits(limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter));
     } catch (IllegalArgumentException e) {
       String message = String.valueOf(e.getMessage());
       throw new IllegalArgumentException(
@@ -43,10 +41,10 @@ public record MountOrigin(
     }
   }
 
-  private static OriginLimits limits(int requests, Duration connect, Duration request) {
-    return OriginLimits.DEFAULT
-        .withMaxConcurrentRequests(requests)
-        .withTimeouts(connect, request, request);
+  private static OriginLimits limits(
+      int requests, Duration connect, Duration request, Duration hedgeAfter) {
+    int attempts = OriginLimits.DEFAULT.maxAttempts();
+    return new OriginLimits(requests, attempts, connect, request, request, hedgeAfter);
   }
 
   /** How requests reach the place. */
@@ -57,7 +55,7 @@ public record MountOrigin(
 
   /** Bounds of the requests to the place. */
   public OriginLimits limits() {
-    return limits(maxConcurrentRequests, connectTimeout, requestTimeout).withHedgeAfter(hedgeAfter);
+    return limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter);
   }
 
   /** Whether the mount has this place. */

@@ -46,6 +46,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -235,15 +236,12 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
         () -> {
           Namespace.Mount mount = mount(request.getMountId()).mount();
           MountPath path = new MountPath(mount, request.getPrefix());
-          return ControlWire.wire(
-                  keys.resolver()
-                      .versions()
-                      .forget(
-                          name -> name.mount().equals(mount.id()) && path.holds(name.key()),
-                          mount.blockBytes(),
-                          Duration.ofMillis(request.getAgeMillis()),
-                          KNOWN_IN_ANSWER))
-              .build();
+          Predicate<ObjectName> isBelow =
+              name -> name.mount().equals(mount.id()) && path.holds(name.key());
+          Duration age = Duration.ofMillis(request.getAgeMillis());
+          var forgotten =
+              keys.resolver().versions().forget(isBelow, mount.blockBytes(), age, KNOWN_IN_ANSWER);
+          return ControlWire.wire(forgotten).build();
         });
   }
 

@@ -22,20 +22,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The mounts of the cluster state: each node opens them when it learns of them. Safe for many
  * threads.
+ *
+ * @param own settings of this node, whose mounts the declared ones must get on with
  */
-public final class DeclaredMounts implements Declarable {
+public record DeclaredMounts(ClusterState clusterState, NodeSettings own) implements Declarable {
   private static final String KIND = "mount";
-
-  private final ClusterState clusterState;
-  private final NodeSettings own;
-
-  /**
-   * @param own settings of this node, whose mounts the declared ones must get on with
-   */
-  public DeclaredMounts(ClusterState clusterState, NodeSettings own) {
-    this.clusterState = clusterState;
-    this.own = own;
-  }
 
   /** Calls back after every change of any of them, on the thread that made it. */
   public void onChange(Runnable listener) {
@@ -80,9 +71,7 @@ public final class DeclaredMounts implements Declarable {
   @Override
   public List<Difference> differences(
       String name, @Nullable Map<String, String> before, Map<String, String> after) {
-    return DeclaredMount.changes(before, after).stream()
-        .map(one -> Declarable.difference(one.key(), one.before(), one.after()))
-        .toList();
+    return DeclaredMount.changes(before, after);
   }
 
   /**

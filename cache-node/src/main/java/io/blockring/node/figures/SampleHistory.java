@@ -2,7 +2,9 @@ package io.blockring.node.figures;
 
 import io.blockring.wire.v1.FigureSample;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -26,10 +28,8 @@ public final class SampleHistory implements AutoCloseable {
 
   private final LongFunction<FigureSample> counters;
   private final LongSupplier clockMillis;
-  // Guarded by this; next is where the next sample goes, round and round.
-  private final FigureSample[] samples = new FigureSample[CAPACITY];
-  private int next;
-  private int count;
+  // Oldest first; guarded by this.
+  private final Deque<FigureSample> samples = new ArrayDeque<>(CAPACITY);
   private final Thread thread;
 
   /**
@@ -59,9 +59,10 @@ public final class SampleHistory implements AutoCloseable {
   }
 
   private synchronized void keep(FigureSample sample) {
-    samples[next] = sample;
-    next = (next + 1) % CAPACITY;
-    count = Math.min(count + 1, CAPACITY);
+    if (samples.size() == CAPACITY) {
+      samples.removeFirst();
+    }
+    samples.addLast(sample);
   }
 
   /**
@@ -75,8 +76,7 @@ public final class SampleHistory implements AutoCloseable {
     long oldest = now.getEpochMillis() - window.toMillis();
     List<FigureSample> last = new ArrayList<>();
     synchronized (this) {
-      for (int back = 1; back <= count; back++) {
-        FigureSample sample = samples[Math.floorMod(next - back, CAPACITY)];
+      for (FigureSample sample : samples.reversed()) {
         last.addFirst(sample);
         if (sample.getEpochMillis() <= oldest) {
           break;

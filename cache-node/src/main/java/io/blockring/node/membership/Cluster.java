@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
@@ -86,31 +87,9 @@ public final class Cluster implements AutoCloseable {
    * @param hasBlocks whether anything is stored here. A node without a block holds no slots: one
    *     that starts with an empty cluster state takes itself for the only owner until it has heard
    *     of the others
-   */
-  public Cluster(
-      ClusterSettings settings,
-      ClusterState clusterState,
-      Membership membership,
-      StateExchanger.Courier courier,
-      Supplier<Collection<ControlAddress>> seeds,
-      Duration callDeadline,
-      BooleanSupplier hasBlocks) {
-    this(
-        settings,
-        clusterState,
-        membership,
-        courier,
-        seeds,
-        callDeadline,
-        hasBlocks,
-        System::nanoTime,
-        System::currentTimeMillis);
-  }
-
-  /**
    * @param wallMillis only says when maintenance and bypasses end: operators gave a time of day
    */
-  Cluster(
+  public Cluster(
       ClusterSettings settings,
       ClusterState clusterState,
       Membership membership,
@@ -216,7 +195,7 @@ public final class Cluster implements AutoCloseable {
         : Math.max(0, now - presence.of(memberId, now).seenNanos()) / 1_000_000;
   }
 
-  /** Talks about the cluster state that ended well, and that failed. */
+  /** Talks about the cluster state that ended well. */
   public long exchanges() {
     return exchanger.exchanges();
   }
@@ -312,17 +291,11 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
-  private boolean edit(String memberId, Consumer<MemberRecord.Builder> change) {
+  private boolean edit(String memberId, UnaryOperator<MemberRecord.Builder> change) {
     if (!records.living().containsKey(memberId)) {
       return false;
     }
-    records.edit(
-        memberId,
-        member -> {
-          MemberRecord.Builder builder = member.toBuilder();
-          change.accept(builder);
-          return builder.build();
-        });
+    records.edit(memberId, member -> change.apply(member.toBuilder()).build());
     update();
     return true;
   }

@@ -8,8 +8,9 @@ import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import io.blockring.client.cluster.ControlAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,8 +80,8 @@ public final class HazelcastMembership implements Membership {
       }
       instance = joined;
     }
-    joined.getCluster().addMembershipListener(new Listener());
-    // A merge after a split replaces the members without telling the listener of each.
+    joined.getCluster().addMembershipListener(new Listener(() -> refresh(joined)));
+    // A merge after a split replaces the members without an event for each.
     joined.getLifecycleService().addLifecycleListener(event -> refresh(joined));
     refresh(joined);
   }
@@ -89,14 +90,8 @@ public final class HazelcastMembership implements Membership {
     if (!joined.getLifecycleService().isRunning()) {
       return;
     }
-    List<Peer> peers = new ArrayList<>();
-    for (Member member : joined.getCluster().getMembers()) {
-      Peer peer = peer(member);
-      if (peer != null) {
-        peers.add(peer);
-      }
-    }
-    present = List.copyOf(peers);
+    Set<Member> members = joined.getCluster().getMembers();
+    present = members.stream().map(HazelcastMembership::peer).filter(Objects::nonNull).toList();
     listeners.forEach(Runnable::run);
   }
 
@@ -141,30 +136,21 @@ public final class HazelcastMembership implements Membership {
     present = List.of();
   }
 
-  private final class Listener implements InitialMembershipListener {
+  /** Hazelcast's events all mean the same here: read the members again. */
+  private record Listener(Runnable refresh) implements InitialMembershipListener {
     @Override
     public void init(InitialMembershipEvent event) {
-      changed();
+      refresh.run();
     }
 
     @Override
     public void memberAdded(MembershipEvent event) {
-      changed();
+      refresh.run();
     }
 
     @Override
     public void memberRemoved(MembershipEvent event) {
-      changed();
-    }
-
-    private void changed() {
-      HazelcastInstance running;
-      synchronized (lock) {
-        running = instance;
-      }
-      if (running != null) {
-        refresh(running);
-      }
+      refresh.run();
     }
   }
 }

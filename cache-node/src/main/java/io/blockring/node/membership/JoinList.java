@@ -8,7 +8,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -116,14 +115,10 @@ public final class JoinList implements AutoCloseable {
   }
 
   private static List<String> lines(Path file) throws IOException {
-    List<String> lines = new ArrayList<>();
-    for (String line : Files.readAllLines(file)) {
-      String text = line.replaceFirst("#.*", "").strip();
-      if (!text.isEmpty()) {
-        lines.add(text);
-      }
-    }
-    return lines;
+    return Files.readAllLines(file).stream()
+        .map(line -> line.replaceFirst("#.*", "").strip())
+        .filter(line -> !line.isEmpty())
+        .toList();
   }
 
   private Set<Seed> addresses(JoinEntry entry, InetAddress... addresses) {

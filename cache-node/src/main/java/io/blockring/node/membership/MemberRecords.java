@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The records of the cluster state that say who the members are and which mounts are bypassed. */
-final class MemberRecords {
+record MemberRecords(ClusterState clusterState) {
   static final String MEMBER = "member";
   static final String BYPASS = "bypass";
 
@@ -28,12 +28,6 @@ final class MemberRecords {
   static final String OPERATOR = "operator";
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberRecords.class);
-
-  private final ClusterState clusterState;
-
-  MemberRecords(ClusterState clusterState) {
-    this.clusterState = clusterState;
-  }
 
   /** Members that are not removed, by id. */
   SortedMap<String, MemberRecord> living() {
@@ -47,13 +41,9 @@ final class MemberRecords {
     return members;
   }
 
-  /**
-   * Changes a member's record in one step.
-   *
-   * @return false when there is no such member, or nothing to change
-   */
-  boolean edit(String id, UnaryOperator<MemberRecord> change) {
-    return clusterState.edit(
+  /** Changes a member's record in one step, if there is such a member. */
+  void edit(String id, UnaryOperator<MemberRecord> change) {
+    clusterState.edit(
         key(id),
         before -> {
           MemberRecord member = before == null || before.isTombstone() ? null : parse(before);

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides who is alive, away or gone from what was last seen of each member. Pure but for what it
@@ -22,7 +23,8 @@ final class Presence {
   /** A member that is not heard for this long is away. Below 6 s, so that a hang is seen in 6 s. */
   static final Duration SILENCE = Duration.ofMillis(5500);
 
-  private static final long LOSS_WINDOW_NANOS = Duration.ofMinutes(1).toNanos();
+  // Losses are noticed some seconds after they happen.
+  private static final long LOSS_WINDOW_NANOS = SILENCE.plusMinutes(1).toNanos();
   private static final int LOSS_DIVISOR = 10;
 
   /**
@@ -79,8 +81,7 @@ final class Presence {
     return states.getOrDefault(id, new State(Member.Liveness.AWAY, false, nowNanos));
   }
 
-  private State state(
-      Sighting sighting, @org.jspecify.annotations.Nullable State was, long nowNanos) {
+  private State state(Sighting sighting, @Nullable State was, long nowNanos) {
     // Somebody never seen gets the benefit of the doubt: others may see it, the cluster state names
     // it.
     long first = firstNanos.computeIfAbsent(sighting.id(), id -> nowNanos);
@@ -105,7 +106,7 @@ final class Presence {
     for (Sighting sighting : sightings) {
       State state = of(sighting.id(), nowNanos);
       total += sighting.weight();
-      boolean isLate = nowNanos - state.seenNanos > lossWindow();
+      boolean isLate = nowNanos - state.seenNanos > LOSS_WINDOW_NANOS;
       if (state.liveness != Member.Liveness.ALIVE
           && (!isLate || vanished.contains(sighting.id()))) {
         lost += sighting.weight();
@@ -118,11 +119,6 @@ final class Presence {
       lostIds.forEach(
           id -> states.computeIfPresent(id, (k, s) -> new State(s.liveness, true, s.seenNanos)));
     }
-  }
-
-  /** Losses are noticed some seconds after they happen. */
-  private static long lossWindow() {
-    return LOSS_WINDOW_NANOS + SILENCE.toNanos();
   }
 
   private static long later(long one, long other) {

@@ -19,16 +19,11 @@ public final class EdgeMeters {
     metrics.gauge(NodeMeter.S3_CONNECTIONS, counters.connections::get);
     metrics.gauge(NodeMeter.S3_IN_FLIGHT, counters.active::sum);
     metrics.gauge(NodeMeter.S3_QUEUED, counters.queued::sum);
-    event(metrics, NodeMeter.S3_SHED, counters, S3Counters.Event.SHED_REQUEST, "request");
-    event(metrics, NodeMeter.S3_SHED, counters, S3Counters.Event.SHED_CONNECTION, "connection");
-    event(metrics, NodeMeter.S3_BROKEN_OFF, counters, S3Counters.Event.RESET, "reset");
-    event(metrics, NodeMeter.S3_BROKEN_OFF, counters, S3Counters.Event.STALLED_READER, "stalled");
-    event(metrics, NodeMeter.S3_BROKEN_OFF, counters, S3Counters.Event.DISCONNECT, "disconnect");
-  }
-
-  private static void event(
-      Metrics metrics, NodeMeter meter, S3Counters counters, S3Counters.Event event, String label) {
-    metrics.counter(meter, () -> counters.count(event), label);
+    metrics.counter(NodeMeter.S3_SHED, counters.shedRequests::sum, "request");
+    metrics.counter(NodeMeter.S3_SHED, counters.shedConnections::sum, "connection");
+    metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.resets::sum, "reset");
+    metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.stalledReaders::sum, "stalled");
+    metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.disconnects::sum, "disconnect");
   }
 
   /**

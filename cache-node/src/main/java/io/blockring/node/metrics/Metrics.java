@@ -19,29 +19,17 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import java.util.stream.DoubleStream;
 
 /** A node's meters and the page that shows them. Safe for many threads. */
 public final class Metrics implements AutoCloseable {
-  private static final Duration[] BOUNDS = {
-    Duration.ofNanos(50_000),
-    Duration.ofNanos(100_000),
-    Duration.ofNanos(250_000),
-    Duration.ofNanos(500_000),
-    Duration.ofMillis(1),
-    Duration.ofNanos(2_500_000),
-    Duration.ofMillis(5),
-    Duration.ofMillis(10),
-    Duration.ofMillis(25),
-    Duration.ofMillis(50),
-    Duration.ofMillis(100),
-    Duration.ofMillis(250),
-    Duration.ofMillis(500),
-    Duration.ofSeconds(1),
-    Duration.ofMillis(2500),
-    Duration.ofSeconds(5),
-    Duration.ofSeconds(10),
-    Duration.ofSeconds(30)
-  };
+  /** The upper bounds of a histogram's buckets: 50 microseconds to 30 seconds. */
+  private static final Duration[] BOUNDS =
+      DoubleStream.of(
+              0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000,
+              30_000)
+          .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
+          .toArray(Duration[]::new);
 
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -125,15 +113,8 @@ public final class Metrics implements AutoCloseable {
   private static Tags tags(NodeMeter meter, NodeMeter.Type type, String... values) {
     if (meter.type() != type || meter.labels().size() != values.length) {
       throw new IllegalArgumentException(
-          meter
-              + " is a "
-              + meter.type()
-              + " with labels "
-              + meter.labels()
-              + ", not a "
-              + type
-              + " with "
-              + values.length);
+          "%s is a %s with labels %s, not a %s with %s"
+              .formatted(meter, meter.type(), meter.labels(), type, values.length));
     }
     List<Tag> tags = new ArrayList<>();
     for (int i = 0; i < values.length; i++) {

@@ -8,9 +8,9 @@ import io.blockring.node.operate.Mirrors;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.resolve.BucketHealth;
 import io.blockring.wire.v1.MirrorStatus;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
 
 /** What a mount's buckets were asked, and their answers. */
 public final class OriginMeters {
@@ -26,12 +26,9 @@ public final class OriginMeters {
     metrics.counter(NodeMeter.ORIGIN_REQUESTS, counters.succeeded::sum, mount, source, "ok");
     metrics.counter(NodeMeter.ORIGIN_REQUESTS, counters.abandoned::sum, mount, source, "abandoned");
     for (OriginException.Kind kind : OriginException.Kind.values()) {
+      String outcome = ReadMeters.label(kind);
       metrics.counter(
-          NodeMeter.ORIGIN_REQUESTS,
-          () -> counters.failed(kind).sum(),
-          mount,
-          source,
-          ReadMeters.label(kind));
+          NodeMeter.ORIGIN_REQUESTS, counters.failed(kind)::sum, mount, source, outcome);
     }
     metrics.counter(NodeMeter.ORIGIN_BYTES, counters.bytes::sum, mount, source);
     metrics.counter(NodeMeter.ORIGIN_RETRIES, counters.retries::sum, mount, source);
@@ -60,19 +57,13 @@ public final class OriginMeters {
     metrics.gauge(
         NodeMeter.MIRROR_LAG_BYTES, () -> mirrors.report(mount).getLag().getBytes(), mount);
     metrics.gauge(NodeMeter.MIRROR_LAG_SECONDS, () -> lagSeconds(mirrors.report(mount)), mount);
-    own(
-        metrics,
-        NodeMeter.MIRROR_COPIED_OBJECTS,
-        mirrors,
-        mount,
-        report -> report.getCopied().getObjects());
-    own(
-        metrics,
-        NodeMeter.MIRROR_COPIED_BYTES,
-        mirrors,
-        mount,
-        report -> report.getCopied().getBytes());
-    own(metrics, NodeMeter.MIRROR_FAILED_COPIES, mirrors, mount, MirrorStatus::getFailedCopies);
+    Supplier<MirrorStatus> own =
+        () ->
+            Objects.requireNonNullElse(mirrors.ownReport(mount), MirrorStatus.getDefaultInstance());
+    metrics.counter(
+        NodeMeter.MIRROR_COPIED_OBJECTS, () -> own.get().getCopied().getObjects(), mount);
+    metrics.counter(NodeMeter.MIRROR_COPIED_BYTES, () -> own.get().getCopied().getBytes(), mount);
+    metrics.counter(NodeMeter.MIRROR_FAILED_COPIES, () -> own.get().getFailedCopies(), mount);
     if (hasOwnBucket) {
       metrics.gauge(
           NodeMeter.MIRROR_BUCKET_LEFT_ALONE,
@@ -99,21 +90,6 @@ public final class OriginMeters {
     metrics.counter(
         NodeMeter.STALE_ANSWERS,
         () -> health.get().map(BucketHealth::staleAnswers).orElse(0L),
-        mount);
-  }
-
-  private static void own(
-      Metrics metrics,
-      NodeMeter meter,
-      Mirrors mirrors,
-      String mount,
-      ToLongFunction<MirrorStatus> value) {
-    metrics.counter(
-        meter,
-        () -> {
-          MirrorStatus report = mirrors.ownReport(mount);
-          return report == null ? 0 : value.applyAsLong(report);
-        },
         mount);
   }
 

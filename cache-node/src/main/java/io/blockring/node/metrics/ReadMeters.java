@@ -28,7 +28,7 @@ public final class ReadMeters {
     for (ReadException.Kind kind : ReadException.Kind.values()) {
       metrics.counter(NodeMeter.READ_FAILURES, () -> reads.failures(kind), label(kind));
     }
-    metrics.counter(NodeMeter.DELIVERED_BYTES, () -> forReaders(reads.bytes(), TierName.values()));
+    metrics.counter(NodeMeter.DELIVERED_BYTES, () -> forReaders(reads.bytes()));
     metrics.counter(
         NodeMeter.READER_ORIGIN_BYTES, () -> reads.originBytesForReaders(fills.fetched()));
     metrics.counter(NodeMeter.FILLS, fills.completed::sum, "completed");
@@ -60,9 +60,9 @@ public final class ReadMeters {
     }
   }
 
-  private static long forReaders(TierCounts counts, TierName... tiers) {
+  private static long forReaders(TierCounts counts) {
     long sum = 0;
-    for (TierName tier : tiers) {
+    for (TierName tier : TierName.values()) {
       sum += counts.sum(tier, TrafficClass.READ) + counts.sum(tier, TrafficClass.READ_AHEAD);
     }
     return sum;

@@ -5,7 +5,6 @@ import io.blockring.client.memory.MemoryTier;
 import io.blockring.node.store.StoreStatistics;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
 
 /** Blocks on disks and in memory, and the bytes in flight. */
 public final class StoreMeters {
@@ -43,19 +42,13 @@ public final class StoreMeters {
 
   private static void bindDisk(
       Metrics metrics, Supplier<StoreStatistics> statistics, int index, String path) {
-    Disk disk = field -> field.applyAsDouble(statistics.get().disks().get(index));
-    metrics.gauge(NodeMeter.DISK_HEALTHY, () -> disk.get(d -> d.isHealthy() ? 1 : 0), path);
-    metrics.gauge(NodeMeter.DISK_BYTES, () -> disk.get(StoreStatistics.Disk::bytes), path);
-    metrics.gauge(
-        NodeMeter.DISK_BUDGET_BYTES, () -> disk.get(StoreStatistics.Disk::budgetBytes), path);
-    metrics.gauge(NodeMeter.DISK_FREE_BYTES, () -> disk.get(StoreStatistics.Disk::freeBytes), path);
-    metrics.gauge(NodeMeter.DISK_QUEUE, () -> disk.get(StoreStatistics.Disk::queuedTasks), path);
-    metrics.counter(NodeMeter.DISK_SHED, () -> disk.get(StoreStatistics.Disk::shedTasks), path);
-  }
-
-  /** One disk as it is now. */
-  private interface Disk {
-    double get(ToDoubleFunction<StoreStatistics.Disk> field);
+    Supplier<StoreStatistics.Disk> disk = () -> statistics.get().disks().get(index);
+    metrics.gauge(NodeMeter.DISK_HEALTHY, () -> disk.get().isHealthy() ? 1 : 0, path);
+    metrics.gauge(NodeMeter.DISK_BYTES, () -> disk.get().bytes(), path);
+    metrics.gauge(NodeMeter.DISK_BUDGET_BYTES, () -> disk.get().budgetBytes(), path);
+    metrics.gauge(NodeMeter.DISK_FREE_BYTES, () -> disk.get().freeBytes(), path);
+    metrics.gauge(NodeMeter.DISK_QUEUE, () -> disk.get().queuedTasks(), path);
+    metrics.counter(NodeMeter.DISK_SHED, () -> disk.get().shedTasks(), path);
   }
 
   /** Shows the memory tier and the budget of bytes in flight. */

@@ -62,7 +62,7 @@ public final class MountTable {
     }
   }
 
-  /** Says which names a mount has: its bucket, or who knows what that said. */
+  /** Says which names a mount has: its bucket, or a listing index. */
   @FunctionalInterface
   public interface Listings {
     /** See {@link Bound#list}. */

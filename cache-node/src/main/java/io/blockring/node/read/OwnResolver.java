@@ -36,8 +36,7 @@ public record OwnResolver(MountTable mounts, Resolver resolver, Supplier<Cluster
           OriginException.Kind.NO_BUCKET, "this node has no mount " + name.mount());
     }
     // Where others keep the bytes too, the next candidate need not fetch them with the key: they
-    // are here
-    // or at the next owner.
+    // are here or at the next owner.
     boolean isKept =
         mount.mount().replicas() > 1 && view.get().belongsToAnother(name.placement().hash(0));
     Namespace.Intent needed = isKept ? Namespace.Intent.STAT : intent;

@@ -43,12 +43,8 @@ public final class ApiKeys {
     return NONE;
   }
 
-  public static ApiKeys of(List<ApiKey> keys) {
-    return keys.isEmpty() ? NONE : new ApiKeys(keys);
-  }
-
   public static ApiKeys of(ApiKey... keys) {
-    return of(List.of(keys));
+    return new ApiKeys(List.of(keys));
   }
 
   /**
@@ -71,7 +67,7 @@ public final class ApiKeys {
     if (read.keys().isEmpty()) {
       throw new IOException(file + ": keys: there is none, so nobody could log in");
     }
-    return of(read.keys().entrySet().stream().map(ApiKeys::key).toList());
+    return new ApiKeys(read.keys().entrySet().stream().map(ApiKeys::key).toList());
   }
 
   private static ApiKey key(Map.Entry<String, KeysFileSettings.Key> entry) {

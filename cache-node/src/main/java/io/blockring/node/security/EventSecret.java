@@ -2,16 +2,14 @@ package io.blockring.node.security;
 
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.client.namespace.Digest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Supplier;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /** The secret that senders of bucket notifications prove themselves with. */
 public final class EventSecret {
@@ -69,14 +67,10 @@ public final class EventSecret {
       return false;
     }
     try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
       byte[] given = HexFormat.of().parseHex(signature.substring(SCHEME.length()));
-      return MessageDigest.isEqual(mac.doFinal(body), given);
+      return MessageDigest.isEqual(Digest.hmac(key.getBytes(StandardCharsets.UTF_8), body), given);
     } catch (IllegalArgumentException e) {
       return false; // not hex
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has HmacSHA256", e);
     }
   }
 }

@@ -265,9 +265,7 @@ public final class ClusterState implements AutoCloseable {
     synchronized (writeLock) {
       changed = apply(others);
     }
-    if (!changed.isEmpty()) {
-      notifyListeners(changed);
-    }
+    notifyListeners(changed);
     return changed;
   }
 
@@ -295,9 +293,7 @@ public final class ClusterState implements AutoCloseable {
       }
       changed.addAll(apply(others));
     }
-    if (!changed.isEmpty()) {
-      notifyListeners(changed);
-    }
+    notifyListeners(changed);
     return changed;
   }
 
@@ -374,7 +370,9 @@ public final class ClusterState implements AutoCloseable {
   }
 
   private void notifyListeners(Set<RecordKey> changed) {
-    listeners.forEach(listener -> listener.accept(changed));
+    if (!changed.isEmpty()) {
+      listeners.forEach(listener -> listener.accept(changed));
+    }
   }
 
   void refuse(int records) {

@@ -17,12 +17,8 @@ public record RecordKey(String kind, String id) implements Comparable<RecordKey>
   public RecordKey {
     if (kind.isEmpty() || id.isEmpty() || kind.length() + id.length() > MAX_LENGTH) {
       throw new IllegalArgumentException(
-          "kind and id of a record have 1 to "
-              + MAX_LENGTH
-              + " characters together, not "
-              + kind.length()
-              + " + "
-              + id.length());
+          "kind and id of a record have 1 to %s characters together, not %s + %s"
+              .formatted(MAX_LENGTH, kind.length(), id.length()));
     }
   }
 

@@ -11,22 +11,9 @@ import java.util.function.Supplier;
  * Both halves of a talk about the cluster state: what to send, what to make of what came. No
  * network.
  */
-final class StateAnswers {
+record StateAnswers(ClusterState clusterState, String cluster, Supplier<String> ringFingerprint) {
   /** Of record bodies in one message; a large difference takes several exchanges. */
   private static final int MAX_RECORD_BYTES = 2 << 20;
-
-  private final ClusterState clusterState;
-  private final String cluster;
-  private final String nodeId;
-  private final Supplier<String> ringFingerprint;
-
-  StateAnswers(
-      ClusterState clusterState, String cluster, String nodeId, Supplier<String> ringFingerprint) {
-    this.clusterState = clusterState;
-    this.cluster = cluster;
-    this.nodeId = nodeId;
-    this.ringFingerprint = ringFingerprint;
-  }
 
   /** Asks whether the cluster states differ. */
   StateExchange question() {
@@ -59,13 +46,8 @@ final class StateAnswers {
   void accept(StateExchange message) {
     if (!message.getCluster().equals(cluster)) {
       throw new IllegalArgumentException(
-          "this is cluster '"
-              + cluster
-              + "', node "
-              + message.getFromMember()
-              + " is of cluster '"
-              + message.getCluster()
-              + "'");
+          "this is cluster '%s', node %s is of cluster '%s'"
+              .formatted(cluster, message.getFromMember(), message.getCluster()));
     }
     List<StateRecord> records = new ArrayList<>();
     for (Record wire : message.getRecordsList()) {
@@ -100,7 +82,7 @@ final class StateAnswers {
   private StateExchange.Builder message() {
     return StateExchange.newBuilder()
         .setCluster(cluster)
-        .setFromMember(nodeId)
+        .setFromMember(clusterState.nodeId())
         .setRingFingerprint(ringFingerprint.get());
   }
 }

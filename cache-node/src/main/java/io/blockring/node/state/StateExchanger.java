@@ -78,7 +78,7 @@ public final class StateExchanger implements AutoCloseable {
       LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.clusterState = clusterState;
-    this.answers = new StateAnswers(clusterState, cluster, clusterState.nodeId(), ringFingerprint);
+    this.answers = new StateAnswers(clusterState, cluster, ringFingerprint);
     this.ringFingerprint = ringFingerprint;
     this.nodeId = clusterState.nodeId();
     this.peers = peers;

@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -21,20 +20,10 @@ import org.slf4j.LoggerFactory;
  * The cluster state on disk: 8 bytes "BRSTATE1", length and CRC32C of what follows (big-endian
  * ints), then the records as one protobuf message. Replaced as a whole.
  */
-final class StateFile {
+record StateFile(Path path) {
   private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
   private static final byte[] MAGIC = "BRSTATE1".getBytes(StandardCharsets.US_ASCII);
   private static final int HEADER = MAGIC.length + 2 * Integer.BYTES;
-
-  private final Path path;
-
-  StateFile(Path path) {
-    this.path = path;
-  }
-
-  Path path() {
-    return path;
-  }
 
   /** The records; none when there is no file or it is damaged: peers have them. */
   List<StateRecord> load() {
@@ -55,10 +44,10 @@ final class StateFile {
   }
 
   private List<StateRecord> parse(ByteBuffer file) throws InvalidProtocolBufferException {
-    byte[] magic = new byte[MAGIC.length];
-    if (file.remaining() < HEADER || !java.util.Arrays.equals(MAGIC, take(file, magic))) {
+    if (file.remaining() < HEADER || !file.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
       throw new IllegalArgumentException("no header in " + file.capacity() + " bytes");
     }
+    file.position(MAGIC.length);
     int length = file.getInt();
     int expected = file.getInt();
     int found = checksum(file.slice());
@@ -67,16 +56,8 @@ final class StateFile {
           "header says %d bytes with checksum %08x, found %d with %08x"
               .formatted(length, expected, file.remaining(), found));
     }
-    List<StateRecord> records = new ArrayList<>();
-    for (Record record : StateExchange.parseFrom(file).getRecordsList()) {
-      records.add(StateRecord.ofWire(record));
-    }
-    return records;
-  }
-
-  private static byte[] take(ByteBuffer from, byte[] into) {
-    from.get(into);
-    return into;
+    List<Record> records = StateExchange.parseFrom(file).getRecordsList();
+    return records.stream().map(StateRecord::ofWire).toList();
   }
 
   void save(Collection<StateRecord> records) throws IOException {

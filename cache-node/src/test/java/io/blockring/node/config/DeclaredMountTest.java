@@ -3,6 +3,7 @@ package io.blockring.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.blockring.node.declare.Declarable;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -73,8 +74,8 @@ class DeclaredMountTest {
     assertThat(DeclaredMount.changes(before, same)).isEmpty();
     assertThat(DeclaredMount.changes(before, other))
         .containsExactlyInAnyOrder(
-            new DeclaredMount.Change("freshness", "ttl:30s", "always"),
-            new DeclaredMount.Change("budget.bytesPerDay", "1024KiB", "0"));
+            Declarable.difference("freshness", "ttl:30s", "always"),
+            Declarable.difference("budget.bytesPerDay", "1024KiB", "0"));
   }
 
   private static List<String> problems(String name, Map<String, String> given) {

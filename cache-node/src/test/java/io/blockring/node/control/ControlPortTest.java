@@ -115,7 +115,9 @@ class ControlPortTest {
             client::exchange,
             List::of,
             DEADLINE,
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     server = newServer(0);
     int port = server.start();
     address = new ControlAddress("127.0.0.1", port);

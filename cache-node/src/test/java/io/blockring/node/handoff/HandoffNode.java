@@ -102,7 +102,9 @@ final class HandoffNode implements AutoCloseable {
             client::exchange,
             () -> seeds,
             Duration.ofSeconds(2),
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     handoff =
         new Handoff(
             cluster,

@@ -82,7 +82,9 @@ class ImportsTest {
             client::exchange,
             List::of,
             SECOND,
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
     MountTable mounts = new MountTable(List.of(mount));
     indexes =

@@ -48,7 +48,9 @@ public final class TestNode implements AutoCloseable {
             client::exchange,
             List::of,
             Duration.ofSeconds(2),
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     server = service.server(cluster, controlPort);
     this.controlPort = server.start();
     cluster.start(() -> weight, "", new MemberAddress("127.0.0.1", 1, this.controlPort, 2, 3));

@@ -291,7 +291,9 @@ class MetricsTest {
             client::exchange,
             List::of,
             SECOND,
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
     return cluster;
   }

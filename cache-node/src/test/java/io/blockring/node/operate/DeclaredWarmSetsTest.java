@@ -42,7 +42,9 @@ class DeclaredWarmSetsTest {
             client::exchange,
             List::of,
             Duration.ofSeconds(1),
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     warmSets = new StoredWarmSets(cluster, clusterState);
     sets = new DeclaredWarmSets(warmSets);
     declared = new DeclaredObjects(clusterState, Map.of(Kind.WARM_SET, sets));

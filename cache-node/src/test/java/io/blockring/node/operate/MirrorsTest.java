@@ -60,7 +60,9 @@ class MirrorsTest {
             client::exchange,
             List::of,
             SECOND,
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
     return cluster;
   }

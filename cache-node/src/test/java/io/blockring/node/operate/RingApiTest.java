@@ -49,7 +49,9 @@ class RingApiTest {
             },
             List::of,
             Duration.ofSeconds(2),
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     cluster.start(() -> 8, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
     FigureSample half =
         FigureSample.newBuilder().setStoreUsedBytes(4 * GIB).setStoreCapacityBytes(8 * GIB).build();

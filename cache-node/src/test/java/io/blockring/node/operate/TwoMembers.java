@@ -38,7 +38,9 @@ final class TwoMembers implements AutoCloseable {
         control::exchange,
         () -> seeds,
         Duration.ofSeconds(5),
-        () -> true);
+        () -> true,
+        System::nanoTime,
+        System::currentTimeMillis);
   }
 
   /** Returns when a knows that both own a part of the ring. */

@@ -56,7 +56,9 @@ class WarmupsTest {
             control::exchange,
             List::of,
             Duration.ofSeconds(1),
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
     sets = new StoredWarmSets(cluster, clusterState);
     warmups = new Warmups(cluster, control, sets, new SlowBucket());

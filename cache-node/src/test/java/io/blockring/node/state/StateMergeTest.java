@@ -149,7 +149,7 @@ class StateMergeTest {
   }
 
   private static StateAnswers answers(ClusterState clusterState) {
-    return new StateAnswers(clusterState, "test", clusterState.author(), () -> "ring");
+    return new StateAnswers(clusterState, "test", () -> "ring");
   }
 
   private ClusterState emptyState() {

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -112,7 +113,8 @@ public final class FileOrigin implements Origin {
         throw new OriginException(
             Kind.NOT_FOUND, root.path() + ": '" + key + "' is not a regular file");
       }
-      long unsettledNanos = state.unsettledNanos(epochNanos());
+      long unsettledNanos =
+          state.unsettledNanos(ChronoUnit.NANOS.between(Instant.EPOCH, Instant.now()));
       if (unsettledNanos == 0 || looks == MOST_LOOKS) {
         boolean hasIdentity = unsettledNanos == 0 && identityMode != IdentityMode.NONE;
         ObjectMetadata metadata =
@@ -190,11 +192,6 @@ public final class FileOrigin implements Origin {
       counters.failed(e.kind()).increment();
       throw e;
     }
-  }
-
-  private static long epochNanos() {
-    Instant now = Instant.now();
-    return TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
   }
 
   private static void pause(long nanos) throws OriginException {

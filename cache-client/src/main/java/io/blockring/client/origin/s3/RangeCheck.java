@@ -15,14 +15,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
  * Holds the headers of a GET against what was asked, before the first byte is given out. Only an
  * answer that proves which bytes of which version follow gets through.
  */
-final class RangeCheck {
-  private final String what;
-  private final S3Identities identities;
-
-  RangeCheck(String what, S3Identities identities) {
-    this.what = what;
-    this.identities = identities;
-  }
+record RangeCheck(String what, S3Identities identities) {
 
   /**
    * What is known of a body before it arrives.
@@ -44,11 +37,8 @@ final class RangeCheck {
         Long size = response.contentLength();
         if (size == null || size > maxBytes) {
           throw broken(
-              "answered 200 with "
-                  + (size == null ? "no Content-Length" : size + " bytes")
-                  + " to a range of "
-                  + maxBytes
-                  + ": it ignores Range");
+              "answered 200 with %s to a range of %s: it ignores Range"
+                  .formatted(size == null ? "no Content-Length" : size + " bytes", maxBytes));
         }
         yield expected(response, size, Math.toIntExact(size));
       }
@@ -83,12 +73,11 @@ final class RangeCheck {
     if (!CopyMark.isOf(copied, range.total(), wanted)) {
       throw new OriginException(
           Kind.CHANGED,
-          what
-              + ": "
-              + (copied == null ? "is no copy" : "is a copy of " + copied.identity())
-              + ", "
-              + wanted.identity()
-              + " was asked for");
+          "%s: %s, %s was asked for"
+              .formatted(
+                  what,
+                  copied == null ? "is no copy" : "is a copy of " + copied.identity(),
+                  wanted.identity()));
     }
     requireRange(range, offset, length, wanted.size());
     return new Expected(wanted, length, isCounted(response, length));

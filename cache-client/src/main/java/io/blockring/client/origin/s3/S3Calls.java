@@ -27,19 +27,8 @@ import java.util.function.Consumer;
  * Asks a bucket one question: waits for a permit, asks, asks again when that may help, gives up at
  * the deadline. The SDK's own retries are off, so what is counted here is what the bucket sees.
  */
-final class S3Calls {
-  private final OriginLimiter limiter;
-  private final OriginLimits limits;
-  private final OriginCounters counters;
-  private final RetryBudget retries;
-
-  S3Calls(
-      OriginLimiter limiter, OriginLimits limits, OriginCounters counters, RetryBudget retries) {
-    this.retries = retries;
-    this.limiter = limiter;
-    this.limits = limits;
-    this.counters = counters;
-  }
+record S3Calls(
+    OriginLimiter limiter, OriginLimits limits, OriginCounters counters, RetryBudget retries) {
 
   /**
    * A question.

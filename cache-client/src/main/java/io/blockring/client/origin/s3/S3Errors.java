@@ -198,7 +198,7 @@ final class S3Errors {
     return ZonedDateTime.parse(httpDate, DateTimeFormatter.RFC_1123_DATE_TIME);
   }
 
-  private static String header(@Nullable SdkHttpResponse response, String name) {
+  static String header(@Nullable SdkHttpResponse response, String name) {
     return response == null ? "" : response.firstMatchingHeader(name).orElse("");
   }
 

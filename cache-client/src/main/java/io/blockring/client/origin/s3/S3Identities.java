@@ -1,5 +1,7 @@
 package io.blockring.client.origin.s3;
 
+import static io.blockring.client.origin.s3.S3Errors.header;
+
 import io.blockring.client.namespace.Identity;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.origin.ObjectMetadata;
@@ -55,10 +57,6 @@ record S3Identities(IdentityMode mode) {
     } catch (DateTimeException e) {
       return 0;
     }
-  }
-
-  private static String header(SdkHttpResponse response, String name) {
-    return response.firstMatchingHeader(name).orElse("");
   }
 
   /** The ETag in hex where it is an MD5 of the bytes; else empty. */

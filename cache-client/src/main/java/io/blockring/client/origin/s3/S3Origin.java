@@ -16,7 +16,6 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
@@ -220,15 +219,15 @@ public final class S3Origin implements Origin {
 
   /** A checksum of the parts' checksums says nothing about other parts. */
   private static @Nullable ObjectChecksum ofWhole(HeadObjectResponse head) {
-    return Arrays.stream(Algorithm.values())
-        .map(
-            algorithm ->
-                new ObjectChecksum(algorithm, Objects.toString(value(head, algorithm), "")))
-        // Stores that name no type end a composite checksum with a dash and the number of parts.
-        .filter(checksum -> !checksum.value().isEmpty() && !checksum.value().contains("-"))
-        .filter(_ -> head.checksumType() != ChecksumType.COMPOSITE)
-        .findFirst()
-        .orElse(null);
+    for (Algorithm algorithm : Algorithm.values()) {
+      String value = Objects.toString(value(head, algorithm), "");
+      // Stores that name no type end a composite checksum with a dash and the number of parts.
+      boolean isComposite = head.checksumType() == ChecksumType.COMPOSITE || value.contains("-");
+      if (!value.isEmpty() && !isComposite) {
+        return new ObjectChecksum(algorithm, value);
+      }
+    }
+    return null;
   }
 
   private static @Nullable String value(HeadObjectResponse head, Algorithm algorithm) {

@@ -141,11 +141,8 @@ public final class AdminAccess {
     if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
-          "key "
-              + asker.name()
-              + " reads "
-              + String.join(", ", asker.paths())
-              + " only; this shows other paths too");
+          "key %s reads %s only; this shows other paths too"
+              .formatted(asker.name(), String.join(", ", asker.paths())));
     }
   }
 

@@ -321,8 +321,4 @@ final class AdminExchange {
   Context eventLoop() {
     return eventLoop;
   }
-
-  String traceId() {
-    return traceId;
-  }
 }

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** The endpoints that list names, imports, and events of buckets. */
-public final class ListingApi {
+public record ListingApi(ListingOperations listings, Namespace namespace) {
   static final String EVENTS = "/api/v1/events";
 
   /** Names of an index that one request looks at; the next request goes on from there. */
@@ -27,14 +27,6 @@ public final class ListingApi {
 
   /** SNS waits 15 s for the answer to its message. */
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(10);
-
-  private final ListingOperations listings;
-  private final Namespace namespace;
-
-  public ListingApi(ListingOperations listings, Namespace namespace) {
-    this.listings = listings;
-    this.namespace = namespace;
-  }
 
   public List<Route> routes() {
     return List.of(

@@ -7,10 +7,7 @@ import io.blockring.wire.v1.Import;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the admin API asks of listing indexes and of buckets' events. Threads are as in {@link
- * Operations}.
- */
+/** What the admin API asks of listing indexes and of buckets' events. */
 public interface ListingOperations {
 
   /** Starts to list a mount, or returns the import that runs already; does not wait. */

@@ -26,10 +26,8 @@ public record MountPath(Namespace.Mount mount, String key) {
     if (mount == null) {
       throw new ReadException(
           ReadException.Kind.NOT_FOUND,
-          "no mount is called '"
-              + name
-              + "'; there are "
-              + namespace.mounts().stream().map(Namespace.Mount::name).toList());
+          "no mount is called '%s'; there are %s"
+              .formatted(name, namespace.mounts().stream().map(Namespace.Mount::name).toList()));
     }
     return new MountPath(mount, slash < 0 ? "" : rest.substring(slash + 1));
   }
@@ -56,10 +54,8 @@ public record MountPath(Namespace.Mount mount, String key) {
               .collect(Collectors.joining(", "));
       throw new OperationException(
           OperationException.Kind.NOT_FOUND,
-          "no mount is called '"
-              + path.split("/", 3)[1]
-              + "'; there is: "
-              + (known.isEmpty() ? "none" : known));
+          "no mount is called '%s'; there is: %s"
+              .formatted(path.split("/", 3)[1], known.isEmpty() ? "none" : known));
     }
   }
 

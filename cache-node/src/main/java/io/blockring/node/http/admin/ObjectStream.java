@@ -13,6 +13,7 @@ import io.vertx.core.http.HttpServerResponse;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -132,14 +133,10 @@ final class ObjectStream implements ByteSink {
               if (first != null && !writeHead(first, tier)) {
                 return Future.failedFuture("the deadline was answered already");
               }
-              return exchange.response().write(Buffer.buffer(bytesOf(filled)));
+              return exchange
+                  .response()
+                  .write(Buffer.buffer(Arrays.copyOf(filled.array(), filled.limit())));
             });
-  }
-
-  private static byte[] bytesOf(ByteBuffer filled) {
-    byte[] bytes = new byte[filled.remaining()];
-    filled.get(bytes);
-    return bytes;
   }
 
   private boolean writeHead(Reply.Bytes bytes, TierName tier) {
@@ -151,7 +148,7 @@ final class ObjectStream implements ByteSink {
     HttpServerResponse response = exchange.response();
     response
         .setStatusCode(part == null ? 200 : 206)
-        .putHeader(AdminExchange.TRACE_HEADER, exchange.traceId())
+        .putHeader(AdminExchange.TRACE_HEADER, call.traceId())
         .putHeader("content-length", Long.toString(part == null ? object.size() : part.length()))
         .putHeader(
             "content-type",

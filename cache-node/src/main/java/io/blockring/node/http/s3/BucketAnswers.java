@@ -12,20 +12,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** ListBuckets, HeadBucket, GetBucketLocation and ListObjects: documents of bounded size. */
-final class BucketAnswers {
-  private final Namespace namespace;
-  private final String region;
-  private final Duration deadline;
-
-  /**
-   * @param deadline how long a listing may take
-   */
-  BucketAnswers(Namespace namespace, String region, Duration deadline) {
-    this.namespace = namespace;
-    this.region = region;
-    this.deadline = deadline;
-  }
+/**
+ * ListBuckets, HeadBucket, GetBucketLocation and ListObjects: documents of bounded size.
+ *
+ * @param deadline how long a listing may take
+ */
+record BucketAnswers(Namespace namespace, String region, Duration deadline) {
 
   /**
    * The mounts that the asker may see. They have no date of creation, tools want one: it is always

@@ -13,8 +13,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 
-/** GetObject and HeadObject. One response is of one version, whole or reset. */
-final class ObjectAnswers {
+/**
+ * GetObject and HeadObject. One response is of one version, whole or reset.
+ *
+ * @param deadline how long an open may take, and a read without a byte
+ */
+record ObjectAnswers(Namespace namespace, Duration deadline) {
   /** How often an object may be overwritten between open and first byte before we say so. */
   private static final int MAX_OPENS = 3;
 
@@ -32,17 +36,6 @@ final class ObjectAnswers {
           "response-content-encoding", "Content-Encoding");
 
   private static final int MAX_OVERRIDE_CHARACTERS = 1024;
-
-  private final Namespace namespace;
-  private final Duration deadline;
-
-  /**
-   * @param deadline how long an open may take, and a read without a byte
-   */
-  ObjectAnswers(Namespace namespace, Duration deadline) {
-    this.namespace = namespace;
-    this.deadline = deadline;
-  }
 
   void answer(Mount mount, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
@@ -158,10 +151,8 @@ final class ObjectAnswers {
           throw S3Exception.argument(
               override.getKey(),
               value,
-              "a header's value is at most "
-                  + MAX_OVERRIDE_CHARACTERS
-                  + " printable ASCII characters, this one has "
-                  + value.length());
+              "a header's value is at most %s printable ASCII characters, this one has %s"
+                  .formatted(MAX_OVERRIDE_CHARACTERS, value.length()));
         }
         reply.header(override.getValue(), value);
       }

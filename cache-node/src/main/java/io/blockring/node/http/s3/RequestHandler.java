@@ -31,12 +31,8 @@ final class RequestHandler {
   private static final Logger LOG = LoggerFactory.getLogger(RequestHandler.class);
 
   private final S3Service service;
+  private final S3Settings.Limits limits;
   private final S3Counters counters;
-  private final int maxHeaderBytes;
-  private final int maxConnections;
-  private final int maxRequests;
-  private final Duration queueTimeout;
-  private final Duration stallDeadline;
   private final Semaphore permits;
   private final Queue<ByteBuffer> idleSegments;
   private final Set<S3Reply> underWay = ConcurrentHashMap.newKeySet();
@@ -44,14 +40,10 @@ final class RequestHandler {
 
   RequestHandler(S3Service service, S3Settings.Limits limits, S3Counters counters) {
     this.service = service;
+    this.limits = limits;
     this.counters = counters;
-    this.maxHeaderBytes = limits.maxHeaderBytes();
-    this.maxConnections = limits.maxConnections();
-    this.maxRequests = limits.maxRequests();
-    this.queueTimeout = limits.queueTimeout();
-    this.stallDeadline = limits.stallDeadline();
-    this.permits = new Semaphore(maxRequests, true);
-    this.idleSegments = new ArrayBlockingQueue<>(maxRequests * S3Reply.WINDOW);
+    this.permits = new Semaphore(limits.maxRequests(), true);
+    this.idleSegments = new ArrayBlockingQueue<>(limits.maxRequests() * S3Reply.WINDOW);
   }
 
   /** Called on the event loop of a new connection. */
@@ -60,9 +52,9 @@ final class RequestHandler {
     connection.closeHandler(_ -> counters.connections.decrementAndGet());
     if (isClosing) {
       Netty.reset(connection);
-    } else if (open > maxConnections) {
-      counters.add(S3Counters.Event.SHED_CONNECTION);
-      LOG.debug("closed a connection: {} are open already", maxConnections);
+    } else if (open > limits.maxConnections()) {
+      counters.shedConnections.increment();
+      LOG.debug("closed a connection: {} are open already", limits.maxConnections());
       Netty.reset(connection);
     }
   }
@@ -80,9 +72,9 @@ final class RequestHandler {
             ? new S3Exception(
                     S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
                     "Your request header and query parameters exceed the maximum allowed size of "
-                        + maxHeaderBytes
+                        + limits.maxHeaderBytes()
                         + " bytes")
-                .detail("MaxSizeAllowed", Integer.toString(maxHeaderBytes))
+                .detail("MaxSizeAllowed", Integer.toString(limits.maxHeaderBytes()))
             : new S3Exception(S3Code.INVALID_REQUEST, "the request is not well-formed HTTP/1.1"));
   }
 
@@ -91,7 +83,7 @@ final class RequestHandler {
     String length = request.getHeader("Content-Length");
     boolean hasBody =
         length != null && !length.equals("0") || request.getHeader("Transfer-Encoding") != null;
-    S3Reply reply = new S3Reply(request, hasBody, stallDeadline, idleSegments, counters);
+    S3Reply reply = new S3Reply(request, hasBody, limits.stallDeadline(), idleSegments, counters);
     Context context = Objects.requireNonNull(Vertx.currentContext(), "not on an event loop");
     Thread thread =
         Thread.ofVirtual()
@@ -144,7 +136,7 @@ final class RequestHandler {
       }
     } catch (IOException | InterruptedException e) {
       boolean isStalled = e instanceof S3Reply.ReaderGoneException gone && gone.isStalled();
-      counters.add(isStalled ? S3Counters.Event.STALLED_READER : S3Counters.Event.DISCONNECT);
+      (isStalled ? counters.stalledReaders : counters.disconnects).increment();
       LOG.debug("{} given up, trace {}: {}", request.uri(), reply.traceId(), e.getMessage());
       reply.reset();
     } catch (RuntimeException | Error e) {
@@ -157,8 +149,8 @@ final class RequestHandler {
       throws S3Exception, IOException, InterruptedException {
     counters.queued.increment();
     try {
-      if (!permits.tryAcquire(queueTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
-        counters.add(S3Counters.Event.SHED_REQUEST);
+      if (!permits.tryAcquire(limits.queueTimeout().toNanos(), TimeUnit.NANOSECONDS)) {
+        counters.shedRequests.increment();
         throw new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + whyBusy())
             .retryAfter(Duration.ofSeconds(1));
       }
@@ -179,10 +171,8 @@ final class RequestHandler {
   private String whyBusy() {
     return isClosing
         ? "this node is shutting down"
-        : maxRequests
-            + " requests are at work, none ended within "
-            + queueTimeout.toMillis()
-            + " ms";
+        : "%s requests are at work, none ended within %s ms"
+            .formatted(limits.maxRequests(), limits.queueTimeout().toMillis());
   }
 
   private void fail(HttpServerRequest request, S3Reply reply, S3Exception e) throws IOException {
@@ -190,7 +180,7 @@ final class RequestHandler {
       throw new S3Reply.ReaderGoneException("the reader closed its connection", false);
     }
     if (reply.isBegun()) {
-      counters.add(S3Counters.Event.RESET);
+      counters.resets.increment();
       LOG.warn("{} broke off, trace {}: {}", request.uri(), reply.traceId(), e.getMessage());
       reply.reset();
     } else {
@@ -207,7 +197,7 @@ final class RequestHandler {
   void drain(Duration deadline) {
     isClosing = true;
     try {
-      if (!permits.tryAcquire(maxRequests, deadline.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!permits.tryAcquire(limits.maxRequests(), deadline.toNanos(), TimeUnit.NANOSECONDS)) {
         LOG.warn("{} S3 responses did not end within {}: reset", underWay.size(), deadline);
         underWay.forEach(S3Reply::reset);
       }

@@ -9,19 +9,20 @@ import java.util.stream.Stream;
  */
 public final class S3Counters {
 
-  /** Things that happen. */
-  public enum Event {
-    /** A request waited too long for a permit and got 503. */
-    SHED_REQUEST,
-    /** A connection beyond the limit was closed. */
-    SHED_CONNECTION,
-    /** A response could not be finished, so its connection was reset. */
-    RESET,
-    /** A reader took no bytes until its deadline; its connection was reset. */
-    STALLED_READER,
-    /** A reader went away before its response was complete. */
-    DISCONNECT
-  }
+  /** A request waited too long for a permit and got 503. */
+  public final LongAdder shedRequests = new LongAdder();
+
+  /** A connection beyond the limit was closed. */
+  public final LongAdder shedConnections = new LongAdder();
+
+  /** A response could not be finished, so its connection was reset. */
+  public final LongAdder resets = new LongAdder();
+
+  /** A reader took no bytes until its deadline; its connection was reset. */
+  public final LongAdder stalledReaders = new LongAdder();
+
+  /** A reader went away before its response was complete. */
+  public final LongAdder disconnects = new LongAdder();
 
   /** Open at the moment. */
   public final AtomicInteger connections = new AtomicInteger();
@@ -35,24 +36,12 @@ public final class S3Counters {
   /** Requests that wait for a permit at the moment. */
   public final LongAdder queued = new LongAdder();
 
-  private final LongAdder[] events = adders(Event.values().length);
-  private final LongAdder[] errors = adders(S3Code.values().length);
-
-  private static LongAdder[] adders(int count) {
-    return Stream.generate(LongAdder::new).limit(count).toArray(LongAdder[]::new);
-  }
-
-  public long count(Event event) {
-    return events[event.ordinal()].sum();
-  }
+  private final LongAdder[] errors =
+      Stream.of(S3Code.values()).map(_ -> new LongAdder()).toArray(LongAdder[]::new);
 
   /** Error documents of this code (of HEAD requests too, which have no document). */
   public long errors(S3Code code) {
     return errors[code.ordinal()].sum();
-  }
-
-  void add(Event event) {
-    events[event.ordinal()].increment();
   }
 
   void add(S3Code code) {

@@ -49,12 +49,9 @@ public final class S3Endpoint implements AutoCloseable {
   private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
   private final Vertx vertx;
 
-  /** An endpoint that does not listen yet. Its event loops are its own: close it always. */
-  public S3Endpoint(S3Settings settings, Namespace namespace) {
-    this(settings, null, namespace);
-  }
-
   /**
+   * An endpoint that does not listen yet. Its event loops are its own: close it always.
+   *
    * @param tls null for plain HTTP
    */
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {

@@ -229,12 +229,8 @@ final class S3Reply implements ByteSink {
     try {
       if (!window.tryAcquire(stallDeadline.toNanos(), TimeUnit.NANOSECONDS)) {
         throw new ReaderGoneException(
-            "the reader took no bytes for "
-                + stallDeadline
-                + ", it has been given "
-                + committed
-                + " of "
-                + length,
+            "the reader took no bytes for %s, it has been given %s of %s"
+                .formatted(stallDeadline, committed, length),
             true);
       }
     } catch (InterruptedException e) {
@@ -243,11 +239,8 @@ final class S3Reply implements ByteSink {
     }
     if (isReaderGone) {
       throw new ReaderGoneException(
-          "the reader closed its connection, it had been given "
-              + committed
-              + " of "
-              + length
-              + " bytes",
+          "the reader closed its connection, it had been given %s of %s bytes"
+              .formatted(committed, length),
           false);
     }
   }

@@ -122,12 +122,8 @@ final class S3Service {
     if (!isAllowed) {
       throw new S3Exception(
           S3Code.ACCESS_DENIED,
-          "Access Denied: key "
-              + asker.name()
-              + " reads "
-              + String.join(", ", asker.paths())
-              + ", not "
-              + path);
+          "Access Denied: key %s reads %s, not %s"
+              .formatted(asker.name(), String.join(", ", asker.paths()), path));
     }
   }
 

@@ -5,7 +5,6 @@ import io.blockring.node.http.s3.S3Request.Parameter;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -21,8 +20,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,15 +27,9 @@ import org.jspecify.annotations.Nullable;
  * region is whatever the client signed for. A body's hash is covered but not compared with a body:
  * no request that this endpoint serves has one.
  */
-final class SigV4 {
+record SigV4(InstantSource clock) {
   /** How far a signer's clock may be off, either way. */
   static final Duration MAX_SKEW = Duration.ofMinutes(15);
-
-  private final InstantSource clock;
-
-  SigV4(InstantSource clock) {
-    this.clock = clock;
-  }
 
   /**
    * Who signed the request.
@@ -163,13 +154,7 @@ final class SigV4 {
   }
 
   private static byte[] hmac(byte[] key, String text) {
-    try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key, "HmacSHA256"));
-      return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has HmacSHA256", e);
-    }
+    return Digest.hmac(key, text.getBytes(StandardCharsets.UTF_8));
   }
 
   /**
@@ -315,11 +300,8 @@ final class SigV4 {
           || !scope[3].equals("aws4_request")) {
         throw new S3Exception(
             malformed,
-            "the credential is ACCESS_KEY/"
-                + day
-                + "/REGION/s3/aws4_request, not '"
-                + credential
-                + "'");
+            "the credential is ACCESS_KEY/%s/REGION/s3/aws4_request, not '%s'"
+                .formatted(day, credential));
       }
       List<String> names = Arrays.asList(signedHeaders.split(";"));
       if (!names.contains("host") || signature.length() != 64) {

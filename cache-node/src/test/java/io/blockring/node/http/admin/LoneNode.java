@@ -79,7 +79,9 @@ final class LoneNode implements AutoCloseable {
             control::exchange,
             List::of,
             Duration.ofSeconds(1),
-            () -> true);
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
     FakeMember self = new FakeMember();
     control.answerSelf(self.names(cluster), self.blocks());
     cluster.start(() -> 1024, "a", new MemberAddress("127.0.0.1", 7071, 7072, 7070, 7073));

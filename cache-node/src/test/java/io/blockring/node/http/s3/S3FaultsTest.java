@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
 import io.blockring.node.http.s3.FakeNamespace.Fault;
-import io.blockring.node.http.s3.S3Counters.Event;
 import io.blockring.node.http.s3.S3Reply.ReaderGoneException;
 import io.blockring.node.security.ApiKeys;
 import java.io.IOException;
@@ -46,7 +45,8 @@ class S3FaultsTest {
   private void restart(S3Settings.Limits limits) throws IOException {
     stop();
     endpoint =
-        new S3Endpoint(new S3Settings(ApiKeys::none, false, "", "us-east-1", limits), namespace);
+        new S3Endpoint(
+            new S3Settings(ApiKeys::none, false, "", "us-east-1", limits), null, namespace);
     port = endpoint.listen("127.0.0.1", 0);
   }
 
@@ -123,7 +123,7 @@ class S3FaultsTest {
             .hasMessageContaining("reset");
       }
     }
-    assertThat(endpoint.counters().count(Event.RESET)).isEqualTo(2);
+    assertThat(endpoint.counters().resets.sum()).isEqualTo(2);
     try (RawHttp http = new RawHttp(port)) {
       assertThat(http.get("/models/k").body()).isEqualTo(cells.bytes(0, 1_000_000));
     }
@@ -185,8 +185,8 @@ class S3FaultsTest {
     until("the read is interrupted", () -> namespace.lastReadEnd.get() != null);
     assertThat(namespace.lastReadEnd.get()).isInstanceOf(InterruptedException.class);
     until("the request has ended", () -> endpoint.counters().active.sum() == 0);
-    until("it is counted", () -> endpoint.counters().count(Event.DISCONNECT) == 1);
-    assertThat(endpoint.counters().count(Event.RESET)).isZero();
+    until("it is counted", () -> endpoint.counters().disconnects.sum() == 1);
+    assertThat(endpoint.counters().resets.sum()).isZero();
   }
 
   @Test
@@ -202,7 +202,7 @@ class S3FaultsTest {
           .hasMessageContaining("PT0.3S");
       assertThat(namespace.taken).as("bytes taken").hasValueLessThan(8L * 1024 * 1024);
       assertThatThrownBy(() -> http.readFully((int) size)).isInstanceOf(SocketException.class);
-      until("it is counted", () -> endpoint.counters().count(Event.STALLED_READER) == 1);
+      until("it is counted", () -> endpoint.counters().stalledReaders.sum() == 1);
     }
   }
 
@@ -213,7 +213,7 @@ class S3FaultsTest {
     namespace.put("models", "k", size);
     try (RawHttp http = new RawHttp(narrowSocket())) {
       http.send("GET", "/models/k");
-      until("it is counted", () -> endpoint.counters().count(Event.STALLED_READER) == 1);
+      until("it is counted", () -> endpoint.counters().stalledReaders.sum() == 1);
       assertThatThrownBy(() -> http.readFully(size)).isInstanceOf(SocketException.class);
     }
     until("the request has ended", () -> endpoint.counters().active.sum() == 0);
@@ -261,7 +261,7 @@ class S3FaultsTest {
           .contains("SlowDown")
           .contains("1 requests are at work")
           .contains("100 ms");
-      assertThat(endpoint.counters().count(Event.SHED_REQUEST)).isEqualTo(1);
+      assertThat(endpoint.counters().shedRequests.sum()).isEqualTo(1);
       release.countDown();
       assertThat(first.receive(false).status()).isEqualTo(200);
       assertThat(second.get("/models/k").status()).isEqualTo(200);
@@ -279,7 +279,7 @@ class S3FaultsTest {
       try (RawHttp third = new RawHttp(port)) {
         assertThatThrownBy(() -> third.get("/models/k")).isInstanceOf(IOException.class);
       }
-      assertThat(endpoint.counters().count(Event.SHED_CONNECTION)).isEqualTo(1);
+      assertThat(endpoint.counters().shedConnections.sum()).isEqualTo(1);
       until("only two are open", () -> endpoint.counters().connections.get() == 2);
     }
     until("none are open", () -> endpoint.counters().connections.get() == 0);

@@ -48,6 +48,7 @@ class S3ToolsIT {
         new S3Endpoint(
             new S3Settings(
                 () -> ApiKeys.of(ALICE), false, "", "us-east-1", S3Settings.Limits.of(2)),
+            null,
             namespace);
     address = "http://127.0.0.1:" + endpoint.listen("127.0.0.1", 0);
   }
