@@ -137,6 +137,7 @@ final class CopyJob {
     }
   }
 
+  /** The smallest whole number of MiB, from 8, with which the object fits S3's limit on parts. */
   private static int partBytes(String key, long size) throws IOException {
     if (size > LARGEST_PART * MOST_PARTS) {
       throw new IOException(

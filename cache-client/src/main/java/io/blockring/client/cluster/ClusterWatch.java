@@ -37,6 +37,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private final List<ControlAddress> seeds;
   private final String zone;
   private final Thread watcher;
+  // A permit means that a reply has named another ring since the last request for the topology.
   private final Semaphore wake = new Semaphore(0);
   private volatile boolean isClosed;
   private volatile View view;
@@ -169,6 +170,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     wake.drainPermits();
   }
 
+  /** Living members first, then the seeds: those remain when every known member has moved. */
   private List<ControlAddress> known() {
     Set<ControlAddress> addresses = new LinkedHashSet<>();
     view.topology().getMembersList().stream()

@@ -241,11 +241,13 @@ public final class OriginBudget {
     return mayReaderWait || (!isAhead && aheadWaiting > 0);
   }
 
+  /** At least 1, so that a throttled bucket does not stop background work altogether. */
   private int mostOthers() {
     int all = requestsAtOnce.getAsInt();
     return all == 0 ? Integer.MAX_VALUE : (int) Math.max(1, unreserved(all));
   }
 
+  /** The part that background work may use. Divides first, so that no limit overflows. */
   private long unreserved(long all) {
     return all / PERCENT * (PERCENT - limits.readerReserve())
         + all % PERCENT * (PERCENT - limits.readerReserve()) / PERCENT;

@@ -90,6 +90,7 @@ final class Libc {
     }
   }
 
+  /** An array of {@code struct iovec}: the address and the length of each buffer. */
   private static MemorySegment vector(Arena arena, ByteBuffer[] buffers) {
     MemorySegment vector = arena.allocate((long) IOVEC_BYTES * buffers.length, 8);
     for (int i = 0; i < buffers.length; i++) {
@@ -168,6 +169,7 @@ final class Libc {
     }
   }
 
+  /** The handle takes the segment for errno before the function's own arguments. */
   private static MethodHandle call(String name, MemoryLayout result, MemoryLayout... arguments) {
     return LINKER.downcallHandle(
         LINKER.defaultLookup().findOrThrow(name),

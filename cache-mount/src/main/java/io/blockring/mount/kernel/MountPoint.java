@@ -124,6 +124,7 @@ public record MountPoint(Path target) {
         fields[2], unescape(fields[4]), fields[hyphen + 1], unescape(fields[hyphen + 2]));
   }
 
+  /** The kernel writes space, tab, newline and backslash in octal. */
   private static String unescape(String field) {
     return field
         .replace("\\040", " ")

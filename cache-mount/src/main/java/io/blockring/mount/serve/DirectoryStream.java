@@ -22,6 +22,7 @@ final class DirectoryStream {
   private String startAfter = "";
   private boolean isLastPage;
   private boolean isFromBucket = true;
+  // Every name so far; null once there are too many to remember, or the listing is handed over.
   private @Nullable Map<String, Children.Child> all;
 
   DirectoryStream(Directories source, Inode.Directory directory) {
@@ -30,6 +31,7 @@ final class DirectoryStream {
     rewind();
   }
 
+  /** Over names that are known already: the cluster is never asked. */
   DirectoryStream(List<Children.Child> names) {
     this.source = null;
     this.directory = null;

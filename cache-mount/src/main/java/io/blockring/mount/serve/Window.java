@@ -57,6 +57,7 @@ final class Window {
     return references.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
   }
 
+  /** Releases one reference; the last one gives the buffer back. */
   void letGo() {
     if (references.decrementAndGet() == 0) {
       loan.close();
@@ -126,6 +127,7 @@ final class Window {
     return served.addAndGet(count) >= length;
   }
 
+  /** Whether the fetch is over, with all bytes or with a failure. */
   synchronized boolean isEnded() {
     return isEnded;
   }

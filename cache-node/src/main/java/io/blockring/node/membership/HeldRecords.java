@@ -88,6 +88,7 @@ final class HeldRecords {
     write(slots);
   }
 
+  /** Writes only the parts that differ; a part without slots becomes a tombstone. */
   private void write(RoaringBitmap slots) {
     for (int part = 0; part < MOST_PARTS; part++) {
       long first = (long) part * PART_SLOTS;

@@ -121,6 +121,7 @@ final class Presence {
     }
   }
 
+  /** Compares by difference, because {@link System#nanoTime} may overflow. */
   private static long later(long one, long other) {
     return one - other >= 0 ? one : other;
   }

@@ -57,6 +57,7 @@ public final class OriginMeters {
     metrics.gauge(
         NodeMeter.MIRROR_LAG_BYTES, () -> mirrors.report(mount).getLag().getBytes(), mount);
     metrics.gauge(NodeMeter.MIRROR_LAG_SECONDS, () -> lagSeconds(mirrors.report(mount)), mount);
+    // Counters show this node's own work only, so that their sum over the cluster is right.
     Supplier<MirrorStatus> own =
         () ->
             Objects.requireNonNullElse(mirrors.ownReport(mount), MirrorStatus.getDefaultInstance());

@@ -297,6 +297,7 @@ public final class ClusterState implements AutoCloseable {
     return changed;
   }
 
+  /** Adopts a peer's later clearing; the caller holds writeLock. Returns what changed. */
   private Set<RecordKey> follow(
       Map<RecordKey, StateRecord.Stamp> theirs, StateRecord.Stamp cleared) {
     long now = nanoTime.getAsLong();
@@ -321,6 +322,7 @@ public final class ClusterState implements AutoCloseable {
     return changed;
   }
 
+  /** Keeps the states that win; the caller holds writeLock and notifies the listeners. */
   private Set<RecordKey> apply(Collection<StateRecord> states) {
     TreeMap<RecordKey, StateRecord> records = new TreeMap<>(contents.records);
     Set<RecordKey> changed = new TreeSet<>();

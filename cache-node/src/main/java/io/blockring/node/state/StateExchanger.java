@@ -202,6 +202,7 @@ public final class StateExchanger implements AutoCloseable {
     }
   }
 
+  /** Repeats until both states are equal, because one message carries a limited size of records. */
   private void talk(ControlAddress peer) throws IOException {
     for (int round = 0; round < MAX_ROUNDS; round++) {
       StateExchange theirs = ask(peer, answers.question());

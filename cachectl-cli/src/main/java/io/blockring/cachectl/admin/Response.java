@@ -80,6 +80,7 @@ public final class Response implements AutoCloseable {
       head.append("content-length: ").append(body.length).append("\r\n");
     }
     head.append("\r\n");
+    // One write, so that the body does not wait for the head to be acknowledged.
     ByteArrayOutputStream message = new ByteArrayOutputStream();
     message.writeBytes(head.toString().getBytes(StandardCharsets.US_ASCII));
     message.writeBytes(body);

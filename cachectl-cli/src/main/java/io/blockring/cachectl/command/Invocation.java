@@ -163,6 +163,7 @@ public final class Invocation {
     return new AdminClient(parsed, answer, login());
   }
 
+  /** An option wins over the environment, and the environment over the context. */
   private Login login() throws CommandFailure {
     String ca = caFile.isEmpty() ? environment.variable("CACHECTL_CA_FILE") : caFile;
     if (!tokenFile.isEmpty()) {

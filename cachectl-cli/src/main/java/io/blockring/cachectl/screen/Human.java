@@ -68,6 +68,7 @@ public final class Human {
       return "-";
     }
     String digits = String.format(Locale.ROOT, "%.2f", percent);
+    // The text always has a point, so the zeros of 100 stay.
     return digits.replaceFirst("\\.?0+$", "") + " %";
   }
 

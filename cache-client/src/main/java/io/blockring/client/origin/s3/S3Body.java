@@ -96,6 +96,7 @@ final class S3Body implements Origin.Body {
             : null;
   }
 
+  /** Drops the connection when one read has been waiting since the previous check. */
   private void dropIfStalled() {
     long now = steps.get();
     if (now % 2 == 1 && now == stepsAtLastCheck) {

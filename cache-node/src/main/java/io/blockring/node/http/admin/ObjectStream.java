@@ -121,6 +121,7 @@ final class ObjectStream implements ByteSink {
     deepest = deepest.deeper(tier);
   }
 
+  /** Waits for the previous write first: that is how a slow reader slows the read. */
   private void writeChunk() throws IOException {
     awaitLastWrite();
     ByteBuffer filled = chunk.flip();

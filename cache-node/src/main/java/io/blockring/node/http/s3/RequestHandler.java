@@ -147,6 +147,7 @@ final class RequestHandler {
 
   private void answer(HttpServerRequest request, S3Reply reply)
       throws S3Exception, IOException, InterruptedException {
+    // Every request counts as queued until it has a permit, even if it does not have to wait.
     counters.queued.increment();
     try {
       if (!permits.tryAcquire(limits.queueTimeout().toNanos(), TimeUnit.NANOSECONDS)) {

@@ -141,6 +141,7 @@ record SigV4(InstantSource clock) {
         HexFormat.of().formatHex(sha256(canonicalRequest)));
   }
 
+  /** The signing key is the secret, hashed with each part of the scope in order. */
   private static String signature(Claim claim, String secret, String canonicalRequest) {
     byte[] key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
     for (String part : claim.scope().split("/")) {
