@@ -6,10 +6,10 @@ import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
 import io.blockring.demo.LocalNode;
+import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
 import io.blockring.demo.SampleFiles;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DashboardsIT {
   private static final double SCALE = 0.05;
   private static final Duration WITHIN = Duration.ofSeconds(60);
+  private static final Duration PAUSE = Duration.ofMillis(20);
   private static final String DEAD = "dead";
   private static final int LONGEST_READ_BYTES = 256 << 10;
 
@@ -70,12 +71,11 @@ class DashboardsIT {
     Assumptions.assumeTrue(program != null, "prometheus is not on the PATH (Debian: prometheus)");
     Seed seed = Seed.of("DashboardsIT");
     SampleFiles samples = new SampleFiles(seed.value(), SCALE);
-    MountPlan nobody = MountPlan.bucket("s3://nothing", URI.create("http://127.0.0.1:1"));
     try (Stage stage =
             Stage.open(
                 directory,
                 samples.all(),
-                plan -> plan.withMount(DEAD, nobody).withMount("mirrored", mirror(plan)),
+                plan -> plan.withMount(DEAD, below(DEAD, plan)).withMount("mirrored", mirror(plan)),
                 1,
                 2,
                 3);
@@ -88,7 +88,7 @@ class DashboardsIT {
 
       List<S3Reads> readers = stage.s3Readers(Stage.MOUNT);
       List<SampleFile> files = List.copyOf(samples.all());
-      try (Load load = Load.start(List.of(new InTurn(readers)), 1, files, seed)) {
+      try (Load load = Load.start(List.of(new InTurn(readers)), 1, files, seed, PAUSE)) {
         cachectl(stage, 0, "warmup", "--wait", "/models/sd");
         cachectl(stage, 0, "node", "weight", "node-1", "2");
         load.awaitMore(20, WITHIN);
@@ -105,10 +105,15 @@ class DashboardsIT {
     }
   }
 
+  private static MountPlan below(String prefix, ClusterPlan plan) {
+    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
+    return new MountPlan(models.origin() + "/" + prefix, models.settings());
+  }
+
   /** A mirror within the one bucket there is, so that its metrics are shown. */
   private static MountPlan mirror(ClusterPlan plan) {
     MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return new MountPlan(models.origin() + "/copies", models.settings())
+    return below("copies", plan)
         .with("source.url", models.origin() + "/sd")
         .with("source.endpoint", Objects.requireNonNull(models.settings().get("origin.endpoint")))
         .with("source.pathStyle", "true")
@@ -283,6 +288,7 @@ class DashboardsIT {
         List.of(
             "BlockringWarmupNotDone",
             "BlockringOriginUnavailable",
+            "BlockringBucketOutage",
             "BlockringReadsFailing",
             "BlockringNodeDown",
             "BlockringMemberAway");
@@ -295,9 +301,17 @@ class DashboardsIT {
     assertThat(early).as("alerts that fire without a cause").isEmpty();
 
     cachectl(stage, null, "warmup", "--wait", "--keep", "/models/not-there");
+    stage
+        .bucket()
+        .proxy()
+        .breakWith(
+            request ->
+                request.target().contains("/" + DEAD + "/")
+                    ? new OriginFault.Refuse(500)
+                    : OriginFault.NONE);
     try (S3Reads dead = new S3Reads("of nothing", DEAD, stage.node(1).s3Endpoint())) {
       dead.read(file, 0, 1);
-      assertThat(dead.findings().errors()).as("reads of a bucket that is not there").hasSize(1);
+      assertThat(dead.findings().errors()).as("reads of a bucket that fails").hasSize(1);
     }
     stage.node(3).kill();
     Map<String, String> expected = new LinkedHashMap<>();

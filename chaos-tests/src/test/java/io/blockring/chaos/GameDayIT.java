@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that run requires that status is right within 15 s and never names anything else: on a busy
  * machine a node may really be slow.
  */
+@Order(1) // It mostly waits, so it should not be the last one running.
 class GameDayIT {
   private static final Duration OUTAGE =
       Duration.ofMinutes(Integer.getInteger("blockring.chaos.minutes", 0));

@@ -36,8 +36,11 @@ final class PromQl {
     return names;
   }
 
-  /** What an alert looks at, whether or not it is beyond the alert's limits. */
+  /**
+   * What an alert looks at, whether or not it is beyond the alert's limits. Both sides of an {@code
+   * unless} must have series.
+   */
   static String withoutComparisons(String expression) {
-    return COMPARISON.matcher(expression).replaceAll(" ");
+    return COMPARISON.matcher(expression).replaceAll(" ").replace(" unless ", " and ");
   }
 }

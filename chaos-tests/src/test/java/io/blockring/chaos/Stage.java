@@ -202,7 +202,7 @@ final class Stage implements AutoCloseable {
     long[] changedNanos = {System.nanoTime()};
     Await.until(
         "the bucket's counters stand still",
-        Duration.ofSeconds(10),
+        ANSWER,
         () -> {
           OriginTraffic now = bucket.proxy().traffic();
           if (!now.equals(last[0])) {

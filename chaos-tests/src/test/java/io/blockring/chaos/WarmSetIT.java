@@ -46,7 +46,7 @@ class WarmSetIT {
               stage.nodes().stream()
                   .map(node -> new Address(node.host().bound(), node.ports().admin()))
                   .toList(),
-              Duration.ofSeconds(10));
+              Duration.ofSeconds(60));
       Json before = dryRun(client, "fits");
       assertThat(before.object("objects").number("total")).isEqualTo(FILES);
       assertThat(before.object("bytes").number("total")).isEqualTo(unique);

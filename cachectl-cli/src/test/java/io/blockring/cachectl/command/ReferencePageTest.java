@@ -92,21 +92,21 @@ class ReferencePageTest {
 
   @Test
   void every_command_has_examples_that_begin_with_cachectl_and_parse() {
-    checkExamples(everything());
+    checkExamples(everything(), everything());
   }
 
-  private static void checkExamples(CommandLine command) {
+  private static void checkExamples(CommandLine command, CommandLine parser) {
     String[] footer = command.getCommandSpec().usageMessage().footer();
     assertThat(footer).as(command.getCommandName()).isNotEmpty();
     boolean hasExample = false;
     for (String line : footer) {
       if (line.startsWith("  cachectl ")) {
         String alone = line.strip().split(" [|#>]", 2)[0].strip();
-        everything().parseArgs(alone.substring("cachectl ".length()).split(" +"));
+        parser.parseArgs(alone.substring("cachectl ".length()).split(" +"));
         hasExample = true;
       }
     }
     assertThat(hasExample).as(command.getCommandName()).isTrue();
-    command.getSubcommands().values().forEach(ReferencePageTest::checkExamples);
+    command.getSubcommands().values().forEach(below -> checkExamples(below, parser));
   }
 }

@@ -1,10 +1,14 @@
-package io.blockring.demo;
+package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
-import java.nio.ByteBuffer;
+import io.blockring.demo.LocalCluster;
+import io.blockring.demo.LocalNode;
+import io.blockring.demo.SampleFile;
+import io.blockring.demo.SampleFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -22,7 +26,7 @@ class LocalClusterIT {
         ClusterPlan.ofWeights(1)
             .withMount("data", new MountPlan("file://" + data, Map.of()))
             .withStoreBudget("256MiB")
-            .shortLived();
+            .withJvmFlags(NodeArchive.flags());
     try (LocalCluster cluster = LocalCluster.start(directory, plan)) {
       LocalNode node = cluster.node(1);
       node.awaitReady(READY);
@@ -43,13 +47,16 @@ class LocalClusterIT {
       node.resume();
       node.awaitReady(READY);
 
-      assertThat(node.terminate(Duration.ofSeconds(10))).isIn(0, 143);
+      assertThat(node.terminate(READY)).isIn(0, 143);
     }
   }
 
   @Test
   void a_node_that_cannot_start_says_why_in_the_message(@TempDir Path directory) throws Exception {
-    ClusterPlan plan = ClusterPlan.ofWeights(1).withSetting("memory.sise", "1MiB");
+    ClusterPlan plan =
+        ClusterPlan.ofWeights(1)
+            .withJvmFlags(NodeArchive.flags())
+            .withSetting("memory.sise", "1MiB");
     try (LocalCluster cluster = LocalCluster.start(directory, plan)) {
       assertThatThrownBy(() -> cluster.awaitReady(READY))
           .hasMessageContaining("node-1 ended with status")
@@ -60,8 +67,9 @@ class LocalClusterIT {
   private static void readsRight(LocalNode node) throws Exception {
     SampleFiles samples = new SampleFiles(4, 0.001);
     SampleFile file = samples.under("datasets/").getFirst();
-    S3Reader reader = new S3Reader(node.s3Endpoint());
-    ByteBuffer bytes = reader.read("data", file.path(), 0, (int) file.size()).bytes();
-    assertThat(samples.verify(file.path(), 0, bytes)).isNull();
+    try (S3Reads reader = new S3Reads(node.name(), "data", node.s3Endpoint())) {
+      assertThat(reader.read(file, 0, (int) file.size())).isNull();
+      assertThat(reader.findings().wrong()).isEmpty();
+    }
   }
 }
