@@ -5,9 +5,12 @@ import io.blockring.benchmarks.Goal;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.object.CacheClient;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
 import io.blockring.demo.Programs;
 import io.blockring.demo.SampleFile;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,32 +38,57 @@ public final class CrowdBenchmark {
       for (int node = 1; node <= 5; node++) {
         Programs.run("sh", "-ec", LIMIT, "" + node, "" + fleet.node(node).ports().blocks());
       }
-      List<Callable<Integer>> readers = new ArrayList<>();
-      while (readers.size() < 16) {
-        CacheClient client = fleet.connect();
-        readers.add(() -> wrongReads(client));
+      for (boolean isStream : List.of(true, false)) {
+        List<Callable<Void>> readers = new ArrayList<>();
+        while (readers.size() < 16) {
+          CacheClient client = fleet.connect();
+          readers.add(() -> read(client, isStream));
+        }
+        long start = System.nanoTime();
+        for (Future<?> reader : threads.invokeAll(readers)) {
+          reader.get();
+        }
+        String name = isStream ? "one stream" : "reads of 32 MiB";
+        Goal.atMost("crowd, " + name + ": seconds", (System.nanoTime() - start) / 1e9, 26);
       }
-      long start = System.nanoTime();
-      int wrong = 0;
-      for (Future<Integer> reader : threads.invokeAll(readers)) {
-        wrong += reader.get();
-      }
-      Goal.atMost("crowd: seconds", (System.nanoTime() - start) / 1e9, 26);
-      Goal.atMost("crowd: reads with wrong bytes", wrong, 0);
     }
   }
 
-  private static int wrongReads(CacheClient client) throws ReadException {
+  private static Void read(CacheClient client, boolean isStream) throws ReadException, IOException {
     try (client) {
       ReadScope scope = ReadScope.forReader(120_000);
       OpenObject object = client.open("/" + Fleet.MOUNT + "/" + FILE.path(), scope);
-      ByteBuffer bytes = ByteBuffer.allocateDirect(8 * Fleet.BLOCK);
-      int wrong = 0;
-      for (long at = 0; at < FILE.size(); at += bytes.limit()) {
-        client.read(object, at, bytes.clear(), scope);
-        wrong += FILE.firstDifference(at, bytes.flip()) < 0 ? 0 : 1;
+      Check check = new Check(isStream ? 1 << 18 : 32 << 20);
+      if (isStream) {
+        client.read(object, 0, FILE.size(), check, scope);
       }
-      return wrong;
+      while (check.at < FILE.size()) {
+        check.commit(client.read(object, check.at, check.room.clear(), scope), TierName.PEER);
+      }
+      return null;
+    }
+  }
+
+  /** Ends the run at the first wrong byte. */
+  private static final class Check implements ByteSink {
+    private final ByteBuffer room;
+    private long at;
+
+    Check(int bytes) {
+      room = ByteBuffer.allocateDirect(bytes);
+    }
+
+    @Override
+    public ByteBuffer claim(int maxBytes) {
+      return room.slice(0, Math.min(maxBytes, room.capacity()));
+    }
+
+    @Override
+    public void commit(int bytes, TierName tier) {
+      if (FILE.firstDifference(at, room.slice(0, bytes)) >= 0) {
+        throw new AssertionError("wrong bytes after " + at);
+      }
+      at += bytes;
     }
   }
 }

@@ -74,7 +74,8 @@ public final class CacheClient implements Namespace, AutoCloseable {
         new ObjectReads(
             (range, sink, scope) -> memory.read(this::fetch, range, sink, scope),
             new ByteBudget(Math.max(settings.bytesInFlight(), 4L * largestBlock), largestBlock),
-            2,
+            // With few blocks ahead, a crowd of streaming readers leaves most owners' links idle.
+            settings.parallelBlocks(),
             settings.parallelBlocks());
     this.opens = new Opens(cluster, control, null, peers.health());
   }

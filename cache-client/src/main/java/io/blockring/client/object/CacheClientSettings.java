@@ -13,7 +13,7 @@ import java.util.List;
  * @param memoryBytes off-heap bytes of local memory; 0 keeps nothing
  * @param segmentBytes unit of local memory: a smaller read fetches this much
  * @param bytesInFlight of read-ahead and streaming, off-heap
- * @param parallelBlocks how many blocks of one bulk read are fetched at once
+ * @param parallelBlocks how many blocks a bulk read fetches at once, and a stream reads ahead
  * @param credentials what the cluster's block and control ports ask for
  * @param zone this process's, to read from the nodes there first where several keep a block; empty:
  *     all are as near
