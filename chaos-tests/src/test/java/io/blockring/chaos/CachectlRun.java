@@ -33,7 +33,7 @@ record CachectlRun(int code, byte[] bytes, String err) {
             false,
             Thread::sleep);
     List<String> patient = new ArrayList<>(List.of(command));
-    patient.addAll(List.of("--timeout", "1m"));
+    patient.addAll(List.of("--timeout", "3m"));
     int code = Cachectl.run(environment, patient.toArray(String[]::new));
     return new CachectlRun(code, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
   }

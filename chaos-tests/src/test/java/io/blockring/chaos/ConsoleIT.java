@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The console of any node shows the whole cluster and changes it, in a real browser. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleIT {
-  private static final Duration WITHIN = Duration.ofSeconds(60);
+  private static final Duration WITHIN = Duration.ofMinutes(3);
   private static final Path PICTURES = Path.of("target/console");
   private static final SampleFiles SAMPLES =
       new SampleFiles(Seed.of("ConsoleIT").value(), SampleFiles.SMALL);

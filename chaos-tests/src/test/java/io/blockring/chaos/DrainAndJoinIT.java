@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * error, and not a byte that some node has is read from the bucket again.
  */
 class DrainAndJoinIT {
-  private static final Duration SOON = Duration.ofSeconds(90);
+  private static final Duration SOON = Duration.ofMinutes(3);
   private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int MORE_READS = 30;

@@ -6,6 +6,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.demo.Await;
 import io.blockring.demo.OriginFault;
+import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MirrorIT {
-  private static final Duration WITHIN = Duration.ofSeconds(60);
+  private static final Duration WITHIN = Duration.ofMinutes(3);
   private static final Duration LONG = Duration.ofHours(1);
 
   /** Four blocks, the last one short. */
@@ -60,8 +61,20 @@ class MirrorIT {
   @Test
   @Order(1)
   void each_byte_crosses_the_link_once_for_readers_and_replicator_together() throws Exception {
-    stage.far().putAll("", FILES, _ -> {});
-    MirrorStage.Got first = stage.get(1, LIVE.path());
+    // The replicator's listings wait, so that a reader is the first to fetch a file.
+    ReentrantLock listing = new ReentrantLock();
+    stage
+        .link()
+        .breakWith(
+            asked -> asked.operation() == Operation.LIST ? waitFor(listing) : OriginFault.NONE);
+    MirrorStage.Got first;
+    listing.lock();
+    try {
+      stage.far().putAll("", FILES, _ -> {});
+      first = stage.get(1, LIVE.path());
+    } finally {
+      listing.unlock();
+    }
     assertRight(LIVE, first);
     assertThat(first.cache()).isEqualTo("source-region");
     for (SampleFile file : FILES) {
@@ -170,7 +183,7 @@ class MirrorIT {
     System.out.printf(
         "MirrorIT: own bucket hangs: first read %d ms, the next five %d ms%n",
         firstMillis, nextMillis);
-    assertThat(firstMillis).as("first read, own patience 1 s").isBetween(900L, 10_000L);
+    assertThat(firstMillis).as("first read, own patience 3 s").isBetween(2_900L, 12_000L);
     assertThat(stage.status(1).text("originState")).isEqualTo("left_alone");
 
     stage.own().proxy().heal();
@@ -202,9 +215,9 @@ class MirrorIT {
     }
   }
 
-  private static OriginFault waitFor(ReentrantLock overwriting) {
-    overwriting.lock();
-    overwriting.unlock();
+  private static OriginFault waitFor(ReentrantLock lock) {
+    lock.lock();
+    lock.unlock();
     return OriginFault.NONE;
   }
 

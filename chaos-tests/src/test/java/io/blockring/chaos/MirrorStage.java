@@ -90,7 +90,7 @@ final class MirrorStage implements AutoCloseable {
         .with("source.credentials.anonymous", "true")
         .with("mirror.interval", "1s")
         .with("mirror.sourcePatience", "1s")
-        .with("mirror.ownPatience", "1s");
+        .with("mirror.ownPatience", "3s");
   }
 
   private <T extends AutoCloseable> T opened(T part) {

@@ -180,6 +180,9 @@ class MountIT {
     Path path = mounted.path(LIVE.path());
     try (FileChannel old = FileChannel.open(path)) {
       MappedByteBuffer map = old.map(FileChannel.MapMode.READ_ONLY, 0, LIVE.size());
+      // Read before each use of a map. A page fault holds up a garbage collection, which stops the
+      // bucket in this JVM: a fault that needs the bucket would never end.
+      old.read(ByteBuffer.allocate(4096), 0);
       // The map has seen one page of the first version.
       assertThat(LIVE.firstDifference(0, map.slice(0, 4096))).isEqualTo(-1);
       SampleFile next = LIVE.withVersion(2);
@@ -187,8 +190,8 @@ class MountIT {
 
       try (FileChannel fresh = FileChannel.open(path)) {
         MappedByteBuffer newMap = fresh.map(FileChannel.MapMode.READ_ONLY, 0, LIVE.size());
-        assertThat(next.firstDifference(0, newMap)).as("the new map").isEqualTo(-1);
         assertThat(next.firstDifference(0, read(fresh))).as("the new handle").isEqualTo(-1);
+        assertThat(next.firstDifference(0, newMap)).as("the new map").isEqualTo(-1);
       }
       assertThat(LIVE.firstDifference(0, map.slice(0, 4096))).as("the old map").isEqualTo(-1);
       assertOldBytesOrAnError(old);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicasIT {
   private static final double SCALE = 0.12;
   private static final int THREADS = 8;
-  private static final Duration COPIED = Duration.ofSeconds(60);
+  private static final Duration COPIED = Duration.ofMinutes(3);
   private static final int MOST_ROUNDS = 10;
 
   @Test

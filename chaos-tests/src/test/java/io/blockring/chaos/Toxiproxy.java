@@ -1,10 +1,9 @@
 package io.blockring.chaos;
 
 import io.blockring.demo.Await;
+import io.blockring.demo.FreePorts;
 import io.blockring.demo.ProcessGuard;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -83,7 +82,7 @@ final class Toxiproxy implements AutoCloseable {
 
   /** Returns when it answers. */
   static Toxiproxy start(Path program, Path log) throws IOException, InterruptedException {
-    int port = freePort();
+    int port = FreePorts.next();
     ProcessGuard guard = ProcessGuard.start();
     Process process =
         new ProcessBuilder(program.toString(), "-host", "127.0.0.1", "-port", "" + port)
@@ -161,12 +160,6 @@ final class Toxiproxy implements AutoCloseable {
     if (reply.statusCode() / 100 != 2) {
       throw new IOException(
           "Toxiproxy answers " + reply.statusCode() + " to " + path + ": " + reply.body());
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
     }
   }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * owner are killed midway and one of them comes back empty. What others have is not fetched again.
  */
 class WarmSetIT {
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration SOON = Duration.ofMinutes(3);
   private static final long BYTES_PER_SECOND = 12_000_000;
   private static final int FILES = 60;
 

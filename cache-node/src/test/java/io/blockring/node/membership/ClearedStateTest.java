@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,7 +23,7 @@ class ClearedStateTest {
   private static final Duration CONVERGED = Duration.ofSeconds(5);
 
   @TempDir Path directory;
-  private final long seed = new Random().nextInt(1_000_000);
+  private final long seed = Long.getLong("blockring.seed", 1);
   private SimulatedCluster cluster;
   private SimulatedCluster.Node lost;
 

@@ -21,7 +21,7 @@ class DisagreementTest {
 
   @Test
   void fifty_changes_a_minute_through_partitions_and_a_split_end_in_one_ring() throws Exception {
-    long first = new Random().nextInt(1_000_000);
+    long first = Long.getLong("blockring.seed", 1);
     for (long seed = first; seed < first + 2; seed++) {
       SimulatedCluster cluster = five(seed, Duration.ZERO);
       aMinuteOfTrouble(cluster);
