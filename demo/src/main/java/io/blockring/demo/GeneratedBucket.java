@@ -110,7 +110,8 @@ public final class GeneratedBucket implements CountedBucket {
     traffic.request(request.operation());
     String path = URLDecoder.decode(request.target().split("\\?", 2)[0], StandardCharsets.UTF_8);
     switch (request.operation()) {
-      case GET, HEAD -> object(request, head, files.get(path.substring(name.length() + 2)), out);
+      case GET, HEAD, PROBE ->
+          object(request, head, files.get(path.substring(name.length() + 2)), out);
       case LIST -> {
         byte[] page = page(query(request.target())).getBytes(StandardCharsets.UTF_8);
         head(out, "200 OK", page.length, "Content-Type: application/xml\r\n");
