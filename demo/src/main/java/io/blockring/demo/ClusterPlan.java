@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param settings of every node by full key ({@code memory.size}), over the harness's own
  * @param storeBudget of every node, like {@code 2GiB}
  * @param jvmFlags of every node
- * @param isProxied whether somebody forwards between the nodes; see {@link NodeHost#proxied}
+ * @param isProxied whether somebody forwards between the nodes; see {@link NodeHost}
  */
 public record ClusterPlan(
     List<Integer> weights,

@@ -39,12 +39,8 @@ public final class ClusterStatus {
         });
   }
 
-  /** Which ring a node uses: the same text as another's when the rings are the same. */
-  public static String ring(LocalNode node) throws CommandFailure {
-    return status(node).text("ringFingerprint");
-  }
-
-  private static Json status(LocalNode node) throws CommandFailure {
+  /** What a node reports of itself and of its ring. */
+  public static Json status(LocalNode node) throws CommandFailure {
     return ask(node, Request.get("status"));
   }
 

@@ -63,8 +63,7 @@ public final class Demo implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     options.check(new CommandLine(this));
     WorkDirectory work = WorkDirectory.create(options.work, options.diskBytes());
-    DemoCleanup cleanup = new DemoCleanup(work);
-    try (cleanup) {
+    try (DemoCleanup cleanup = new DemoCleanup(work)) {
       return run(work, cleanup);
     }
   }

@@ -1,6 +1,5 @@
 package io.blockring.demo;
 
-import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -10,12 +9,11 @@ import java.util.Deque;
  */
 final class DemoCleanup implements AutoCloseable {
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
-  private final Thread atExit = new Thread(this::close, "demo-cleanup");
   private boolean isClosed;
 
   DemoCleanup(WorkDirectory work) {
     resources.push(work);
-    Runtime.getRuntime().addShutdownHook(atExit);
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "demo-cleanup"));
   }
 
   /** Takes charge of a resource, at once if the process is already ending. */
@@ -35,10 +33,8 @@ final class DemoCleanup implements AutoCloseable {
       AutoCloseable resource = resources.pop();
       try {
         resource.close();
-      } catch (IOException | RuntimeException e) {
-        System.err.println("cachectl demo: could not clean up: " + e.getMessage());
       } catch (Exception e) {
-        throw new IllegalStateException("no resource of the demo throws this", e);
+        System.err.println("cachectl demo: could not clean up: " + e.getMessage());
       }
     }
   }

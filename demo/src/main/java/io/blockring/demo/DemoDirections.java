@@ -4,16 +4,7 @@ import java.io.PrintStream;
 import java.net.URI;
 
 /** What to try while the demo stays up. */
-final class DemoDirections {
-  private final PrintStream out;
-  private final LocalCluster cluster;
-  private final DemoOrigin origin;
-
-  DemoDirections(PrintStream out, LocalCluster cluster, DemoOrigin origin) {
-    this.out = out;
-    this.cluster = cluster;
-    this.origin = origin;
-  }
+record DemoDirections(PrintStream out, LocalCluster cluster, DemoOrigin origin) {
 
   void print() {
     out.println();

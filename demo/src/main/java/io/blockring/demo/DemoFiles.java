@@ -42,7 +42,7 @@ record DemoFiles(List<Entry> entries, Proof proof) {
   static DemoFiles of(SampleFiles samples) {
     return new DemoFiles(
         samples.all().stream().map(file -> new Entry(file.path(), file.size())).toList(),
-        (entry, offset, bytes) -> samples.verify(entry.key(), offset, bytes));
+        (entry, offset, bytes) -> samples.verify(samples.file(entry.key()), offset, bytes));
   }
 
   /**

@@ -15,7 +15,6 @@ import picocli.CommandLine.ParameterException;
         "Starts a bucket with sample files and three cache nodes with weights 1:2:3, reads every"
             + " file through every tier of the read path, checks every byte and stays up until"
             + " Ctrl-C.",
-    mixinStandardHelpOptions = false,
     footerHeading = "%nExamples:%n",
     footer = {
       "  cachectl demo --once --size small",
@@ -119,10 +118,5 @@ final class DemoOptions {
 
   private long dataMib() {
     return bucket != null || directory != null ? limitMib : (long) (400 * size.scale) + 1;
-  }
-
-  /** Of the user's own data. */
-  DemoLimits limits() {
-    return new DemoLimits(limitMib << 20);
   }
 }

@@ -55,8 +55,8 @@ record DemoOrigin(
       settings = settings.withEndpoint(options.endpoint.toString(), "", true);
     }
     Origin direct = Origins.open(settings);
-    return new DemoOrigin(
-        DemoFiles.of(direct, options.limits(), location), mount, "", null, direct);
+    DemoFiles files = DemoFiles.of(direct, new DemoLimits(options.limitMib << 20), location);
+    return new DemoOrigin(files, mount, "", null, direct);
   }
 
   /** Of the nodes: credentials. */

@@ -9,18 +9,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** What the demo measured, and whether all of it was right. */
-final class DemoReport {
-  private final PrintStream out;
-  private final DemoOrigin origin;
-  private final TierTable table;
-  private final TierReads reads;
-
-  DemoReport(PrintStream out, DemoOrigin origin, TierTable table, TierReads reads) {
-    this.out = out;
-    this.origin = origin;
-    this.table = table;
-    this.reads = reads;
-  }
+record DemoReport(PrintStream out, DemoOrigin origin, TierTable table, TierReads reads) {
 
   /** Returns whether all was right. */
   boolean print() {

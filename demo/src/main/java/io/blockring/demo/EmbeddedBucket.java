@@ -37,15 +37,12 @@ public final class EmbeddedBucket implements CountedBucket {
   private final BucketCredentials credentials;
 
   private EmbeddedBucket(
-      String name,
-      BlobStore objects,
-      S3Proxy server,
-      CountingProxy proxy,
-      BucketCredentials credentials) {
+      String name, BlobStore objects, S3Proxy server, BucketCredentials credentials)
+      throws IOException {
     this.name = name;
     this.objects = objects;
     this.server = server;
-    this.proxy = proxy;
+    this.proxy = CountingProxy.start(new InetSocketAddress("127.0.0.1", server.getPort()));
     this.credentials = credentials;
   }
 
@@ -72,8 +69,7 @@ public final class EmbeddedBucket implements CountedBucket {
     } catch (Exception e) {
       throw new IOException("the bucket '" + name + "' did not start in " + directory, e);
     }
-    CountingProxy proxy = CountingProxy.start(new InetSocketAddress("127.0.0.1", server.getPort()));
-    return new EmbeddedBucket(name, objects, server, proxy, credentials);
+    return new EmbeddedBucket(name, objects, server, credentials);
   }
 
   @Override

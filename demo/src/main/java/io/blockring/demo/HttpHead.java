@@ -33,8 +33,7 @@ record HttpHead(String start, List<String> headers) {
   }
 
   boolean isChunked() {
-    String encoding = header("transfer-encoding");
-    return encoding != null && encoding.equalsIgnoreCase("chunked");
+    return "chunked".equalsIgnoreCase(header("transfer-encoding"));
   }
 
   boolean isClose() {

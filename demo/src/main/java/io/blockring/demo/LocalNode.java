@@ -258,12 +258,8 @@ public final class LocalNode implements AutoCloseable {
   private int awaitExit(Process exiting, Duration within) throws InterruptedException {
     if (!exiting.waitFor(within)) {
       throw new IllegalStateException(
-          name()
-              + ": process "
-              + exiting.pid()
-              + " is still there after "
-              + within.toMillis()
-              + " ms");
+          "%s: process %d is still there after %d ms"
+              .formatted(name(), exiting.pid(), within.toMillis()));
     }
     return exiting.exitValue();
   }

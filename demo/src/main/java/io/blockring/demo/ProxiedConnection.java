@@ -18,7 +18,6 @@ final class ProxiedConnection implements AutoCloseable {
   private static final long IDLE_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final CountingProxy proxy;
-  private final Socket reader;
   private final HttpInput fromReader;
   private final OutputStream toReader;
   private @Nullable Upstream upstream;
@@ -27,7 +26,6 @@ final class ProxiedConnection implements AutoCloseable {
 
   ProxiedConnection(CountingProxy proxy, Socket reader) throws IOException {
     this.proxy = proxy;
-    this.reader = reader;
     this.fromReader = new HttpInput(reader.getInputStream());
     this.toReader = new BufferedOutputStream(reader.getOutputStream(), 64 * 1024);
   }
@@ -68,8 +66,7 @@ final class ProxiedConnection implements AutoCloseable {
   }
 
   private void forward(HttpHead head, Upstream bucket) throws IOException {
-    String expect = head.header("expect");
-    if (expect != null) {
+    if (head.header("expect") != null) {
       send(toReader, "HTTP/1.1 100 Continue\r\n\r\n");
       toReader.flush();
     }

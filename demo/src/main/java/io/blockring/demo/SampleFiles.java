@@ -73,11 +73,6 @@ public final class SampleFiles {
    *
    * @return null when every byte is right; else which is wrong, and whose bytes they are
    */
-  public @Nullable String verify(String path, long offset, ByteBuffer bytes) {
-    return verify(file(path), offset, bytes);
-  }
-
-  /** Like {@link #verify(String, long, ByteBuffer)}, for any version. */
   public @Nullable String verify(SampleFile file, long offset, ByteBuffer bytes) {
     if (offset < 0 || offset > file.size() - bytes.remaining()) {
       return file + " has no bytes " + offset + "+" + bytes.remaining();

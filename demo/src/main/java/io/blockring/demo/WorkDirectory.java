@@ -16,12 +16,8 @@ record WorkDirectory(Path path) implements AutoCloseable {
     long free = Files.getFileStore(parent).getUsableSpace();
     if (free < bytes) {
       throw new IOException(
-          parent.toAbsolutePath()
-              + " has "
-              + (free >> 20)
-              + " MiB free, the demo needs "
-              + (bytes >> 20)
-              + " MiB; name another place with --work");
+          "%s has %d MiB free, the demo needs %d MiB; name another place with --work"
+              .formatted(parent.toAbsolutePath(), free >> 20, bytes >> 20));
     }
     Path path = parent.resolve("demo-" + ProcessHandle.current().pid()).toAbsolutePath();
     return new WorkDirectory(Files.createDirectory(path));

@@ -35,7 +35,7 @@ class EmbeddedBucketIT {
       for (SampleFile file : samples.all()) {
         ResponseBytes<GetObjectResponse> bytes =
             client.getObjectAsBytes(r -> r.bucket("acme-models").key("prod/" + file.path()));
-        assertThat(samples.verify(file.path(), 0, bytes.asByteBuffer())).isNull();
+        assertThat(samples.verify(file, 0, bytes.asByteBuffer())).isNull();
       }
       OriginTraffic traffic = bucket.proxy().traffic();
       assertThat(traffic.requests(Operation.GET)).isEqualTo(samples.all().size());

@@ -1,7 +1,9 @@
 package io.blockring.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.node.resolve.BucketHealth;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -43,6 +45,13 @@ class GeneratedBucketTest {
       request.header(headers[i], headers[i + 1]);
     }
     return http.send(request.build(), BodyHandlers.ofByteArray());
+  }
+
+  @Test
+  void the_probe_of_a_node_gets_404() {
+    S3Reader reader = new S3Reader(bucket.endpoint());
+    assertThatThrownBy(() -> reader.read("b", BucketHealth.PROBE_KEY, 0, 1))
+        .hasMessageContaining("404 with 0 bytes");
   }
 
   @Test

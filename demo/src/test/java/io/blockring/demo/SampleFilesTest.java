@@ -26,7 +26,7 @@ class SampleFilesTest {
     SampleFiles other = new SampleFiles(8, 0.002);
     for (SampleFile file : samples.all()) {
       ByteBuffer bytes = all(file);
-      assertThat(again.verify(file.path(), 0, bytes)).isNull();
+      assertThat(again.verify(again.file(file.path()), 0, bytes)).isNull();
       assertThat(all(other.file(file.path()))).isNotEqualTo(bytes);
     }
   }
@@ -44,7 +44,7 @@ class SampleFilesTest {
       ByteBuffer part = ByteBuffer.allocate(length);
       file.read(offset, part);
       assertThat(part.flip()).isEqualTo(whole.slice(offset, length));
-      assertThat(samples.verify(file.path(), offset, part)).isNull();
+      assertThat(samples.verify(file, offset, part)).isNull();
     }
   }
 
@@ -54,7 +54,7 @@ class SampleFilesTest {
     for (SampleFile file : samples.all()) {
       byte[] bytes = Files.readAllBytes(directory.resolve(file.path()));
       assertThat(bytes).hasSize((int) file.size());
-      assertThat(samples.verify(file.path(), 0, ByteBuffer.wrap(bytes))).isNull();
+      assertThat(samples.verify(file, 0, ByteBuffer.wrap(bytes))).isNull();
     }
   }
 
@@ -80,10 +80,10 @@ class SampleFilesTest {
     ByteBuffer bytes = all(samples.file(UNET));
     for (int at : new int[] {0, 9, 5_000, bytes.limit() / 2, bytes.limit() - 1}) {
       bytes.put(at, (byte) (bytes.get(at) ^ 0x10));
-      assertThat(samples.verify(UNET, 0, bytes)).contains("byte " + at + " is");
+      assertThat(samples.verify(samples.file(UNET), 0, bytes)).contains("byte " + at + " is");
       bytes.put(at, (byte) (bytes.get(at) ^ 0x10));
     }
-    assertThat(samples.verify(UNET, 0, bytes)).isNull();
+    assertThat(samples.verify(samples.file(UNET), 0, bytes)).isNull();
   }
 
   @Test
@@ -91,16 +91,18 @@ class SampleFilesTest {
     ByteBuffer part = ByteBuffer.allocate(100);
     SampleFile stale = samples.file(UNET).withVersion(2);
     stale.read(200_003, part);
-    String wrong = samples.verify(UNET, 100_000, part.flip());
+    String wrong = samples.verify(samples.file(UNET), 100_000, part.flip());
     assertThat(wrong).contains("the bytes at 200003 of " + UNET + " version 2");
     ByteBuffer zeros = ByteBuffer.allocate(64);
-    assertThat(samples.verify(UNET, 100_000, zeros)).contains("bytes of no sample file");
+    assertThat(samples.verify(samples.file(UNET), 100_000, zeros))
+        .contains("bytes of no sample file");
   }
 
   @Test
   void an_answer_that_is_too_long_is_wrong() {
     long size = samples.file(UNET).size();
-    assertThat(samples.verify(UNET, size - 3, ByteBuffer.allocate(4))).contains("has no bytes");
+    assertThat(samples.verify(samples.file(UNET), size - 3, ByteBuffer.allocate(4)))
+        .contains("has no bytes");
   }
 
   @Test

@@ -87,7 +87,7 @@ final class Failures {
         }
       } finally {
         forgetting.interrupt();
-        disk.release();
+        disk.limit(0);
       }
     }
   }

@@ -40,12 +40,8 @@ record SlowDisk(Path image, Path mount) implements AutoCloseable {
     limit(perSecond);
   }
 
-  /** As quick as it is again. */
-  void release() throws IOException {
-    limit(0);
-  }
-
-  private void limit(int readsPerSecond) throws IOException {
+  /** A limit of 0 removes the limit. */
+  void limit(int readsPerSecond) throws IOException {
     String loop = Programs.run("losetup", "-n", "-O", "NAME", "-j", image.toString()).strip();
     String number = Files.readString(Path.of("/sys/block", loop.substring(5), "dev")).strip();
     Files.writeString(

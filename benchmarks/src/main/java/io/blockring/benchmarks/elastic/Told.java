@@ -64,7 +64,7 @@ final class Told {
   private static Set<String> rings(Fleet fleet) throws CommandFailure {
     Set<String> rings = new HashSet<>();
     for (LocalNode node : fleet.up()) {
-      rings.add(ClusterStatus.ring(node));
+      rings.add(ClusterStatus.status(node).text("ringFingerprint"));
     }
     return rings;
   }

@@ -47,10 +47,9 @@ final class SlowBucket {
     thinkNanos = time.toNanos();
   }
 
-  /** From here on the first byte, requests and bytes are counted anew. */
+  /** From here on requests and bytes are counted anew. */
   void reset() {
     before = bucket.proxy().traffic();
-    firstByteNanos.set(0);
   }
 
   /** The next body's first byte is the one to remember. */

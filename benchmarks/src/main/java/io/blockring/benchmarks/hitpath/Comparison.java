@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.ToDoubleFunction;
 
@@ -64,14 +65,6 @@ final class Comparison {
     }
   }
 
-  private List<Result> of(String side) {
-    List<Result> of = results.get(side);
-    if (of == null) {
-      throw new IllegalArgumentException(side + " is not among " + results.keySet());
-    }
-    return of;
-  }
-
   /** The median of a side's windows. */
   double median(String side, ToDoubleFunction<Result> figure) {
     return spread(side, figure).median();
@@ -88,6 +81,10 @@ final class Comparison {
 
   private Spread spread(String side, ToDoubleFunction<Result> figure) {
     return new Spread(of(side).stream().map(figure::applyAsDouble).toList());
+  }
+
+  private List<Result> of(String side) {
+    return Objects.requireNonNull(results.get(side), side);
   }
 
   private void print() {

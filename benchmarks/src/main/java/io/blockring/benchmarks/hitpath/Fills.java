@@ -29,7 +29,8 @@ final class Fills implements AutoCloseable {
   private @Nullable Void run() throws ReadException {
     ByteBuffer cell = ByteBuffer.allocateDirect(4096);
     while (!isOver && (blocks + 1) * BLOCK_BYTES < Servers.COLD_BYTES) {
-      node.readCold(blocks * BLOCK_BYTES, cell.clear(), ReadScope.forReader(30_000));
+      ReadScope scope = ReadScope.forReader(30_000);
+      node.client().read(node.cold(), blocks * BLOCK_BYTES, cell.clear(), scope);
       blocks++;
       LockSupport.parkNanos(start + blocks * nanosPerBlock - System.nanoTime());
     }

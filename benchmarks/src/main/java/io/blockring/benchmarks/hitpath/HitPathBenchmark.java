@@ -1,17 +1,16 @@
 package io.blockring.benchmarks.hitpath;
 
+import io.blockring.benchmarks.Fleet;
 import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Scenarios;
 import io.blockring.benchmarks.hitpath.Comparison.Effort;
 import io.blockring.benchmarks.hitpath.Window.Result;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
 /** What hits cost the server, beside nginx on the same file; see {@code benchmarks/hit-path.sh}. */
 public final class HitPathBenchmark {
-  private static final int BLOCK = 4 << 20;
   private static final int RANGE = 64 << 10;
   private static final int CELL = 4 << 10;
   private static final int READERS = 8;
@@ -37,7 +36,7 @@ public final class HitPathBenchmark {
     this.tuned = servers.nginx(Nginx.Tuning.TUNED);
     this.usual = servers.nginx(Nginx.Tuning.USUAL);
     this.node = servers.plainNode();
-    this.blocks = new Ranges(BLOCK, servers.file().size());
+    this.blocks = new Ranges(Fleet.BLOCK, servers.file().size());
     this.ranges = new Ranges(RANGE, servers.file().size());
     this.cells = new Ranges(CELL, servers.file().size());
   }
@@ -93,11 +92,7 @@ public final class HitPathBenchmark {
     try (RangeReader reader = side.readers().open(some)) {
       for (int i = 0; i < READERS; i++) {
         reader.read(i);
-        ByteBuffer bytes = reader.bytes();
-        int wrong = servers.file().firstDifference(some.offset(i), bytes);
-        if (wrong >= 0) {
-          throw new IOException(side.name() + ": byte " + (some.offset(i) + wrong) + " is wrong");
-        }
+        Fleet.check(servers.file(), some.offset(i), reader.bytes());
       }
     }
   }

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /** One nginx of its own, as a process tree, serving a folder with and without TLS. */
 record Nginx(Process process, int port, int tlsPort) implements AutoCloseable {
@@ -71,22 +71,21 @@ record Nginx(Process process, int port, int tlsPort) implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("log").toFile())
             .start();
-    Nginx nginx = new Nginx(process, port, tlsPort);
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroy));
-    Await.until("nginx listens", Duration.ofSeconds(10), () -> nginx.problem(folder));
-    return nginx;
-  }
-
-  private @Nullable String problem(Path folder) {
-    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      return socket.isConnected() ? null : "not connected";
-    } catch (IOException e) {
-      return e + ", see " + folder;
-    }
+    Await.until(
+        "nginx of " + folder + " listens",
+        Duration.ofSeconds(10),
+        () -> {
+          new Socket(InetAddress.getLoopbackAddress(), port).close();
+          return null;
+        });
+    return new Nginx(process, port, tlsPort);
   }
 
   List<Long> pids() {
-    return Processor.family(process.toHandle());
+    return Stream.concat(Stream.of(process.toHandle()), process.descendants())
+        .map(ProcessHandle::pid)
+        .toList();
   }
 
   @Override

@@ -11,11 +11,6 @@ import java.util.stream.Stream;
 final class Processor {
   private Processor() {}
 
-  /** A process and those it has started. */
-  static List<Long> family(ProcessHandle parent) {
-    return Stream.concat(Stream.of(parent), parent.descendants()).map(ProcessHandle::pid).toList();
-  }
-
   /** Of all of them, in steps of 10 ms. */
   static double seconds(List<Long> pids) {
     return pids.stream()

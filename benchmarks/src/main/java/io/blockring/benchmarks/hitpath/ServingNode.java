@@ -86,15 +86,13 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
   /** The block port's verified form, its checksums not compared. */
   RangeReader.Source verified() {
     return new HttpReader.Source(
-        Wire.plain(node().ports().blocks()), verifiedRequest(), CHECKSUM_BYTES);
-  }
-
-  private HttpReader.Request verifiedRequest() {
-    return (offset, bytes) ->
-        request(offset, bytes)
-            + "x-blockring-form: verified\r\nx-blockring-kind: peek\r\n"
-            + "x-blockring-trace: 0f4be8a2c1d94d7e\r\nx-blockring-class: read\r\n"
-            + "x-blockring-deadline: 30000\r\n\r\n";
+        Wire.plain(node().ports().blocks()),
+        (offset, bytes) ->
+            request(offset, bytes)
+                + "x-blockring-form: verified\r\nx-blockring-kind: peek\r\n"
+                + "x-blockring-trace: 0f4be8a2c1d94d7e\r\nx-blockring-class: read\r\n"
+                + "x-blockring-deadline: 30000\r\n\r\n",
+        CHECKSUM_BYTES);
   }
 
   /** The block port as curl reads it: the node proves the bytes. */
@@ -127,19 +125,6 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
     return ranges -> new JavaClientReader(this, ranges);
   }
 
-  void read(long offset, ByteBuffer target) throws IOException {
-    try {
-      client.read(object, offset, target, scope());
-    } catch (ReadException e) {
-      throw new IOException(e.kind() + ": " + e.getMessage(), e);
-    }
-  }
-
-  /** Of the object that is not resident before it is read. */
-  void readCold(long offset, ByteBuffer target, ReadScope scope) throws ReadException {
-    client.read(cold, offset, target, scope);
-  }
-
   @Override
   public void close() {
     client.close();
@@ -155,7 +140,11 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
 
     @Override
     public void read(int number) throws IOException {
-      node.read(ranges.offset(number), bytes.clear());
+      try {
+        node.client.read(node.object, ranges.offset(number), bytes.clear(), scope());
+      } catch (ReadException e) {
+        throw new IOException(e.kind() + ": " + e.getMessage(), e);
+      }
       bytes.flip();
     }
 

@@ -50,19 +50,12 @@ public final class ImportBenchmark {
   /** Arguments: a folder, objects, milliseconds that a page takes. */
   public static void main(String[] arguments) throws Exception {
     ImageNames names = new ImageNames(Integer.parseInt(arguments[1]));
-    Process server =
-        new ProcessBuilder(
-                Programs.java(
-                    List.of("-Xmx512m", "-XX:+UseSerialGC"),
-                    ListingServer.class.getName(),
-                    arguments[1],
-                    arguments[2]))
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+    List<String> flags = List.of("-Xmx512m", "-XX:+UseSerialGC");
+    Process server = Programs.startJava(flags, ListingServer.class, arguments[1], arguments[2]);
     String port = server.inputReader().readLine();
     try (Origin origin = open(port)) {
-      pages(origin, names, 0, names.count() / 10); // both sides begin with warm code
-      double bare = pages(origin, names, 0, names.count());
+      pages(origin, names, names.count() / 10); // both sides begin with warm code
+      double bare = pages(origin, names, names.count());
       System.out.printf(
           Locale.ROOT, "a bare client: %,.0f keys/s, %.1f CPU-s so far%n", bare, cpuSeconds());
       imports(origin, names, Path.of(arguments[0]), bare);
@@ -81,14 +74,14 @@ public final class ImportBenchmark {
   }
 
   /** Lists names in equal parts, one thread each; returns keys per second. */
-  private static double pages(Origin origin, ImageNames names, int from, int to) throws Exception {
+  private static double pages(Origin origin, ImageNames names, int count) throws Exception {
     int threads = ListingImport.REQUESTS_AT_ONCE;
     long start = System.nanoTime();
     List<Future<Integer>> parts = new ArrayList<>();
     try (ExecutorService all = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < threads; i++) {
-        int first = from + (int) ((long) (to - from) * i / threads);
-        int end = from + (int) ((long) (to - from) * (i + 1) / threads);
+        int first = (int) ((long) count * i / threads);
+        int end = (int) ((long) count * (i + 1) / threads);
         parts.add(all.submit(() -> part(origin, names, first, end)));
       }
     }

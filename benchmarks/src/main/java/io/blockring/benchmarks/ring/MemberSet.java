@@ -4,8 +4,7 @@ import io.blockring.ring.RingMember;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
 /** The members before a change, and what they are after each: the same in every run. */
@@ -25,7 +24,7 @@ record MemberSet(List<RingMember> members) {
   }
 
   List<List<RingMember>> leaves(int events) {
-    return changed(events, event -> after -> after.remove(named(event, events)));
+    return changed(events, (after, event) -> after.remove(named(event, events)));
   }
 
   /** New members with weights drawn like the others. */
@@ -33,18 +32,16 @@ record MemberSet(List<RingMember> members) {
     var random = new Random(43);
     return changed(
         events,
-        event ->
-            after -> after.add(new RingMember("new-" + event, logNormalWeight(random), "zone-0")));
+        (after, event) ->
+            after.add(new RingMember("new-" + event, logNormalWeight(random), "zone-0")));
   }
 
   List<List<RingMember>> halvings(int events) {
     return changed(
         events,
-        event -> {
+        (after, event) -> {
           RingMember half = named(event, events);
-          return after ->
-              after.set(
-                  after.indexOf(half), new RingMember(half.id(), half.weight() / 2, half.zone()));
+          after.set(after.indexOf(half), new RingMember(half.id(), half.weight() / 2, half.zone()));
         });
   }
 
@@ -52,18 +49,17 @@ record MemberSet(List<RingMember> members) {
   List<List<RingMember>> twentieths(int events) {
     return changed(
         events,
-        event -> {
+        (after, event) -> {
           int first = event % Math.min(20, members.size());
-          return after -> after.removeIf(member -> members.indexOf(member) % 20 == first);
+          after.removeIf(member -> members.indexOf(member) % 20 == first);
         });
   }
 
-  private List<List<RingMember>> changed(
-      int events, IntFunction<Consumer<List<RingMember>>> change) {
+  private List<List<RingMember>> changed(int events, ObjIntConsumer<List<RingMember>> change) {
     List<List<RingMember>> all = new ArrayList<>();
     for (int event = 0; event < events; event++) {
       List<RingMember> after = new ArrayList<>(members);
-      change.apply(event).accept(after);
+      change.accept(after, event);
       all.add(after);
     }
     return all;

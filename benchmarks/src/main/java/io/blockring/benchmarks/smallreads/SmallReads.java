@@ -56,11 +56,7 @@ public final class SmallReads {
   public static void main(String[] arguments) throws Exception {
     List<String> sameFlags = ManagementFactory.getRuntimeMXBean().getInputArguments();
     Process server =
-        new ProcessBuilder(
-                Programs.java(
-                    sameFlags, BlockPortServer.class.getName(), arguments[0], arguments[1]))
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+        Programs.startJava(sameFlags, BlockPortServer.class, arguments[0], arguments[1]);
     try {
       int port = Integer.parseInt(server.inputReader().readLine());
       SmallReads reads = new SmallReads(port, server.toHandle(), Integer.parseInt(arguments[1]));
