@@ -69,7 +69,7 @@ public final class SampleFiles {
   }
 
   /**
-   * Checks bytes that somebody returned for a file's first version.
+   * Checks bytes that somebody returned for a file.
    *
    * @return null when every byte is right; else which is wrong, and whose bytes they are
    */
