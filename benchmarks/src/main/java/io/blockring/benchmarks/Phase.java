@@ -8,7 +8,7 @@ import org.HdrHistogram.Histogram;
  * What readers and bucket saw for a while.
  *
  * @param wrong reads with a byte that is not the file's
- * @param originBytes that the bucket sent, for whatever reason
+ * @param originBytes of objects that the bucket sent, for whatever reason
  * @param all microseconds of the reads that ended well
  * @param hits microseconds of the reads that needed no bucket
  */

@@ -106,7 +106,7 @@ public final class SteadyLoad implements AutoCloseable {
         was.errors.sum(),
         was.wrong.sum(),
         was.bytes.sum(),
-        since.allBytes(),
+        since.objectBytes(),
         since.allRequests(),
         was.all.copy(),
         was.hits.copy());

@@ -34,7 +34,8 @@ public final class ClusterStatus {
             Json status = status(node);
             seen.add(status.number("aliveNodes") + " " + status.text("ringFingerprint"));
           }
-          boolean isOne = seen.size() == 1 && seen.iterator().next().startsWith(alive + " ");
+          boolean isOne =
+              seen.size() <= 1 && seen.stream().allMatch(it -> it.startsWith(alive + " "));
           return isOne ? null : "alive nodes and rings they see: " + seen;
         });
   }

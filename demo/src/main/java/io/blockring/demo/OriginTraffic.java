@@ -30,9 +30,9 @@ public record OriginTraffic(Map<Operation, Long> requests, Map<Operation, Long> 
     return requests.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Body bytes of answers of every kind. */
-  public long allBytes() {
-    return bodyBytes.values().stream().mapToLong(Long::longValue).sum();
+  /** Without listings, which come with time: nodes check ended warm-ups again. */
+  public long objectBytes() {
+    return bytes(Operation.GET);
   }
 
   /** What was asked between an earlier moment and this one. */

@@ -65,7 +65,7 @@ class GeneratedBucketTest {
     assertThat(get("/b/a/107", "if-match", etag).body()).hasSize(1000);
     assertThat(get("/b/a/108", "if-match", etag).statusCode()).isEqualTo(412);
     assertThat(get("/b/a/99").statusCode()).isEqualTo(404);
-    assertThat(bucket.traffic().allBytes()).isEqualTo(1200);
+    assertThat(bucket.traffic().objectBytes()).isEqualTo(1200);
   }
 
   @Test

@@ -160,10 +160,10 @@ final class Failures {
         long fastest = 0;
         load.beginPhase();
         long begun = System.nanoTime();
-        long bytes = fleet.traffic().allBytes();
+        long bytes = fleet.traffic().objectBytes();
         while (System.nanoTime() - begun < Duration.ofSeconds(90).toNanos()) {
           LockSupport.parkNanos(Duration.ofSeconds(5).toNanos());
-          long now = fleet.traffic().allBytes();
+          long now = fleet.traffic().objectBytes();
           fastest = Math.max(fastest, (now - bytes) / 5);
           bytes = now;
         }

@@ -45,21 +45,21 @@ final class Losses {
           "half of the bytes are in",
           Duration.ofMinutes(5),
           () -> {
-            long sent = fleet.traffic().allBytes();
+            long sent = fleet.traffic().objectBytes();
             return sent >= unique / 2 || first.isDone() ? null : sent + " of " + unique;
           });
       LocalNode lost = fleet.node(4);
       double died = fleet.metric(lost, "blockring_store_bytes");
       lost.kill();
-      report("one of four killed half-way", first.get(), fleet.traffic().allBytes(), unique);
-      long before = fleet.traffic().allBytes();
+      report("one of four killed half-way", first.get(), fleet.traffic().objectBytes(), unique);
+      long before = fleet.traffic().objectBytes();
       for (String kept : List.of("blocks", "state")) {
         Programs.run("rm", "-rf", lost.directory().resolve(kept).toString());
       }
       lost.start();
       fleet.awaitOneRing(4);
       Warmed second = Warmed.up(fleet, "set");
-      long all = fleet.traffic().allBytes();
+      long all = fleet.traffic().objectBytes();
       report("an empty one in its place", second, all - before, unique);
       Goal.atLeast(
           "losses: bytes proved at the end", (double) second.provedBytes() / second.bytes(), 1);
