@@ -50,7 +50,9 @@ final class Failures {
       Phase first = load.during(name + ": first 2 s", Duration.ofSeconds(2));
       Phase then = load.during(name + ": 2 s to 17 s", Duration.ofSeconds(15));
       extra = load.extraRequests() - extra;
-      Goal.atMost(name + ": errors", Phase.allErrors(first, then), 0);
+      load.close(); // A read that hangs fails after its phase.
+      Goal.atMost(
+          name + ": errors", Phase.allErrors(first, then, load.endPhase(name + ": end")), 0);
       Goal.atMost(
           name + ": p99 of reads after 2 s / before", then.p99Millis() / before.p99Millis(), 3);
       Goal.atMost(

@@ -59,11 +59,11 @@ final class BlockExchange {
     ReplyHead head = finalHead(hasCopy);
     ring = head.ring();
     boolean isLast = head.isLast();
-    boolean isPeek = question.kind() == BlockWire.Kind.PEEK;
+    // Only a client has no bucket to turn to: it waits for its last candidate.
     PeerLatencies.Usual usual =
-        !question.others().isEmpty()
-            ? latencies.others(peer)
-            : isPeek ? latencies.othersOrBuckets(peer) : PeerLatencies.Usual.UNKNOWN;
+        question.kind() != BlockWire.Kind.READ
+            ? latencies.othersOrBuckets(peer)
+            : question.others().isEmpty() ? PeerLatencies.Usual.UNKNOWN : latencies.others(peer);
     Answer answer = head.isRefusal() ? refused(head) : take(head, usual);
     mayBeKept = isReplyWhole && !isLast;
     return answer;

@@ -214,7 +214,7 @@ final class PeerLatencies {
   }
 
   /**
-   * The same for a peek: who fills a block has a bucket behind the peer, so that even where no
+   * The same for a peek or a fill: a member has a bucket behind the peer, so that even where no
    * other peer is known the reader need not wait for what trickles.
    */
   Usual othersOrBuckets(PeerAddress peer) {

@@ -14,6 +14,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * What a reader does while a peer takes its time: it hedges its request, and asks no bucket twice.
@@ -102,12 +104,13 @@ class LatePeerTest {
     }
   }
 
-  @Test
-  void a_peek_that_trickles_is_left_for_the_bucket_though_no_other_peer_is_known()
+  @ParameterizedTest
+  @EnumSource(names = {"PEEK", "FILL"})
+  void a_member_that_trickles_is_left_for_the_bucket_though_no_other_peer_is_known(Kind kind)
       throws Exception {
-    try (ScriptedPeer previousOwner = trickling()) {
+    try (ScriptedPeer member = trickling()) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
-      Answer answer = ask(previousOwner, Kind.PEEK, sink);
+      Answer answer = ask(member, kind, sink);
       assertThat(answer).isInstanceOf(Answer.Failed.class);
       assertThat(client.counters().leftSlow.sum()).isEqualTo(1);
     }

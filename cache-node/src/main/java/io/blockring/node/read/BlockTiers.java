@@ -13,7 +13,10 @@ import io.blockring.node.fill.FillTiers;
 import io.blockring.node.store.BlockStore;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Where this node looks for a block that its disks lack, and whom it asks for what. A member that
@@ -79,8 +82,8 @@ public final class BlockTiers implements FillTiers {
   }
 
   /**
-   * This node's disks, because another fill may have ended meanwhile; members that may have the
-   * block although they do not own it, or not any more; the buckets.
+   * This node's disks, because another fill may have ended meanwhile; the other owners and previous
+   * owners; the buckets.
    */
   @Override
   public List<Tier> own(BlockRange block) {
@@ -90,11 +93,14 @@ public final class BlockTiers implements FillTiers {
     }
     List<Tier> tiers = new ArrayList<>();
     tiers.add(new Tier("own SSD", ownDisks::readIfWorthWaiting));
-    List<Routes.Member> previous =
-        routes.previousOwners(block.placementHash()).stream()
-            .filter(member -> peers.isWorthAPeek(member, block))
+    Set<String> seen = new HashSet<>();
+    List<Routes.Member> others =
+        Stream.concat(owners(block).stream(), routes.previousOwners(block.placementHash()).stream())
+            .filter(member -> !member.isSelf() && seen.add(member.id()))
+            // In an outage even a slow member is better than the bucket.
+            .filter(member -> mount.health().outage() != null || peers.isWorthAPeek(member, block))
             .toList();
-    tiers.addAll(peers.tiers(previous, Kind.PEEK, routes));
+    tiers.addAll(peers.tiers(others, Kind.PEEK, routes));
     tiers.addAll(mount.buckets());
     return tiers;
   }

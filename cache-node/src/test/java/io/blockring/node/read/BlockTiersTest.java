@@ -99,6 +99,13 @@ class BlockTiersTest {
   }
 
   @Test
+  void an_owner_that_lost_a_block_peeks_at_the_other_owner_before_the_bucket() {
+    assertThat(tiers(2, SELF, B, C).own(block))
+        .extracting(Tier::name)
+        .containsExactly("own SSD", "b", "bucket");
+  }
+
+  @Test
   void a_bypass_ends_by_itself() {
     bypassed = Map.of("models", System.currentTimeMillis() - 1);
     assertThat(fillers(1, B, SELF)).containsExactly("b");
