@@ -216,8 +216,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Many tests wait for time-outs and members: two processes share the classes. -->
-            <forkCount>2</forkCount>
+            <!-- Many tests wait for time-outs and members: three processes share the classes. -->
+            <forkCount>3</forkCount>
             <!-- The same order on every file system. -->
             <runOrder>alphabetical</runOrder>
             <argLine>${test.jvm.flags}</argLine>
