@@ -182,7 +182,7 @@ final class MountBindings implements AutoCloseable {
     BucketHealth health =
         new BucketHealth(
             name,
-            deadlineNanos -> origin.getFirst(BucketHealth.PROBE_KEY, 1, deadlineNanos).close(),
+            deadlineNanos -> BucketHealth.probe(origin, deadlineNanos),
             counted::progress,
             set.isMirror() ? set.mirror().sourcePatience() : BucketHealth.PROBE_TIMEOUT,
             set.staleIfError(),

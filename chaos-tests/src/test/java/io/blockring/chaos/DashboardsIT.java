@@ -305,9 +305,7 @@ class DashboardsIT {
         .proxy()
         .breakWith(
             request ->
-                request.target().contains("/" + DEAD + "/")
-                    ? new OriginFault.Refuse(500)
-                    : OriginFault.NONE);
+                request.target().contains(DEAD) ? new OriginFault.Refuse(500) : OriginFault.NONE);
     try (S3Reads dead = new S3Reads("of nothing", DEAD, stage.node(1).s3Endpoint())) {
       dead.read(file, 0, 1);
       assertThat(dead.findings().errors()).as("reads of a bucket that fails").hasSize(1);

@@ -127,7 +127,7 @@ class ListingIndexIT {
       LocalNode first, LocalNode away, GeneratedBucket bucket) throws Exception {
     String path = "/models/" + CHANGED;
     assertThat(CachectlRun.at(away, "stat", path).out()).contains("(100 bytes)");
-    double toldBefore = Stage.metric(first, "blockring_changed_keys_total");
+    double before = Stage.metric(first, "blockring_changed_keys_total");
     away.pause();
     try {
       bucket.put(SampleFile.ofBytes(CHANGED, 2000, 2));
@@ -136,7 +136,7 @@ class ListingIndexIT {
               .formatted(Stage.BUCKET, URLEncoder.encode(CHANGED, StandardCharsets.UTF_8));
       assertThat(send(first, event, signature("another body")).statusCode()).isEqualTo(401);
       assertThat(send(first, event, signature(event)).body()).contains("\"taken\":1");
-      while (Stage.metric(first, "blockring_changed_keys_total") == toldBefore) {
+      while (Stage.metric(first, "blockring_changed_keys_total") == before) {
         Thread.sleep(50);
       }
     } finally {

@@ -128,7 +128,9 @@ public final class GeneratedBucket implements CountedBucket {
       OriginRequest request, HttpHead head, @Nullable SampleFile file, OutputStream out)
       throws IOException {
     if (file == null) {
-      head(out, "404 Not Found", 0, "");
+      String error = request.method().equals("GET") ? "<Error><Code>NoSuchKey</Code></Error>" : "";
+      head(out, "404 Not Found", error.length(), "");
+      out.write(error.getBytes(StandardCharsets.UTF_8));
       return;
     }
     String etag = etag(file);

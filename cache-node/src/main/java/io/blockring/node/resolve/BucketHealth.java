@@ -1,5 +1,6 @@
 package io.blockring.node.resolve;
 
+import io.blockring.client.origin.Origin;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.units.Durations;
@@ -117,6 +118,27 @@ public final class BucketHealth {
     this.staleIfError = staleIfError;
     this.nanoTime = nanoTime;
     this.probeStartNanos = nanoTime.getAsLong();
+  }
+
+  /**
+   * Reads the probe's key. Some working stores answer a missing key with a bare 404 or a 500, as a
+   * broken proxy does. A listing shows which of the two has answered.
+   */
+  public static void probe(Origin origin, long deadlineNanos) throws OriginException {
+    try {
+      origin.getFirst(PROBE_KEY, 1, deadlineNanos).close();
+    } catch (OriginException e) {
+      if (e.kind() != Kind.UNAVAILABLE
+          || !e.isOfOrigin()
+          || System.nanoTime() - deadlineNanos >= 0) {
+        throw e;
+      }
+      try {
+        origin.list(PROBE_KEY, "", "", 1, deadlineNanos);
+      } catch (OriginException _) {
+        throw e;
+      }
+    }
   }
 
   /** Never probes, and never uses a last known answer. */

@@ -46,6 +46,9 @@ public final class FakeOrigin implements Origin {
   /** What every request meets; null for none. */
   public volatile OriginException.@Nullable Kind refusal;
 
+  /** The answer for a key that does not exist. */
+  public volatile OriginException.Kind missingKey = OriginException.Kind.NOT_FOUND;
+
   public void put(String key, String etag, byte[] content) {
     objects.put(key, new Stored(etag, content));
   }
@@ -149,7 +152,7 @@ public final class FakeOrigin implements Origin {
     }
     Stored stored = objects.get(key);
     if (stored == null) {
-      throw new OriginException(OriginException.Kind.NOT_FOUND, "no key " + key);
+      throw new OriginException(missingKey, "no key " + key);
     }
     return stored;
   }

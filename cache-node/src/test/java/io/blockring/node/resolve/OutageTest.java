@@ -101,6 +101,17 @@ class OutageTest {
   }
 
   @Test
+  void an_odd_answer_for_the_missing_key_is_no_outage_while_the_bucket_lists() throws Exception {
+    FakeOrigin odd = new FakeOrigin();
+    odd.missingKey = OriginException.Kind.UNAVAILABLE;
+    long deadlineNanos = System.nanoTime() + Duration.ofHours(1).toNanos();
+    BucketHealth.probe(odd, deadlineNanos);
+    odd.refusal = OriginException.Kind.UNAVAILABLE;
+    assertThatThrownBy(() -> BucketHealth.probe(odd, deadlineNanos))
+        .isInstanceOf(OriginException.class);
+  }
+
+  @Test
   void a_hanging_bucket_holds_an_open_only_until_the_probe_is_overdue() throws Exception {
     know(1);
     origin.headGate = new CountDownLatch(1);
