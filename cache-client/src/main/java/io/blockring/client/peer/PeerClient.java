@@ -140,6 +140,11 @@ public final class PeerClient implements AutoCloseable {
     return false;
   }
 
+  /** The same for a fill. An owner that is only late is still asked: its host may just be busy. */
+  public boolean isWorthAFill(Routes.Member member, BlockRange range) {
+    return !latencies.isTrickling(addressOf(member)) || isWorthAPeek(member, range);
+  }
+
   /** This process is asked before all others: what is on its way to nobody costs nothing. */
   private int inFlight(Routes.Member member) {
     PeerConnections connections = forReaders.get(addressOf(member));

@@ -94,6 +94,7 @@ final class PeerLatencies {
     private volatile Usual others = Usual.UNKNOWN;
     private volatile double deviation;
     private volatile long lastNanos;
+    private volatile boolean wasBrokenOff;
     private long comparedNanos;
     private int slowSamples;
     private long slowSinceNanos;
@@ -184,6 +185,7 @@ final class PeerLatencies {
     if (health.isLeftAlone(peer)) {
       judgeTry(peer, sample, latency.othersOrBuckets());
     } else if (latency.isSlowAfter(sample, others, inTimeNanos, now)) {
+      latency.wasBrokenOff = sample.isBrokenOff;
       health.slow(peer, "slow: " + latency.own + "; others " + others);
       latency.startAgain();
     }
@@ -205,6 +207,12 @@ final class PeerLatencies {
     Latency latency = latencies.get(peer);
     long usual = latency == null ? 0 : (long) (latency.own.firstByte() + 4 * latency.deviation);
     return Math.max(LEAST_PATIENCE.toNanos(), usual);
+  }
+
+  /** Whether the peer counts as slow because its bytes trickle, not only because they are late. */
+  boolean isTrickling(PeerAddress peer) {
+    Latency latency = latencies.get(peer);
+    return latency != null && latency.wasBrokenOff && health.isSlow(peer);
   }
 
   /** What is usual beside this peer. */

@@ -16,6 +16,25 @@ class PeerLatenciesTest {
       new PeerLatencies(health, PeerSettings.defaults().silence(), now::get);
 
   @Test
+  void only_a_peer_that_readers_broke_off_is_trickling() {
+    long[] clock = {0};
+    PeerHealth peers = new PeerHealth(PeerSettings.defaults(), () -> clock[0]);
+    PeerLatencies seen =
+        new PeerLatencies(peers, PeerSettings.defaults().silence(), () -> clock[0]);
+    PeerAddress late = new PeerAddress("late", 1);
+    PeerAddress narrow = new PeerAddress("narrow", 1);
+    for (int i = 0; i < 5; i++) {
+      clock[0] += 600_000_000;
+      seen.waited(new PeerAddress("quick", 1), 1_000_000, 1_000_000, 1 << 20);
+      seen.waited(late, 900_000_000, 1_000_000, 1 << 20);
+      seen.brokeOff(narrow, 1_000_000, 600_000_000, 65_536);
+    }
+    assertThat(peers.isSlow(late)).isTrue();
+    assertThat(seen.isTrickling(late)).isFalse();
+    assertThat(seen.isTrickling(narrow)).isTrue();
+  }
+
+  @Test
   void a_peer_whose_disk_takes_long_is_left_alone_after_half_a_second() {
     readFor(400, 300, 0);
     assertThat(health.isLeftAlone(SLOW)).isFalse();

@@ -62,6 +62,7 @@ public final class BlockTiers implements FillTiers {
         break;
       }
     }
+    ahead.removeIf(member -> !peers.isWorthAFill(member, block));
     if (ahead.isEmpty()) {
       return List.of();
     }
