@@ -51,7 +51,7 @@ class GeneratedBucketTest {
   void the_probe_of_a_node_gets_404() {
     S3Reader reader = new S3Reader(bucket.endpoint());
     assertThatThrownBy(() -> reader.read("b", BucketHealth.PROBE_KEY, 0, 1))
-        .hasMessageContaining("404 with 0 bytes");
+        .hasMessageContaining("404 with 37 bytes");
   }
 
   @Test
