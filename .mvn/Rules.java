@@ -65,6 +65,8 @@ final class Rules {
               List.of(
                   "io.blockring.node.blockport",
                   "io.blockring.client.peer",
+                  // See ADR 0030.
+                  "io.blockring.client.cluster.TokenNegotiator",
                   // See ADR 0006.
                   "io.blockring.node.http.s3.Netty",
                   // gRPC takes Netty's settings of TLS, and no others that say version and session.

@@ -177,7 +177,7 @@ final class MountOptions {
     String option = clusterTokenFile != null ? "--cluster-token-file" : "--mtls-…";
     try {
       if (clusterTokenFile != null) {
-        return PeerCredentials.ofClusterSecret(clusterTokenFile, "mount");
+        return PeerCredentials.ofToken(clusterTokenFile);
       }
       return mtlsCertificate != null && mtlsKey != null && mtlsCa != null
           ? PeerCredentials.ofCertificate(mtlsCertificate, mtlsKey, mtlsCa)

@@ -168,7 +168,7 @@ final class NodeParts implements AutoCloseable {
     MemoryPlan plan = memoryPlan();
     StateDirectory state =
         closing(StateDirectory.open(settings.node().stateDir(), settings.node().id()));
-    NodeSecurity security = NodeSecurity.open(settings.security(), state.nodeId());
+    NodeSecurity security = NodeSecurity.open(settings.security(), settings.advertisedHost());
     ClusterState clusterState =
         ClusterState.open(state.path().resolve("cluster-state"), state.nodeId());
     DeclaredMounts declared = new DeclaredMounts(clusterState, settings);

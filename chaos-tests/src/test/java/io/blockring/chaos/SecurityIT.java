@@ -101,9 +101,9 @@ class SecurityIT {
       awaitTwo(cluster);
       readersWithKeysRead(cluster);
       operatorsWithTokensOperate(cluster.node(1));
-      membersRead(cluster, PeerCredentials.ofClusterSecret(ours, "application"));
+      membersRead(cluster, PeerCredentials.ofToken(ours));
       for (PeerCredentials stranger :
-          List.of(PeerCredentials.none(), PeerCredentials.ofClusterSecret(other, "stranger"))) {
+          List.of(PeerCredentials.none(), PeerCredentials.ofToken(other))) {
         strangersGetNothing(cluster, stranger);
       }
       ClusterPlan intruder =

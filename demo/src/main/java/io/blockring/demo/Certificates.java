@@ -52,7 +52,7 @@ public final class Certificates {
   /** Makes a pair of keys, and writes the certificate. */
   private void generate(String alias, String... more) throws IOException {
     List<String> pair = new ArrayList<>(List.of("-genkeypair", "-keyalg", "EC", "-groupname"));
-    pair.addAll(List.of("secp256r1", "-dname", "CN=" + alias, "-validity", "2"));
+    pair.addAll(List.of("secp256r1", "-dname", "OU=member,CN=" + alias, "-validity", "2"));
     pair.addAll(List.of(more));
     keytool(alias, pair);
     Path certificate = directory.resolve(alias + ".pem");

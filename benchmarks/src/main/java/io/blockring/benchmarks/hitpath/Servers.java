@@ -89,7 +89,7 @@ final class Servers implements AutoCloseable {
     return node(
         "token",
         plan().withSetting("security.cluster.tokenFile", secret.toString()),
-        PeerCredentials.ofClusterSecret(secret, "hit-path"));
+        PeerCredentials.ofToken(secret));
   }
 
   ServingNode tlsNode() throws IOException, InterruptedException, ReadException {

@@ -2,22 +2,15 @@ package io.blockring.client.cluster;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
-import io.blockring.client.credentials.PeerToken;
 import io.grpc.BindableService;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.util.Iterator;
@@ -86,8 +79,9 @@ final class ControlChannels implements AutoCloseable {
         credentials instanceof PeerCredentials.Mtls(PeerTls tls)
             ? NettyChannelBuilder.forAddress(address.host(), address.port(), encrypted(tls))
             : NettyChannelBuilder.forAddress(address.host(), address.port()).usePlaintext();
-    if (credentials instanceof PeerCredentials.Token(PeerToken token)) {
-      channel.intercept(new TokenOfCalls(token));
+    if (credentials instanceof PeerCredentials.Token token) {
+      InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
+          channel, () -> new TokenNegotiator((_, node) -> token.connect(address.host(), node)));
     }
     return channel
         // Never through a proxy: these are neighbours.
@@ -116,23 +110,5 @@ final class ControlChannels implements AutoCloseable {
       self.shutdownNow();
     }
     executor.shutdown();
-  }
-
-  /** Sends the token of the moment with every call. */
-  record TokenOfCalls(PeerToken token) implements ClientInterceptor {
-    private static final Metadata.Key<String> KEY =
-        Metadata.Key.of(PeerToken.HEADER, Metadata.ASCII_STRING_MARSHALLER);
-
-    @Override
-    public <Q, R> ClientCall<Q, R> interceptCall(
-        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-        @Override
-        public void start(Listener<R> listener, Metadata headers) {
-          headers.put(KEY, token.text());
-          super.start(listener, headers);
-        }
-      };
-    }
   }
 }

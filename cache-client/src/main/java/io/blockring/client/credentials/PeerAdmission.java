@@ -1,12 +1,18 @@
 package io.blockring.client.credentials;
 
+import java.time.Duration;
+import java.util.List;
+
 /** What a block or control port asks of a caller: the other side of the credentials. */
 public sealed interface PeerAdmission {
+
+  /** A caller proves its role anew after this time, so expired credentials lose their use. */
+  Duration MAX_CONNECTION_AGE = Duration.ofMinutes(10);
 
   /** Nothing. */
   record Everyone() implements PeerAdmission {}
 
-  /** A good token with every request. */
+  /** A connection that begins with a {@link TokenHandshake}. */
   record ByToken(TokenGate gate) implements PeerAdmission {}
 
   /** A connection with a certificate of the cluster's authority. */
@@ -16,11 +22,17 @@ public sealed interface PeerAdmission {
     return new Everyone();
   }
 
-  /** Asks for what these are. */
-  static PeerAdmission of(PeerCredentials credentials) {
+  /**
+   * Asks for credentials of the same cluster.
+   *
+   * @param names HOST or HOST:PORT under which callers with tokens reach this node through a proxy
+   *     or NAT
+   */
+  static PeerAdmission of(PeerCredentials credentials, String... names) {
     return switch (credentials) {
       case PeerCredentials.None _ -> new Everyone();
-      case PeerCredentials.Token(PeerToken token) -> new ByToken(new TokenGate(token.secret()));
+      case PeerCredentials.Token token ->
+          new ByToken(new TokenGate(token.tokens(), List.of(names)));
       case PeerCredentials.Mtls(PeerTls tls) -> new ByCertificate(tls);
     };
   }

@@ -15,9 +15,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * The authority whose certificates members and clients of one cluster have. What the certificate is
- * called does not matter: the authority signs for this cluster and nothing else, and nodes reach
- * each other by whatever address they publish. Read again when the file changes.
+ * The authority whose certificates members and clients of one cluster have. A server must have the
+ * {@link Role} member. Its host name does not matter: the authority signs for this cluster and
+ * nothing else, and nodes reach each other by whatever address they publish. Read again when the
+ * file changes.
  */
 public final class PeerAuthority extends X509ExtendedTrustManager {
   private final Supplier<X509TrustManager> trust;
@@ -72,6 +73,10 @@ public final class PeerAuthority extends X509ExtendedTrustManager {
   public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
     trust.get().checkServerTrusted(chain, authType);
+    if (Role.of(chain[0]) != Role.MEMBER) {
+      throw new CertificateException(
+          chain[0].getSubjectX500Principal() + " is not a member: its subject has no OU=member");
+    }
   }
 
   @Override

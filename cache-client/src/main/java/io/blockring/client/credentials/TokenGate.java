@@ -1,119 +1,127 @@
 package io.blockring.client.credentials;
 
-import java.nio.charset.StandardCharsets;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.security.MessageDigest;
-import java.time.Duration;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Checks tokens that peers send. A token that was good is remembered, so that checking it again is
- * a look-up. A refused caller gets no reason; the log gets it, at most once a minute. A token may
- * be replayed by anyone who sees it for as long as it is good. Safe for many threads.
- */
+/** The node's side of {@link TokenHandshake}s. Logs one refusal a minute. Safe for many threads. */
 public final class TokenGate {
-  /** How far two clocks may differ, either way, and how long a token is good. */
-  public static final Duration MAX_AGE = Duration.ofMinutes(10);
-
   private static final Logger LOG = LoggerFactory.getLogger(TokenGate.class);
-  private static final int MAX_TOKEN_CHARACTERS = 160;
-  private static final int MAX_REMEMBERED = 4096;
+  private static final String FOREIGN = "the token was not made with a secret of this cluster";
 
-  /** Tokens proved with these secrets, and the minutes they were made in. */
-  private record Proved(List<byte[]> secrets, ConcurrentMap<String, Long> minutes) {}
+  private final Supplier<List<PeerToken>> tokens;
+  private final Set<String> names;
+  private final AtomicLong loggedAtMinute = new AtomicLong(Long.MIN_VALUE);
 
-  private final ClusterSecret secret;
-  private final InstantSource clock;
-  private final AtomicLong complainedAtMinute = new AtomicLong(Long.MIN_VALUE);
-  private volatile Proved proved = new Proved(List.of(), new ConcurrentHashMap<>());
-
-  public TokenGate(ClusterSecret secret) {
-    this(secret, InstantSource.system());
+  TokenGate(Supplier<List<PeerToken>> tokens, List<String> names) {
+    this.tokens = tokens;
+    this.names = Set.copyOf(names);
   }
 
-  TokenGate(ClusterSecret secret, InstantSource clock) {
-    this.secret = secret;
-    this.clock = clock;
+  /** Begins the handshake of an accepted connection. */
+  public TokenHandshake accept(InetSocketAddress local, InetSocketAddress caller) {
+    return new Accepted(local, caller);
   }
 
-  /**
-   * Whether the sender of this token holds the secret.
-   *
-   * @param token null when there was none
-   * @param from who sent it, for the log only
-   */
-  public boolean admits(@Nullable String token, Supplier<String> from) {
-    String trouble = troubleWith(token);
-    if (trouble == null) {
-      return true;
-    }
-    long minute = minuteNow();
-    if (complainedAtMinute.getAndSet(minute) != minute) {
-      LOG.warn("refused {}: {}", from.get(), trouble);
-    }
-    return false;
-  }
+  private final class Accepted implements TokenHandshake {
+    private final InetSocketAddress local;
+    private final InetSocketAddress caller;
+    private @Nullable PeerToken token;
+    private String transcript = "";
+    private @Nullable Role role;
 
-  /** Null when it is good. */
-  private @Nullable String troubleWith(@Nullable String token) {
-    if (token == null) {
-      return "it sends no token: it does not have the cluster's secret";
+    Accepted(InetSocketAddress local, InetSocketAddress caller) {
+      this.local = local;
+      this.caller = caller;
     }
-    Proved known = proved;
-    List<byte[]> secrets = secret.current();
-    if (known.secrets != secrets) {
-      known = new Proved(secrets, new ConcurrentHashMap<>());
-      proved = known;
-    }
-    Long minute = known.minutes.get(token);
-    if (minute == null) {
-      minute = prove(token, secrets);
-      if (minute == null) {
-        return "it sends a token that was not made with a secret of this cluster";
-      }
-      if (known.minutes.size() >= MAX_REMEMBERED) {
-        known.minutes.clear();
-      }
-      known.minutes.put(token, minute);
-    }
-    long off = minuteNow() - minute;
-    String name = token.substring(token.lastIndexOf('.') + 1);
-    String when = Math.abs(off) + (off > 0 ? " minutes ago" : " minutes from now");
-    return Math.abs(off) <= MAX_AGE.toMinutes()
-        ? null
-        : "the token of %s was made %s by its clock, at most %s are accepted: set the clocks"
-            .formatted(name, when, MAX_AGE.toMinutes());
-  }
 
-  /** The minute that a token was made in, null when it proves nothing. */
-  private static @Nullable Long prove(String token, List<byte[]> secrets) {
-    String[] parts = token.split("\\.", 4);
-    boolean isToken =
-        token.length() <= MAX_TOKEN_CHARACTERS
-            && parts.length == 4
-            && parts[0].equals(PeerToken.VERSION)
-            && parts[1].matches("[0-9]{1,12}");
-    if (!isToken) {
+    @Override
+    public @Nullable String greeting() {
       return null;
     }
-    long minute = Long.parseLong(parts[1]);
-    byte[] given = parts[2].getBytes(StandardCharsets.UTF_8);
-    boolean isProved = false;
-    for (byte[] one : secrets) {
-      String proof = ClusterSecret.proof(one, minute, parts[3]);
-      isProved |= MessageDigest.isEqual(proof.getBytes(StandardCharsets.UTF_8), given);
-    }
-    return isProved ? minute : null;
-  }
 
-  private long minuteNow() {
-    return Math.floorDiv(clock.millis(), 60_000);
+    @Override
+    public String answer(String line) throws IOException {
+      if (token == null) {
+        return proveMembership(line);
+      }
+      role = check(token, line.split(" ", -1));
+      return ACCEPTED;
+    }
+
+    private String proveMembership(String greeting) throws IOException {
+      String[] words = greeting.split(" ", -1);
+      if (words.length != 6 || !words[0].equals(PROTOCOL) || !greeting.matches("\\p{Print}+")) {
+        throw refusal("the first line is not a greeting of " + PROTOCOL);
+      }
+      PeerToken named =
+          tokens.get().stream()
+              .filter(own -> own.clusterKey().equals(words[1]))
+              .findFirst()
+              .orElseThrow(() -> refusal(FOREIGN));
+      requireOwnAddress(words[3], words[4], words[5]);
+      String nonce = PeerToken.random();
+      token = named;
+      transcript = greeting + "\n" + nonce;
+      return nonce + " " + named.sign(transcript);
+    }
+
+    /** Otherwise a stranger who is called could relay the handshake, and keep both connections. */
+    private void requireOwnAddress(String host, String ip, String port) throws IOException {
+      boolean isOwnHost =
+          names.contains(host) || ip.equals(PeerToken.encode(local.getAddress().getAddress()));
+      String dialled = host + ":" + port;
+      if (!(isOwnHost && port.equals(Integer.toString(local.getPort())))
+          && !names.contains(dialled)) {
+        throw refusal(
+            dialled
+                + " is not an address of this node: if it is your proxy or load balancer, add it to security.hostNames");
+      }
+    }
+
+    private Role check(PeerToken own, String[] words) throws IOException {
+      String claims = words[0];
+      byte[] expected = own.proof(claims, transcript).getBytes(UTF_8);
+      if (words.length != 2 || !MessageDigest.isEqual(expected, words[1].getBytes(UTF_8))) {
+        throw refusal(FOREIGN);
+      }
+      if (claims.equals(Role.MEMBER.label())) {
+        return Role.MEMBER;
+      }
+      Matcher reader = PeerToken.READER_CLAIMS.matcher(claims);
+      if (!reader.matches()) {
+        throw refusal("the token has a role that this node does not know");
+      }
+      Instant expiry = Instant.ofEpochSecond(Long.parseLong(reader.group(2)));
+      if (Instant.now().isAfter(expiry)) {
+        throw refusal("the token of " + reader.group(1) + " expired at " + expiry);
+      }
+      return Role.READER;
+    }
+
+    private IOException refusal(String reason) {
+      long minute = TimeUnit.NANOSECONDS.toMinutes(System.nanoTime());
+      if (loggedAtMinute.getAndSet(minute) != minute) {
+        LOG.warn("refused a connection from {} to port {}: {}", caller, local.getPort(), reason);
+      }
+      return new IOException(reason);
+    }
+
+    @Override
+    public @Nullable Role role() {
+      return role;
+    }
   }
 }

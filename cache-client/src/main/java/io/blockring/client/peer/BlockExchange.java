@@ -1,7 +1,5 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.credentials.PeerToken;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.Answer;
@@ -19,7 +17,6 @@ final class BlockExchange {
   private final BlockRange cells;
   private final ReadScope scope;
   private final PeerCounters counters;
-  private final PeerCredentials credentials;
   private final PeerLatencies latencies;
   // Whether the connection stands at the start of the next reply.
   private boolean isReplyWhole;
@@ -35,10 +32,8 @@ final class BlockExchange {
       Delivery delivery,
       ReadScope scope,
       PeerCounters counters,
-      PeerCredentials credentials,
       PeerLatencies latencies) {
     this.latencies = latencies;
-    this.credentials = credentials;
     this.peer = peer;
     this.connection = connection;
     this.delivery = delivery;
@@ -181,9 +176,6 @@ final class BlockExchange {
     }
     if (isSuspect) {
       field(text, BlockWire.SUSPECT, "1");
-    }
-    if (credentials instanceof PeerCredentials.Token(PeerToken token)) {
-      field(text, PeerToken.HEADER, token.text());
     }
     return text.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII);
   }

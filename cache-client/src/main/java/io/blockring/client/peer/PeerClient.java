@@ -362,7 +362,7 @@ public final class PeerClient implements AutoCloseable {
 
   private BlockExchange exchange(
       PeerAddress peer, PeerConnection connection, Delivery delivery, ReadScope scope) {
-    return new BlockExchange(peer, connection, delivery, scope, counters, credentials, latencies);
+    return new BlockExchange(peer, connection, delivery, scope, counters, latencies);
   }
 
   private static void finish(

@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -10,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -104,12 +106,42 @@ final class PeerConnection implements Watchdog.Watched {
     disarm("connecting to", patience, waitsSince);
     if (credentials instanceof PeerCredentials.Mtls(PeerTls tls)) {
       handshake(tls);
+    } else if (credentials instanceof PeerCredentials.Token token) {
+      handshake(token.connect(peer.host(), address));
     }
   }
 
+  private void handshake(TokenHandshake handshake) throws PeerFault {
+    long patience = handshakeNanos();
+    long waitsSince = arm(patience);
+    try {
+      for (String line = handshake.greeting(); line != null; line = handshake.answer(readLine())) {
+        socket.write(StandardCharsets.US_ASCII.encode(line + "\n"));
+      }
+    } catch (IOException e) {
+      throw fault("the token handshake with", patience, waitsSince, e);
+    }
+    disarm("the token handshake with", patience, waitsSince);
+  }
+
+  /** A node sends nothing behind a line of the handshake. */
+  private String readLine() throws IOException {
+    ByteBuffer line = ByteBuffer.allocate(TokenHandshake.MAX_LINE_BYTES);
+    do {
+      if (socket.read(line) <= 0) {
+        throw new IOException(TokenHandshake.NOT_A_MEMBER);
+      }
+    } while (line.get(line.position() - 1) != '\n');
+    return new String(line.array(), 0, line.position() - 1, StandardCharsets.US_ASCII);
+  }
+
   /** Longer than a connection's own time: both sides calculate, and so may many others just now. */
+  private long handshakeNanos() {
+    return 3 * settings.connectTimeout().toNanos();
+  }
+
   private void handshake(PeerTls tls) throws PeerFault {
-    long patience = 3 * settings.connectTimeout().toNanos();
+    long patience = handshakeNanos();
     long waitsSince = arm(patience);
     try {
       TlsChannel encrypted = new TlsChannel(socket, tls.clientEngine(peer.host(), peer.port()));

@@ -10,8 +10,10 @@ public enum Refusal {
   MALFORMED(400, "malformed", "Bad Request"),
   /** A verified reply was asked for a range that is not of whole cells. */
   MISALIGNED(400, "misaligned", "Bad Request"),
-  /** No token of the cluster, or none that is still good. The reply does not say which. */
+  /** The connection began without a token handshake. */
   UNAUTHORISED(401, "unauthorised", "Unauthorized"),
+  /** A reader sent a request that only members may send. */
+  FORBIDDEN(403, "forbidden", "Forbidden"),
   ABSENT(404, "absent", "Not Found"),
   UNKNOWN_MOUNT(404, "unknown-mount", "Not Found"),
   UNKNOWN_PATH(404, "unknown-path", "Not Found"),

@@ -60,6 +60,7 @@ public record Trouble(
       case FAILED,
           LAGGED,
           UNAUTHORISED,
+          FORBIDDEN,
           DEADLINE,
           MALFORMED,
           MISALIGNED,

@@ -119,6 +119,11 @@ record BlockRequest(
     return new NamedBlock(NamedVersion.held(digest, index, size(head)), index);
   }
 
+  /** Whether the role reader may send this request. All other requests need the role member. */
+  boolean isForReaders() {
+    return (kind == Kind.READ || kind == Kind.PEEK) && member == null && !named.isHeld();
+  }
+
   /** The version and the bytes of it that are asked for. */
   BlockRange resolve(int blockBytes) throws RefusedException {
     Version version;

@@ -1,11 +1,13 @@
 package io.blockring.node.blockport;
 
 import io.blockring.client.credentials.PeerAdmission;
-import io.blockring.client.credentials.PeerToken;
+import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenGate;
+import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.TokenHandshakeHandler;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TrafficClass;
@@ -16,6 +18,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Set;
@@ -45,6 +48,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private final PortContext port;
   private final Set<Connection> all;
   private final SocketChannel channel;
+  private final long proofExpiresNanos =
+      System.nanoTime() + PeerAdmission.MAX_CONNECTION_AGE.toNanos();
+  private @Nullable Role role;
   private byte[] pending = new byte[1024];
   private int pendingBytes;
   private int scannedBytes;
@@ -62,6 +68,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
     this.port = port;
     this.all = all;
     this.channel = channel;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
+      TokenHandshake handshake = gate.accept(channel.localAddress(), channel.remoteAddress());
+      context
+          .pipeline()
+          .addBefore(
+              context.name(), null, new TokenHandshakeHandler(handshake, proved -> role = proved));
+    }
   }
 
   @Override
@@ -245,8 +262,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
         return false;
       }
       HttpHead head = HttpHead.parse(pending, end);
-      requireAdmission(head);
+      Role caller = requireRole();
       BlockRequest request = BlockRequest.parse(head, port.settings().defaultDeadline(), named);
+      if (caller != Role.MEMBER && !request.isForReaders()) {
+        throw new RefusedException(
+            Refusal.FORBIDDEN, request + " needs the role member, not reader");
+      }
       named = request.named();
       consume(end);
       mark(request.scope().trafficClass());
@@ -268,16 +289,18 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   /** Before anything else is looked at: who may not ask learns nothing, not even of mistakes. */
-  private void requireAdmission(HttpHead head)
-      throws RefusedException, HttpHead.MalformedHeadException {
-    if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)
-        && !gate.admits(head.value(PeerToken.HEADER), this::stranger)) {
-      throw new RefusedException(Refusal.UNAUTHORISED, "this port answers members of its cluster");
+  private Role requireRole() throws RefusedException {
+    if (port.admission() instanceof PeerAdmission.Everyone) {
+      return Role.MEMBER;
     }
-  }
-
-  private String stranger() {
-    return "a request to the block port from " + channel.remoteAddress();
+    if (role == null && port.isEncrypted()) {
+      role = Role.of(channel.pipeline().get(SslHandler.class).engine().getSession());
+    }
+    if (role == null) {
+      throw new RefusedException(Refusal.UNAUTHORISED, "this port needs a token of its cluster");
+    }
+    isDraining |= quietSinceNanos - proofExpiresNanos > 0;
+    return role;
   }
 
   private void begin(PortExchange begun) {

@@ -1,19 +1,14 @@
 package io.blockring.node.control;
 
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
-import io.blockring.client.credentials.PeerToken;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.node.config.StartException;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
-import io.grpc.Grpc;
-import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
@@ -90,8 +85,12 @@ public final class ControlServer implements AutoCloseable {
       builder.sslContext(encrypted(tls));
     }
     if (admission instanceof PeerAdmission.ByToken(TokenGate gate)) {
-      // What is added later is asked earlier.
-      builder.intercept(new TokenCheck(gate));
+      builder.protocolNegotiator(new TokenNegotiator(gate::accept));
+    }
+    if (!(admission instanceof PeerAdmission.Everyone)) {
+      // The last interceptor runs first, so a refused call does not count as running.
+      builder.intercept(new RoleCheck());
+      builder.maxConnectionAge(PeerAdmission.MAX_CONNECTION_AGE.toSeconds(), TimeUnit.SECONDS);
     }
     this.server = builder.build();
   }
@@ -152,29 +151,6 @@ public final class ControlServer implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     executor.shutdown();
-  }
-
-  /** Refuses calls without a good token before they take a place among those that run. */
-  private record TokenCheck(TokenGate gate) implements ServerInterceptor {
-    private static final Metadata.Key<String> KEY =
-        Metadata.Key.of(PeerToken.HEADER, Metadata.ASCII_STRING_MARSHALLER);
-
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      if (gate.admits(headers.get(KEY), () -> caller(call))) {
-        return next.startCall(call, headers);
-      }
-      call.close(
-          Status.UNAUTHENTICATED.withDescription("this port answers members of its cluster"),
-          new Metadata());
-      return new ServerCall.Listener<>() {};
-    }
-
-    private static String caller(ServerCall<?, ?> call) {
-      return "a call to the control port from "
-          + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    }
   }
 
   /**

@@ -2,12 +2,14 @@ package io.blockring.node.security;
 
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.config.SecuritySettings;
 import io.blockring.node.config.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,13 +29,25 @@ public record NodeSecurity(
     EventSecret events) {
 
   /** Reads all files; throws when one of them cannot be used, naming the setting and the file. */
-  public static NodeSecurity open(SecuritySettings settings, String nodeId) throws StartException {
-    PeerCredentials credentials = credentials(settings, nodeId);
+  public static NodeSecurity open(SecuritySettings settings, String advertisedHost)
+      throws StartException {
+    PeerCredentials credentials = credentials(settings);
+    if (credentials.role() != Role.MEMBER) {
+      throw new StartException(
+          settings.mtls().isOn()
+              ? "security.mtls.certificate: %s has no OU=member in its subject: cachectl ca issue --role member"
+                  .formatted(settings.mtls().certificate())
+              : "security.cluster.tokenFile: %s is a reader's token, and a node needs the members' token"
+                  .formatted(settings.cluster().tokenFile()));
+    }
+    String[] names =
+        Stream.concat(Stream.of(advertisedHost), settings.hostNames().stream())
+            .toArray(String[]::new);
     return new NodeSecurity(
         keys(settings.keysFile()),
         tls(settings.tls()),
         credentials,
-        PeerAdmission.of(credentials),
+        PeerAdmission.of(credentials, names),
         events(settings.eventsSecretFile()));
   }
 
@@ -66,8 +80,7 @@ public record NodeSecurity(
     }
   }
 
-  private static PeerCredentials credentials(SecuritySettings settings, String nodeId)
-      throws StartException {
+  private static PeerCredentials credentials(SecuritySettings settings) throws StartException {
     SecuritySettings.MutualTlsSettings mtls = settings.mtls();
     try {
       if (mtls.isOn()) {
@@ -75,7 +88,7 @@ public record NodeSecurity(
             Path.of(mtls.certificate()), Path.of(mtls.key()), Path.of(mtls.ca()));
       }
       return settings.cluster().isOn()
-          ? PeerCredentials.ofClusterSecret(Path.of(settings.cluster().tokenFile()), nodeId)
+          ? PeerCredentials.ofToken(Path.of(settings.cluster().tokenFile()))
           : PeerCredentials.none();
     } catch (IOException e) {
       String setting = mtls.isOn() ? "security.mtls: " : "security.cluster.tokenFile: ";

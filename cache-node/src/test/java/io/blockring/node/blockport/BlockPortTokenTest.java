@@ -3,7 +3,6 @@ package io.blockring.node.blockport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.credentials.PeerToken;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire;
 import java.io.IOException;
@@ -21,32 +20,29 @@ class BlockPortTokenTest extends BlockPortReadTest {
     return ofSecret("0123456789-0123456789-0123456789");
   }
 
+  @Override
+  int slowness() {
+    return 4;
+  }
+
   private PeerCredentials ofSecret(String secret) throws IOException {
     Path file = Files.writeString(folder.resolve("secret-" + secret.charAt(0)), secret);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-    return PeerCredentials.ofClusterSecret(file, "test");
-  }
-
-  private static String tokenOf(PeerCredentials credentials) {
-    return PeerToken.HEADER + ": " + ((PeerCredentials.Token) credentials).token().text();
+    return PeerCredentials.ofToken(file);
   }
 
   @Test
   void a_stranger_gets_nothing_and_learns_nothing() throws Exception {
     Version version = FakeBlocks.version("secret.bin", 100_000);
     fixture().blocks.store(version, 0);
-    String wrong = tokenOf(ofSecret("9876543210-9876543210-9876543210"));
     for (String[] more :
         List.of(
-            new String[0],
-            new String[] {wrong},
-            new String[] {PeerToken.HEADER + ": x"},
-            new String[] {BlockWire.KIND + ": peek", BlockWire.RING + ": other"})) {
+            new String[0], new String[] {BlockWire.KIND + ": peek", BlockWire.RING + ": other"})) {
       try (RawReader reader = fixture().reader()) {
         RawReader.Reply reply =
             reader.get(PortFixture.target(version, 0), PortFixture.fields(version, more));
         assertThat(reply.status()).isEqualTo(401);
-        assertThat(reply.text()).isEqualTo("this port answers members of its cluster\n");
+        assertThat(reply.text()).isEqualTo("this port needs a token of its cluster\n");
         assertThat(reply.fields())
             .containsEntry(BlockWire.REASON, "unauthorised")
             .containsEntry("connection", "close")
@@ -59,18 +55,5 @@ class BlockPortTokenTest extends BlockPortReadTest {
     assertThat(fixture().otherRings).isEmpty();
     assertThat(fixture().blocks.leases).isEmpty();
     assertThat(fixture().blocks.running).isEmpty();
-  }
-
-  @Test
-  void a_plain_reader_with_the_token_is_served() throws Exception {
-    Version version = FakeBlocks.version("plain.bin", 100_000);
-    fixture().blocks.store(version, 0);
-    try (RawReader reader = fixture().reader()) {
-      RawReader.Reply reply =
-          reader.get(
-              PortFixture.target(version, 0), PortFixture.fields(version, tokenOf(credentials())));
-      assertThat(reply.status()).isEqualTo(200);
-      assertThat(reply.body()).isEqualTo(FakeBlocks.content(version, 0));
-    }
   }
 }

@@ -207,7 +207,7 @@ class ControlPortTest {
   private PeerCredentials ofSecret(String secret) throws IOException {
     Path file = Files.writeString(directory.resolve("secret-" + secret.charAt(0)), secret);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-    return PeerCredentials.ofClusterSecret(file, "test");
+    return PeerCredentials.ofToken(file);
   }
 
   @Test
@@ -219,14 +219,13 @@ class ControlPortTest {
       try (ControlClient member = new ControlClient(members);
           ControlClient stranger = new ControlClient(strangers)) {
         assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
-        for (ControlClient refused : List.of(client, stranger)) {
-          assertThatThrownBy(() -> refused.topology(there, DEADLINE))
-              .isInstanceOf(ControlException.class)
-              .hasMessageContaining("UNAUTHENTICATED: this port answers members of its cluster");
-          assertThatThrownBy(
-                  () -> refused.exchange(there, StateExchange.getDefaultInstance(), DEADLINE))
-              .hasMessageContaining("UNAUTHENTICATED");
-        }
+        assertThatThrownBy(() -> client.topology(there, DEADLINE))
+            .hasMessageContaining("UNAUTHENTICATED: this port needs a token of its cluster");
+        assertThatThrownBy(() -> stranger.topology(there, DEADLINE))
+            .hasMessageContaining("not made with a secret of this cluster");
+        assertThatThrownBy(() -> member.topology(address, DEADLINE))
+            .as("a port without a token")
+            .hasMessageContaining("has not proved that it is a member");
         assertThat(closed.runningCalls()).isZero();
       }
     }

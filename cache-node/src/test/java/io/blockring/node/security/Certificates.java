@@ -53,7 +53,7 @@ public final class Certificates {
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
     command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
     command.addAll(List.of("-genkeypair", "-alias", alias, "-keyalg", "EC", "-groupname"));
-    command.addAll(List.of("secp256r1", "-dname", "CN=" + alias, "-validity", "2"));
+    command.addAll(List.of("secp256r1", "-dname", "OU=member,CN=" + alias, "-validity", "2"));
     command.addAll(List.of("-storepass", new String(PASSWORD), "-keystore", store.toString()));
     command.addAll(List.of(more));
     try {
