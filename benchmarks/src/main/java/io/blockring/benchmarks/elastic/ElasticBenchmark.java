@@ -31,7 +31,7 @@ public final class ElasticBenchmark {
         .with("replicas", Failures::replicas)
         .with("rack", Failures::rack)
         .with("storm", ElasticBenchmark::storm)
-        .with("told", Told::told)
+        .with("propagation", Propagation::propagation)
         .run(Path.of(arguments[0]), List.of(arguments).subList(1, arguments.length));
   }
 

@@ -18,13 +18,13 @@ import java.util.List;
 import java.util.Set;
 
 /** How soon all nodes learn of a change made at one: a weight, a mount, an object. */
-final class Told {
+final class Propagation {
   private static final int TIMES = 3;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  private Told() {}
+  private Propagation() {}
 
-  static void told(Path folder) throws Exception {
+  static void propagation(Path folder) throws Exception {
     SampleFile file = SampleFile.ofBytes("file.bin", 100_000, 0);
     GeneratedBucket bucket = GeneratedBucket.start("bench", List.of(file));
     try (Fleet fleet = Fleet.open(folder, List.of(file), Fleet.nodes(5), bucket, 5)) {
@@ -40,9 +40,9 @@ final class Told {
         change = Math.max(change, change(fleet, file));
       }
       System.out.printf("longest of %d times, from the request%n", TIMES);
-      Goal.atMost("told: seconds until all nodes have a weight", weight, 2);
-      Goal.atMost("told: seconds until all nodes serve a declared mount", mount, 2);
-      Goal.atMost("told: seconds until all nodes serve a changed object", change, 5);
+      Goal.atMost("propagation: seconds until all nodes have a weight", weight, 2);
+      Goal.atMost("propagation: seconds until all nodes serve a declared mount", mount, 2);
+      Goal.atMost("propagation: seconds until all nodes serve a changed object", change, 5);
     }
   }
 
