@@ -13,8 +13,7 @@ import java.util.function.Supplier;
  *
  * <p>While a member is away the next candidate fills its blocks. So for a while after its start a
  * member takes the next two for previous owners: what was fetched in its absence need not be
- * fetched again. A member that is asked in place of a living owner peeks at that owner too: a
- * reader may not reach it, or have found it slow, and it has the block all the same.
+ * fetched again.
  */
 public final class ClusterRoutes implements Routes {
   /** The next candidate may have been away at the same time. */
@@ -54,14 +53,13 @@ public final class ClusterRoutes implements Routes {
   public List<Routes.Member> previousOwners(long placementHash) {
     List<Routes.Member> previousOwners = new ArrayList<>();
     view.get().previousOwners(placementHash).forEach(member -> previousOwners.add(member.route()));
-    boolean wasAway = nanoTime.getAsLong() - startNanos < afterStartNanos;
-    List<Routes.Member> candidates = candidates(placementHash);
-    candidates.stream()
-        .filter(member -> !member.isSelf())
-        .limit(wasAway ? NEXT_CANDIDATES : 1)
-        .filter(member -> wasAway || member.equals(candidates.getFirst()))
-        .filter(member -> !previousOwners.contains(member))
-        .forEach(previousOwners::add);
+    if (nanoTime.getAsLong() - startNanos < afterStartNanos) {
+      candidates(placementHash).stream()
+          .filter(member -> !member.isSelf())
+          .limit(NEXT_CANDIDATES)
+          .filter(member -> !previousOwners.contains(member))
+          .forEach(previousOwners::add);
+    }
     return previousOwners;
   }
 

@@ -35,14 +35,12 @@ class ClusterRoutesTest {
   }
 
   @Test
-  void later_it_asks_the_owner_in_whose_place_it_is_asked_and_of_its_own_nobody() {
+  void later_it_asks_no_candidate() {
     Routes routes = routes(Liveness.ALIVE);
     now.set(AFTER_START.toNanos());
     for (long hash = 0; hash < 50; hash++) {
       long placement = hash << 54;
-      Routes.Member owner = routes.candidates(placement).getFirst();
-      assertThat(routes.previousOwners(placement))
-          .isEqualTo(owner.isSelf() ? List.of() : List.of(owner));
+      assertThat(routes.previousOwners(placement)).isEmpty();
     }
   }
 
