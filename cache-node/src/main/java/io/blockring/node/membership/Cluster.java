@@ -301,8 +301,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Removes a member's record, so that others own its slots. A member that runs should be drained
-   * first; one that restarts comes back by itself.
+   * Removes a member's record, so that others own its slots. A node that runs under that id, now or
+   * later, joins as a new member.
    *
    * @return false when there is no such member
    */
@@ -347,6 +347,7 @@ public final class Cluster implements AutoCloseable {
       Map<String, Presence.State> states = updatePresence(living, now);
       if (removeGone(living, states)) {
         living = records.living();
+        states = updatePresence(living, now);
       }
       if (clusterState.tombstones() >= MOST_TOMBSTONES) {
         clearState(living, states);

@@ -57,9 +57,7 @@ record MemberRecords(ClusterState clusterState) {
         });
   }
 
-  /**
-   * Removes a member; its record stays as a tombstone, so that a return keeps its pinned weight.
-   */
+  /** Removes a member; its tombstone keeps the pinned weight for a member that was only gone. */
   boolean remove(String id, String reason) {
     return clusterState.edit(
         key(id),
@@ -77,16 +75,12 @@ record MemberRecords(ClusterState clusterState) {
 
   /**
    * Whether nobody needs a record any more once all members have it: tombstones, and what members
-   * held that were removed. A member that an operator removed must learn of its removal when it
-   * returns.
+   * held that were removed.
    */
   static boolean isDoneWith(StateRecord record, Set<String> members) {
-    String kind = record.key().kind();
-    if (kind.equals(HeldRecords.HELD)) {
-      return record.isTombstone() || !members.contains(HeldRecords.member(record));
-    }
-    MemberRecord member = kind.equals(MEMBER) ? parse(record) : null;
-    return record.isTombstone() && (member == null || !member.getRemovedBecause().equals(OPERATOR));
+    return record.isTombstone()
+        || (record.key().kind().equals(HeldRecords.HELD)
+            && !members.contains(HeldRecords.member(record)));
   }
 
   /** Mounts with the wall-clock time until which they are bypassed; ended ones are left out. */

@@ -56,10 +56,11 @@ final class OwnRecord {
       return content(MemberRecord.getDefaultInstance(), units);
     }
     if (before != null && before.isTombstone()) {
-      if (!isFirst && was.getRemovedBecause().equals(MemberRecords.OPERATOR)) {
-        return null;
-      }
       LOG.info("this node was removed ({}): it returns", was.getRemovedBecause());
+      if (was.getRemovedBecause().equals(MemberRecords.OPERATOR)) {
+        // This may be another server: what operators decided about the old one does not apply.
+        return content(MemberRecord.getDefaultInstance(), units);
+      }
       return content(was.toBuilder().clearDraining().clearDrainRateBytes().build(), units);
     }
     ClusterState.Content content = content(was, units);

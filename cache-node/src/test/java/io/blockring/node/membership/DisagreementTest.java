@@ -2,6 +2,7 @@ package io.blockring.node.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.namespace.Digest;
 import io.blockring.node.membership.Member.Liveness;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -160,16 +161,52 @@ class DisagreementTest {
   void a_node_that_was_paused_for_longer_than_grace_removes_nobody() throws Exception {
     SimulatedCluster cluster = five(11, Duration.ZERO);
     cluster.pass(CONVERGED);
-    List<Long> records = cluster.nodes.stream().map(one -> one.stateVersion(one.id)).toList();
     for (SimulatedCluster.Node paused : cluster.nodes) {
+      List<String> others = paused.members().stream().filter(id -> !id.equals(paused.id)).toList();
+      List<Long> records = others.stream().map(paused::stateVersion).toList();
       paused.kill();
       cluster.pass(SimulatedCluster.GRACE.plus(CONVERGED));
       paused.wake();
       cluster.pass(CONVERGED);
-      assertThat(cluster.nodes.stream().map(one -> one.stateVersion(one.id)).toList())
-          .as("versions of the members' records after the pause of " + paused.id)
+      assertThat(others.stream().map(paused::stateVersion).toList())
+          .as("versions of the others' records after the pause of " + paused.id)
           .isEqualTo(records);
+      assertThat(cluster.any().members()).hasSize(5);
     }
+  }
+
+  @Test
+  void two_nodes_that_are_cut_apart_go_on_alone_and_unite_again() {
+    SimulatedCluster cluster = new SimulatedCluster(directory, 12);
+    cluster.add("a", 100);
+    cluster.add("b", 100);
+    cluster.pass(CONVERGED);
+    cluster.split(1);
+    cluster.pass(SimulatedCluster.GRACE.plus(CONVERGED));
+    assertThat(cluster.nodes).allMatch(node -> node.members().equals(List.of(node.id)));
+    cluster.healAll();
+    cluster.pass(CONVERGED);
+    assertThat(cluster.nodes).allMatch(node -> node.members().equals(List.of("a", "b")));
+  }
+
+  @Test
+  void a_member_that_one_other_cannot_reach_is_not_removed_over_and_over() throws Exception {
+    SimulatedCluster cluster = five(13, Duration.ZERO);
+    cluster.pass(CONVERGED);
+    SimulatedCluster.Node hidden = cluster.nodes.getLast();
+    long record = Digest.of("record", hidden.id).high();
+    String remover =
+        hidden.cluster.view().candidates(record).stream()
+            .filter(one -> !one.isSelf())
+            .findFirst()
+            .orElseThrow()
+            .id();
+    SimulatedCluster.Node blind = cluster.nodes.get(hidden.members().indexOf(remover));
+    cluster.cut(hidden, blind);
+    cluster.cut(blind, hidden);
+    cluster.pass(SimulatedCluster.GRACE.plusMinutes(1));
+    assertThat(blind.members()).hasSize(5);
+    assertThat(blind.stateVersion(hidden.id)).as("written, removed, written").isEqualTo(3);
   }
 
   @Test

@@ -44,14 +44,21 @@ class OwnRecordTest {
   }
 
   @Test
-  void one_that_an_operator_removed_returns_with_its_next_start() {
-    records.edit("a", member -> member.toBuilder().setDraining(true).build());
+  void one_that_learns_of_its_removal_after_its_start_is_a_new_member_at_once() {
+    MemberRecord fresh = record();
+    records.edit(
+        "a",
+        member ->
+            member.toBuilder()
+                .setDraining(true)
+                .setIsolated(true)
+                .setWeight(0)
+                .setWeightIsPinned(true)
+                .build());
     records.remove("a", MemberRecords.OPERATOR);
     own.assertIt(0);
-    assertThat(standing().isTombstone()).isTrue();
-    started().assertIt(0);
     assertThat(standing().isTombstone()).isFalse();
-    assertThat(record().getDraining()).as("that was over with its removal").isFalse();
+    assertThat(record()).isEqualTo(fresh);
   }
 
   @Test

@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Time is an argument: nothing waits. It starts close to the overflow of the nanosecond clock. */
 class PresenceTest {
@@ -41,18 +44,34 @@ class PresenceTest {
     assertThat(state(3001, heard("a", 0)).liveness()).isEqualTo(Liveness.GONE);
   }
 
-  @Test
-  void one_of_many_is_not_held() {
-    assertThat(lose(1, 20, 0).isHeld()).isFalse();
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 9, 10, 1000})
+  void one_node_is_never_held_and_is_gone_after_grace(int nodes) {
+    assertThat(lose(1, nodes, 0)).isEqualTo(new Presence.State(Liveness.AWAY, false, at(0)));
+    assertThat(lose(1, nodes, 600)).isEqualTo(new Presence.State(Liveness.GONE, false, at(0)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,3,true", "2,4,true", "2,20,false", "100,1000,false", "101,1000,true"})
+  void several_nodes_are_held_above_a_tenth_of_the_weight(int lost, int nodes, boolean isHeld) {
+    lose(lost, nodes, 0);
+    assertThat(lose(lost, nodes, 600).isHeld()).isEqualTo(isHeld);
   }
 
   @Test
-  void more_than_a_tenth_lost_within_a_minute_is_held_until_seen_again() {
+  void drained_nodes_and_those_in_maintenance_make_no_mass_loss_of_one_death() {
+    Presence.Sighting drained = new Presence.Sighting("c", 0, false, true, at(0), false, true);
+    update(10, List.of(heard("a", 0), excused("b"), drained, present("d")));
+    assertThat(presence.of("a", at(10)).isHeld()).isFalse();
+  }
+
+  @Test
+  void more_than_a_tenth_lost_within_a_minute_is_held_until_most_are_back() {
     assertThat(lose(3, 20, 0).isHeld()).isTrue();
     assertThat(lose(3, 20, 700).liveness()).isEqualTo(Liveness.GONE);
-    assertThat(lose(1, 20, 701).isHeld()).as("others returned, this one did not").isTrue();
-    assertThat(lose(0, 20, 702).isHeld()).isFalse();
-    assertThat(lose(1, 20, 800).isHeld()).as("lost alone later").isFalse();
+    assertThat(lose(1, 20, 701).isHeld()).as("others returned, this one did not").isFalse();
+    assertThat(lose(1, 20, 1300).liveness()).as("it may still boot").isEqualTo(Liveness.AWAY);
+    assertThat(lose(1, 20, 1301).liveness()).isEqualTo(Liveness.GONE);
   }
 
   @Test
