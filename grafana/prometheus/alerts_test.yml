@@ -94,11 +94,37 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 125m
         exp_samples: []
+  - name: a reboot of eight minutes
+    interval: 1m
+    input_series:
+      - series: 'up{cluster="c",instance="n1",job="blockring"}'
+        values: '1x117 0x7 1x70'
+      - series: 'blockring_members{cluster="c",instance="n2",state="away"}'
+        values: '0x117 1x7 0x70'
+      - series: 'up{cluster="c",instance="n2",job="blockring"}'
+        values: '1x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples: []
+  - name: BlockringClusterDown
+    interval: 1m
+    input_series:
+      - series: 'up{cluster="c",instance="n1",job="blockring"}'
+        values: '0x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringClusterDown"}'
+            value: 1
   - name: BlockringNodeDown
     interval: 1m
     input_series:
       - series: 'up{cluster="c",instance="n1",job="blockring"}'
         values: '0x200'
+      - series: 'up{cluster="c",instance="n2",job="blockring"}'
+        values: '1x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 125m

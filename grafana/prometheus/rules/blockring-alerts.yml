@@ -3,12 +3,22 @@
 groups:
   - name: blockring-alerts
     rules:
-      - alert: BlockringNodeDown
+      - alert: BlockringClusterDown
         expr: >-
-          up{job="blockring"} == 0
+          max by (cluster) (up{job="blockring"}) == 0
         for: 1m
         labels:
           severity: critical
+        annotations:
+          summary: 'No node of {{ $labels.cluster }} answers'
+          description: 'Prometheus cannot scrape any node.'
+          runbook_url: docs/operate/runbook.md#blockringclusterdown
+      - alert: BlockringNodeDown
+        expr: >-
+          up{job="blockring"} == 0 and on (cluster) up{job="blockring"} == 1
+        for: 10m
+        labels:
+          severity: warning
         annotations:
           summary: 'Node {{ $labels.instance }} does not answer'
           description: 'Prometheus cannot scrape the node, or the process is gone.'
@@ -16,7 +26,7 @@ groups:
       - alert: BlockringMemberAway
         expr: >-
           max by (cluster) (blockring_members{state="away"}) > 0
-        for: 5m
+        for: 10m
         labels:
           severity: warning
         annotations:
@@ -36,11 +46,12 @@ groups:
       - alert: BlockringMembersHeld
         expr: >-
           max by (cluster) (blockring_members_held) > 1
+        for: 1m
         labels:
           severity: critical
         annotations:
           summary: '{{ $value }} members of {{ $labels.cluster }} vanished together'
-          description: 'More than a tenth of the weight vanished within a minute; nothing is moved until a person decides.'
+          description: 'Several nodes with more than a tenth of the weight vanished within a minute; nothing is moved until a person decides.'
           runbook_url: docs/operate/runbook.md#blockringmembersheld
       - alert: BlockringViewsDiffer
         expr: >-
@@ -206,7 +217,7 @@ groups:
       - alert: BlockringPeerSilences
         expr: >-
           sum by (cluster, instance) (increase(blockring_peer_silences_total[5m])) > 3
-        for: 5m
+        for: 10m
         labels:
           severity: warning
         annotations:
