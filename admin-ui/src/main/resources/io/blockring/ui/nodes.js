@@ -6,7 +6,7 @@ import { post } from './api.js';
 import { ask, toast } from './dialog.js';
 
 const TONES = { alive: 'ok', away: 'warn', gone: 'bad', maintenance: 'info' };
-const COLUMNS = ['Node', 'State', 'Weight', 'Owns', 'Fill', 'Delivered', 'From buckets', 'Zone', 'Address', ''];
+const COLUMNS = ['Node', 'State', 'Weight', 'Owns', 'Fill', 'Delivered', 'From buckets', 'Zone', 'Version', 'Address', ''];
 const PAUSES = [['900', '15 min'], ['1800', '30 min'], ['3600', '1 h'], ['14400', '4 h'], ['86400', '1 day']];
 
 const path = node => 'nodes/' + encodeURIComponent(node.id) + '/';
@@ -80,11 +80,11 @@ function row(first, getAll) {
   const pinned = h('span', { class: 'sub' });
   const owned = h('span');
   const fill = meter('Fill of ' + node.id);
-  const [deliveredBytes, fetchedBytes, zone, address] = [h('span'), h('span'), h('span'), h('span', { class: 'mono' })];
+  const [deliveredBytes, fetchedBytes, zone, version, address] = [h('span'), h('span'), h('span'), h('span'), h('span', { class: 'mono' })];
   const cells = [
     h('th', { scope: 'row' }, name, here), h('td', {}, badge, since), h('td', { class: 'number' }, weight, pinned),
     h('td', { class: 'number' }, owned), h('td', {}, fill.element), h('td', { class: 'number' }, deliveredBytes),
-    h('td', { class: 'number' }, fetchedBytes), h('td', {}, zone), h('td', {}, address),
+    h('td', { class: 'number' }, fetchedBytes), h('td', {}, zone), h('td', {}, version), h('td', {}, address),
     h('td', { class: 'actions' },
       h('button', { type: 'button', text: 'Weight…', 'aria-label': 'Change the weight of ' + node.id, onclick: () => changeWeight(node, getAll()) }),
       h('button', { type: 'button', text: 'Maintenance…', 'aria-label': 'Maintenance of ' + node.id, onclick: () => maintenance(node) })),
@@ -111,6 +111,7 @@ function row(first, getAll) {
       text(deliveredBytes, bytes(figures?.deliveredBytes));
       text(fetchedBytes, bytes(figures?.originBytesForReaders));
       text(zone, now.zone || '–');
+      text(version, now.version || '–');
       text(address, now.adminAddress);
     },
   };

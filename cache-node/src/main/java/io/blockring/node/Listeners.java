@@ -81,7 +81,8 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
     }
   }
 
-  int startS3(NodeSecurity security, NodeNamespace namespace) throws StartException {
+  /** An endpoint that does not listen yet. */
+  S3Endpoint s3(NodeSecurity security, NodeNamespace namespace) {
     S3Settings s3 =
         new S3Settings(
             security.keys(),
@@ -91,6 +92,10 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
             S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
     S3Endpoint endpoint = closeables.add(new S3Endpoint(s3, security.tls(), namespace));
     EdgeMeters.bindS3(metrics, endpoint.counters());
+    return endpoint;
+  }
+
+  int startS3(S3Endpoint endpoint) throws StartException {
     try {
       return endpoint.listen(settings.ports().host(), settings.ports().s3());
     } catch (IOException e) {

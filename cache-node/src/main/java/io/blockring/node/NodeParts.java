@@ -28,8 +28,10 @@ import io.blockring.node.fill.Fills;
 import io.blockring.node.handoff.Handoff;
 import io.blockring.node.handoff.Takeover;
 import io.blockring.node.host.Background;
+import io.blockring.node.http.admin.AdminServer;
 import io.blockring.node.http.admin.ListingApi;
 import io.blockring.node.http.admin.Route;
+import io.blockring.node.http.s3.S3Endpoint;
 import io.blockring.node.listing.Imports;
 import io.blockring.node.listing.ListingIndexes;
 import io.blockring.node.listing.NodeListings;
@@ -82,6 +84,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -109,6 +112,7 @@ final class NodeParts implements AutoCloseable {
   private final NodeSettings settings;
   private final Metrics metrics = new Metrics();
   private final Closeables closeables = new Closeables();
+  private final AtomicBoolean isReady = new AtomicBoolean();
   private String greeting = "";
 
   private NodeParts(NodeSettings settings) {
@@ -150,6 +154,7 @@ final class NodeParts implements AutoCloseable {
 
     closing(reading.handoff).start();
     greeting = greeting(base, address);
+    isReady.set(true);
   }
 
   /** What is on this machine, and who else there is. */
@@ -440,9 +445,22 @@ final class NodeParts implements AutoCloseable {
             reading.held,
             new ListingCalls(reading.indexes));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);
-    int s3Port = ports.startS3(security, reading.namespace.with(reading.indexes::list));
+    S3Endpoint s3 = ports.s3(security, reading.namespace.with(reading.indexes::list));
+    int s3Port = ports.startS3(s3);
     int adminPort = ports.startAdmin(security, adminApi(base, mounted, reading, operating));
+    closeables.add((AutoCloseable) () -> drainReaders(s3));
     return new MemberAddress(settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort);
+  }
+
+  /** Lets load balancers send the readers elsewhere while all ports still answer. */
+  private void drainReaders(S3Endpoint s3) throws InterruptedException {
+    s3.endKeepAlive();
+    if (isReady.getAndSet(false)) {
+      Duration delay = settings.timeouts().shutdownDelay();
+      log.info("not ready any more; serving for {} ms (timeouts.shutdownDelay)", delay.toMillis());
+      Thread.sleep(delay);
+    }
+    s3.close(settings.timeouts().shutdown());
   }
 
   /** Every endpoint of the admin port, by what it is about. */
@@ -471,7 +489,7 @@ final class NodeParts implements AutoCloseable {
             new NodesApi(cluster, gatherer, ring).routes(),
             ring.routes(),
             new MountsApi(cluster, mounted.table, operating.mounts::settingsOf).routes(),
-            List.of(operating.mirrors.route()),
+            List.of(operating.mirrors.route(), AdminServer.readiness(isReady::get)),
             operating.declared.routes(),
             new BlocksApi(cluster, namespace, base.control, owners, listings).routes(),
             new ListingApi(listings, namespace).routes(),

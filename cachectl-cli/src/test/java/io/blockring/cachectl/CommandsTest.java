@@ -100,9 +100,9 @@ class CommandsTest {
     assertThat(cli.run("nodes").out())
         .isEqualTo(
             """
-            NODE    STATE  ZONE      WEIGHT     OWNS      HOLDS       OF  ADMIN          NOTE
-            gpu-01  alive  a           1024  66.66 %  100.0 GiB  1.0 TiB  10.0.0.1:7073
-            gpu-03  away   b     512 manual  33.33 %          -        -  10.0.0.3:7073  unseen for 42 s, asked last by gpu-01: no keep-alive for 1500 ms; for 3 s
+            NODE    STATE  ZONE      WEIGHT     OWNS      HOLDS       OF  VERSION  ADMIN          NOTE
+            gpu-01  alive  a           1024  66.66 %  100.0 GiB  1.0 TiB  0.2.0    10.0.0.1:7073
+            gpu-03  away   b     512 manual  33.33 %          -        -           10.0.0.3:7073  unseen for 42 s, asked last by gpu-01: no keep-alive for 1500 ms; for 3 s
             """);
     assertThat(cli.run("mounts").out())
         .isEqualTo(

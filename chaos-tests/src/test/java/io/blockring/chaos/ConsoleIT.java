@@ -169,6 +169,9 @@ class ConsoleIT {
       awaitText(node(page, number).locator(".pill"), "alive");
     }
     awaitText(node(page, 2).locator("td[data-label=Fill]"), "of 1.9"); // 2 GiB less the index.
+    awaitText(
+        node(page, 2).locator("td[data-label=Version]"),
+        Stage.status(stage.node(2)).text("version"));
     String ringBefore = Stage.status(stage.node(2)).text("ringFingerprint");
 
     node(page, 1).getByText("Weight…").click();

@@ -34,10 +34,13 @@ final class MountedDirectory implements AutoCloseable {
     this.said = said;
   }
 
+  static boolean isPermitted() {
+    return Files.isWritable(Path.of("/dev/fuse")) && "root".equals(System.getProperty("user.name"));
+  }
+
   /** Skips the test, with the reason, where this machine cannot mount. */
   static void assumePermitted() {
-    boolean isPermitted =
-        Files.isWritable(Path.of("/dev/fuse")) && "root".equals(System.getProperty("user.name"));
+    boolean isPermitted = isPermitted();
     if (!isPermitted) {
       System.out.println("SKIPPED: mounting takes root and a writable /dev/fuse");
     }
@@ -49,7 +52,8 @@ final class MountedDirectory implements AutoCloseable {
       throws IOException, InterruptedException {
     Path log = directory.resolveSibling(directory.getFileName() + ".log");
     List<String> arguments = new ArrayList<>(List.of("mount", path, directory.toString()));
-    arguments.addAll(List.of("--node", "127.0.0.1:" + node.ports().control(), "--log", "" + log));
+    arguments.addAll(
+        List.of("--node", node.host().bound() + ":" + node.ports().control(), "--log", "" + log));
     arguments.addAll(List.of(options));
     Ended ended = cachectl(arguments.toArray(String[]::new));
     assertThat(ended.status()).as(ended.output()).isZero();

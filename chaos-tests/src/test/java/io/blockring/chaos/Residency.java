@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.client.OpenObject;
-import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.namespace.Blocks;
 import io.blockring.client.namespace.Version;
@@ -15,9 +14,9 @@ import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
 import io.blockring.demo.SampleFile;
-import io.blockring.demo.SampleFiles;
 import io.blockring.ring.Ring;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -41,25 +40,29 @@ record Residency(Set<String> own, String ring) {
   /** The store flushes every second, a resolver keeps what it knows every five. */
   private static final Duration FLUSHED = Duration.ofSeconds(6);
 
-  static Residency of(Stage stage, LocalNode node, SampleFiles samples) throws Exception {
-    ControlAddress address = new ControlAddress(node.host().advertised(), node.ports().control());
-    Set<String> own = new TreeSet<>();
+  /** One for each node, in their order. */
+  static List<Residency> ofNodes(Stage stage, List<SampleFile> samples) throws Exception {
+    List<Residency> all = new ArrayList<>();
     try (CacheClient cache = JavaReads.connect(stage.nodes());
         ControlClient control = new ControlClient()) {
       Ring ring = cache.ring();
-      for (SampleFile file : samples.all()) {
-        ReadScope scope = ReadScope.forReader(ANSWER.toMillis());
-        OpenObject object = cache.open("/" + Stage.MOUNT + "/" + file.path(), scope);
-        Version version = Objects.requireNonNull(object.version());
-        for (int block : control.residency(address, version, ANSWER)) {
-          int slot = ring.slotOf(object.name().placement().hash(block));
-          if (ring.ownerOf(slot).orElseThrow().id().equals(node.name())) {
-            own.add(file.path() + " " + block);
+      for (LocalNode node : stage.nodes()) {
+        Set<String> own = new TreeSet<>();
+        for (SampleFile file : samples) {
+          ReadScope scope = ReadScope.forReader(ANSWER.toMillis());
+          OpenObject object = cache.open("/" + Stage.MOUNT + "/" + file.path(), scope);
+          Version version = Objects.requireNonNull(object.version());
+          for (int block : control.residency(node.controlAddress(), version, ANSWER)) {
+            int slot = ring.slotOf(object.name().placement().hash(block));
+            if (ring.ownerOf(slot).orElseThrow().id().equals(node.name())) {
+              own.add(file.path() + " " + block);
+            }
           }
         }
+        all.add(new Residency(own, ring.fingerprint()));
       }
-      return new Residency(own, ring.fingerprint());
     }
+    return all;
   }
 
   /** Of all blocks on a node's SSD, whosever they are. */
@@ -68,7 +71,7 @@ record Residency(Set<String> own, String ring) {
   }
 
   /** Reads everything, and returns when the SSDs have it for good. */
-  static void readAndSettle(Stage stage, SampleFiles samples) throws Exception {
+  static void readAndSettle(Stage stage, List<SampleFile> samples) throws Exception {
     readEverything(stage, samples);
     long start = System.nanoTime();
     Await.until(
@@ -82,7 +85,8 @@ record Residency(Set<String> own, String ring) {
    * was not asked or got no processor in time. A resolver that was restarted asks it once for each
    * of its keys whether the version that it remembers is still the current.
    */
-  static void assertAllIsThere(Stage stage, SampleFiles samples, String scenario) throws Exception {
+  static void assertAllIsThere(Stage stage, List<SampleFile> samples, String scenario)
+      throws Exception {
     OriginTraffic before = stage.bucket().proxy().traffic();
     long fetchedBefore = fetched(stage);
     long detoursBefore = stage.detours();
@@ -95,7 +99,7 @@ record Residency(Set<String> own, String ring) {
             + " asked %,d times and sent %,d bytes%n",
         scenario,
         fetched,
-        samples.bytes(),
+        samples.stream().mapToLong(SampleFile::size).sum(),
         detours,
         asked.allRequests(),
         asked.bytes(Operation.GET));
@@ -105,12 +109,12 @@ record Residency(Set<String> own, String ring) {
     assertThat(asked.bytes(Operation.GET)).as("bytes it sent").isLessThanOrEqualTo(allowed);
     assertThat(asked.allRequests())
         .as("questions to the bucket")
-        .isLessThanOrEqualTo(samples.all().size());
+        .isLessThanOrEqualTo(samples.size());
   }
 
-  private static void readEverything(Stage stage, SampleFiles samples) throws Exception {
+  static void readEverything(Stage stage, List<SampleFile> samples) throws Exception {
     List<S3Reads> readers = stage.s3Readers(Stage.MOUNT);
-    Storm.read(readers, THREADS, 1, samples.all());
+    Storm.read(readers, THREADS, 1, samples);
     for (S3Reads reader : readers) {
       assertThat(reader.findings().wrong()).as("wrong bytes").isEmpty();
       assertThat(reader.findings().errors()).as("errors").isEmpty();

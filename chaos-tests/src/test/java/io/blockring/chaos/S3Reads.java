@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.RetryableException;
@@ -19,6 +20,7 @@ import software.amazon.awssdk.core.sync.ResponseTransformer;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -45,8 +47,24 @@ final class S3Reads implements RangeReader {
     }
   }
 
+  /** A reader that sees every broken connection and every 503 as an error. */
+  static S3Reads withoutRetries(String reader, String mount, URI endpoint) {
+    S3Reads reads = new S3Reads(reader, mount);
+    reads.clients.add(
+        builder(endpoint)
+            .overrideConfiguration(
+                config ->
+                    config.apiCallTimeout(DEADLINE).retryStrategy(AwsRetryStrategy.doNotRetry()))
+            .build());
+    return reads;
+  }
+
   /** The SDK as an application sets it up that changes the endpoint and nothing else. */
   static S3Client client(URI endpoint) {
+    return builder(endpoint).build();
+  }
+
+  private static S3ClientBuilder builder(URI endpoint) {
     return S3Client.builder()
         .endpointOverride(endpoint)
         .region(Region.US_EAST_1)
@@ -54,8 +72,7 @@ final class S3Reads implements RangeReader {
         .credentialsProvider(AnonymousCredentialsProvider.create())
         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
         .httpClientBuilder(Apache5HttpClient.builder().maxConnections(CONNECTIONS))
-        .overrideConfiguration(config -> config.apiCallTimeout(DEADLINE))
-        .build();
+        .overrideConfiguration(config -> config.apiCallTimeout(DEADLINE));
   }
 
   @Override

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With Toxiproxy, every byte between readers and nodes, between nodes, and between nodes and
  * bucket crosses it, Hazelcast's too. A link is one port of one node (or the bucket) for all who
- * connect to it: a fault between two nodes alone is not possible.
+ * connect to it: a fault between two nodes alone takes a proxied plan without Toxiproxy, which gets
+ * a {@link Firewall}.
  */
 final class Stage implements AutoCloseable {
   static final String MOUNT = "models";
@@ -47,6 +48,7 @@ final class Stage implements AutoCloseable {
   private final EmbeddedBucket bucket;
   private final LocalCluster cluster;
   private final @Nullable Toxiproxy toxiproxy;
+  private final Firewall firewall = new Firewall();
 
   private Stage(EmbeddedBucket bucket, LocalCluster cluster, @Nullable Toxiproxy toxiproxy) {
     this.bucket = bucket;
@@ -87,12 +89,14 @@ final class Stage implements AutoCloseable {
               .withJvmFlags(NodeArchive.flags())
               .withMount(MOUNT, models.with("freshness", "immutable"))
               .withEnvironment(bucket.credentials().environment());
-      LocalCluster cluster =
-          LocalCluster.start(directory, changes.apply(toxiproxy == null ? plan : plan.proxied()));
+      ClusterPlan changed = changes.apply(toxiproxy == null ? plan : plan.proxied());
+      LocalCluster cluster = LocalCluster.start(directory, changed);
       try {
         Stage stage = new Stage(bucket, cluster, toxiproxy);
         if (toxiproxy != null) {
           Links.toNodes(toxiproxy, cluster.nodes());
+        } else if (changed.isProxied()) {
+          stage.firewall.forwardTo(cluster.nodes());
         }
         cluster.awaitReady(READY);
         stage.awaitOneRing();
@@ -109,6 +113,10 @@ final class Stage implements AutoCloseable {
 
   @Nullable Toxiproxy toxiproxy() {
     return toxiproxy;
+  }
+
+  Firewall firewall() {
+    return firewall;
   }
 
   EmbeddedBucket bucket() {
@@ -229,6 +237,7 @@ final class Stage implements AutoCloseable {
   @Override
   public void close() throws IOException {
     cluster.close();
+    firewall.close();
     bucket.close();
     if (toxiproxy != null) {
       toxiproxy.close();

@@ -68,9 +68,16 @@ public record ClusterPlan(
   /** Of every node: small enough that three fit on a laptop with its default limits. */
   private static final Map<String, String> SETTINGS =
       Map.of(
-          "memory.size", "64MiB",
-          "limits.connections", "200",
-          "limits.bytesInFlight", "128MiB");
+          "memory.size",
+          "64MiB",
+          "timeouts.shutdownDelay",
+          "0s",
+          "timeouts.shutdown",
+          "5s",
+          "limits.connections",
+          "200",
+          "limits.bytesInFlight",
+          "128MiB");
 
   public ClusterPlan {
     weights = List.copyOf(weights);

@@ -55,8 +55,9 @@ public record NodeSettings(
   /** Section {@code memory}: other members' blocks in this process's own memory, off the heap. */
   public record Memory(Amount size, ByteSize segment) {}
 
-  /** Section {@code timeouts}: deadlines of calls to others. */
-  public record Timeouts(Duration peer, Duration control, Duration read) {}
+  /** Section {@code timeouts}: deadlines of calls to others, and of a shutdown. */
+  public record Timeouts(
+      Duration peer, Duration control, Duration read, Duration shutdownDelay, Duration shutdown) {}
 
   /** Section {@code handoff}: how a node gives blocks to their new owners. */
   public record Handoff(ByteSize rate) {

@@ -70,9 +70,7 @@ public final class NodesApi {
 
   static Member removable(Member member) throws OperationException {
     if (member.isAlive()) {
-      throw conflict(
-          member,
-          "alive: set its weight to 0 or stop it first; a running node puts its record back");
+      throw conflict(member, "alive: drain and stop it first; a running node puts its record back");
     }
     return member;
   }
@@ -215,7 +213,7 @@ public final class NodesApi {
             .setBlockAddress(address.host() + ":" + address.blockPort());
     Figures figures = gathered.byNode().get(member.id());
     if (figures != null) {
-      node.setFigures(ClusterSeries.latest(figures));
+      node.setFigures(ClusterSeries.latest(figures)).setVersion(figures.getVersion());
     }
     return node.build();
   }

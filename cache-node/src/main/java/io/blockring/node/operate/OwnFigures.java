@@ -49,6 +49,7 @@ public final class OwnFigures {
         .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())
         .setHandoff(handoff.get())
+        .setVersion(StatusApi.version())
         .build();
   }
 

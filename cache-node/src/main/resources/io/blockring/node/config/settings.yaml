@@ -176,6 +176,13 @@ timeouts:
   # A whole read of a reader that names no deadline.
   read: 60s
 
+  # After SIGTERM, how long the node goes on serving while /readyz answers 503.
+  # Make it longer than your load balancer needs to notice. 0s: no delay.
+  shutdownDelay: 5s
+
+  # After that delay, how long S3 responses under way may take. The node resets the rest.
+  shutdown: 20s
+
 # Blocks that move to other members.
 handoff:
   # Bytes a second that this node gives to others on average, when the members change or the node is drained.

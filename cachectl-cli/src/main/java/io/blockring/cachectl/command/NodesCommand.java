@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
 /** Shows the nodes; {@link Node} changes one. */
 @Command(
     name = "nodes",
-    description = "Lists the cluster's nodes: state, weight, share of the ring, what they hold.",
+    description =
+        "Lists the cluster's nodes: state, weight, share of the ring, what they hold, version.",
     footer = {"  cachectl nodes", "  cachectl nodes -o json | jq '.nodes[].id'"})
 record NodesCommand(Invocation invocation) implements Callable<Integer> {
   private static final String ID = "Id, as in cachectl nodes.";
@@ -37,6 +38,7 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
         .add(">OWNS", one -> Human.percent(one.decimal("ownedPercent")))
         .addBytes(">HOLDS", "figures", "storeUsedBytes")
         .addBytes(">OF", "figures", "storeCapacityBytes")
+        .add("VERSION", one -> one.text("version"))
         .add("ADMIN", one -> one.text("adminAddress"))
         .add("NOTE", NodesCommand::note);
   }

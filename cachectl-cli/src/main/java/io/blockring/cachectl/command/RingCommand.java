@@ -148,7 +148,7 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
       name = "repair",
       description = {
         "Decides what becomes of nodes that vanished together.",
-        "When more than a tenth of the weight vanishes within a minute, the nodes keep their slots"
+        "When several nodes with over a tenth of the weight vanish within a minute, they keep their slots"
             + " until they return. --start waits no longer: others own these slots once the nodes"
             + " have been away for cluster.grace."
       },

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -66,11 +67,16 @@ public final class AdminServer implements AutoCloseable {
             () ->
                 new Reply.Text(
                     200, "text/plain; version=0.0.4; charset=utf-8", metrics.get(), List.of())));
-    // A node opens this port last, so it is ready as soon as the port answers.
-    routes.add(probe("/readyz", () -> Reply.ok(Map.of("ready", true))));
     for (RequestLimit.Kind kind : RequestLimit.Kind.values()) {
       limits.put(kind, new RequestLimit(kind));
     }
+  }
+
+  /** {@code /readyz}: 200 while the node should get readers, else 503. */
+  public static Route readiness(BooleanSupplier isReady) {
+    Reply notReady = new Reply.Text(503, "application/json", "{\"ready\":false}", List.of());
+    return probe(
+        "/readyz", () -> isReady.getAsBoolean() ? Reply.ok(Map.of("ready", true)) : notReady);
   }
 
   private static Route probe(String path, Supplier<Reply> reply) {

@@ -36,6 +36,7 @@ final class RequestHandler {
   private final Semaphore permits;
   private final Queue<ByteBuffer> idleSegments;
   private final Set<S3Reply> underWay = ConcurrentHashMap.newKeySet();
+  private volatile boolean keepsConnections = true;
   private volatile boolean isClosing;
 
   RequestHandler(S3Service service, S3Settings.Limits limits, S3Counters counters) {
@@ -61,7 +62,7 @@ final class RequestHandler {
 
   /** Called on the event loop; returns at once. */
   void handle(HttpServerRequest request) {
-    start(request, null);
+    start(request, isClosing ? new S3Exception(S3Code.SERVICE_UNAVAILABLE, whyBusy()) : null);
   }
 
   /** Vert.x closes the connection after the response, since it cannot know where a next begins. */
@@ -83,7 +84,8 @@ final class RequestHandler {
     String length = request.getHeader("Content-Length");
     boolean hasBody =
         length != null && !length.equals("0") || request.getHeader("Transfer-Encoding") != null;
-    S3Reply reply = new S3Reply(request, hasBody, limits.stallDeadline(), idleSegments, counters);
+    boolean isLast = hasBody || !keepsConnections;
+    S3Reply reply = new S3Reply(request, isLast, limits.stallDeadline(), idleSegments, counters);
     Context context = Objects.requireNonNull(Vertx.currentContext(), "not on an event loop");
     Thread thread =
         Thread.ofVirtual()
@@ -91,7 +93,7 @@ final class RequestHandler {
             .unstarted(
                 () -> {
                   run(request, refusal, reply);
-                  if (hasBody) {
+                  if (isLast) {
                     context.runOnContext(_ -> closeAfterBody(request, context));
                   }
                 });
@@ -196,6 +198,7 @@ final class RequestHandler {
    * them off for a reader that is not quick.
    */
   void drain(Duration deadline) {
+    endKeepAlive();
     isClosing = true;
     try {
       if (!permits.tryAcquire(limits.maxRequests(), deadline.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -205,6 +208,10 @@ final class RequestHandler {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  void endKeepAlive() {
+    keepsConnections = false;
   }
 
   int idleSegments() {

@@ -164,6 +164,11 @@ public final class S3Endpoint implements AutoCloseable {
     return options.setTcpNoDelay(true);
   }
 
+  /** Goes on serving, but closes each connection after its next response, and says so in it. */
+  public void endKeepAlive() {
+    requests.endKeepAlive();
+  }
+
   /** Drains for 5 s at most. */
   @Override
   public void close() {

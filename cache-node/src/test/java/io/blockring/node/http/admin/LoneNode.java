@@ -109,7 +109,8 @@ final class LoneNode implements AutoCloseable {
                 new NodesApi(cluster, gatherer, ring).routes(),
                 ring.routes(),
                 new MountsApi(cluster, mounts, name -> own.mounts().get("own")).routes(),
-                List.of(new Mirrors(cluster, clusterState).route()),
+                List.of(
+                    new Mirrors(cluster, clusterState).route(), AdminServer.readiness(() -> true)),
                 new DeclaredObjects(
                         clusterState,
                         Map.of(

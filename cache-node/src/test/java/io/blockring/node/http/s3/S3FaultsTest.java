@@ -306,6 +306,20 @@ class S3FaultsTest {
     }
   }
 
+  @Test
+  void before_a_shutdown_each_connection_ends_after_one_more_whole_response() throws IOException {
+    Cells cells = namespace.put("models", "k", 1_000_000);
+    try (RawHttp http = new RawHttp(narrowSocket())) {
+      assertThat(http.get("/").status()).isEqualTo(200);
+      endpoint.endKeepAlive();
+      RawHttp.Response last = http.get("/models/k");
+      assertThat(last.header("connection")).isEqualTo("close");
+      assertThat(last.body()).isEqualTo(cells.bytes(0, 1_000_000));
+      assertThat(http.read()).isEqualTo(-1);
+    }
+    assertThat(isServing()).isTrue();
+  }
+
   private boolean isServing() {
     try (RawHttp probe = new RawHttp(port)) {
       return probe.get("/").status() == 200;
