@@ -50,7 +50,7 @@
     <h2-mvstore.version>2.5.252</h2-mvstore.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.21.0</jackson.version>
+    <jackson.version>2.21.10</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.5.38</logback.version>
     <lz4.version>1.12.1</lz4.version>
@@ -293,6 +293,18 @@
                     <exclude>net.jqwik:*</exclude>
                   </excludes>
                   <message>org.lz4 is discontinued (use at.yawk.lz4); shaded Netty hides its version from the one BOM.</message>
+                </bannedDependencies>
+                <!-- Advisories that we have met. This list needs no network and finds nothing new: .ci/vulnerabilities does. -->
+                <bannedDependencies>
+                  <excludes>
+                    <!-- GHSA-72hv-8253-57qq, GHSA-r7wm-3cxj-wff9 -->
+                    <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.4),[2.22.0]</exclude>
+                    <!-- CVE-2026-54512 to CVE-2026-54515 -->
+                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.5),[2.22.0]</exclude>
+                    <!-- CVE-2026-107725, CVE-2026-107726 -->
+                    <exclude>com.hazelcast:hazelcast:(,5.7.0)</exclude>
+                  </excludes>
+                  <message>This version has a known vulnerability. The root pom.xml names the advisory.</message>
                 </bannedDependencies>
               </rules>
             </configuration>
