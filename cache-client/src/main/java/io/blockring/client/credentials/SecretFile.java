@@ -3,14 +3,16 @@ package io.blockring.client.credentials;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Reads files that hold secrets, and refuses those that others may read. */
+/** Reads and creates files that hold secrets, and refuses those that others may read. */
 public final class SecretFile {
   private static final int MAX_BYTES = 1 << 20;
   private static final Set<PosixFilePermission> ALLOWED =
@@ -25,6 +27,31 @@ public final class SecretFile {
    */
   public static String read(Path file) throws IOException {
     return read(file, true);
+  }
+
+  /**
+   * Creates a file with permissions 0600, and missing directories with 0700.
+   *
+   * @throws FileAlreadyExistsException when the file exists
+   */
+  public static Path create(Path file, String text) throws IOException {
+    createDirectories(file.toAbsolutePath().resolveSibling(""));
+    return Files.writeString(Files.createFile(file, permissions("rw-------")), text);
+  }
+
+  /** Puts an empty file with permissions 0600 in the place of whatever has this name. */
+  public static Path recreate(Path file) throws IOException {
+    Files.deleteIfExists(file);
+    return Files.createFile(file, permissions("rw-------"));
+  }
+
+  /** Creates missing directories with permissions 0700. */
+  public static Path createDirectories(Path directory) throws IOException {
+    return Files.createDirectories(directory, permissions("rwx------"));
+  }
+
+  private static FileAttribute<?> permissions(String text) {
+    return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text));
   }
 
   /** The text of a file that anyone may read. */
@@ -46,7 +73,7 @@ public final class SecretFile {
   }
 
   private static void requirePrivate(Path file) throws IOException {
-    if (!Files.getFileStore(file).supportsFileAttributeView("posix")) {
+    if (!file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       return;
     }
     Set<PosixFilePermission> given = Files.getPosixFilePermissions(file);

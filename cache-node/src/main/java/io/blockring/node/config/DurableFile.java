@@ -1,5 +1,6 @@
 package io.blockring.node.config;
 
+import io.blockring.client.credentials.SecretFile;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -17,7 +18,7 @@ public final class DurableFile {
 
   /** Writes next to the file, flushes, renames over it, flushes the directory. */
   public static void replace(Path file, byte[] content) throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + ".next");
+    Path next = SecretFile.recreate(file.resolveSibling(file.getFileName() + ".next"));
     // A stream, because an interrupt closes a channel under its writer.
     try (FileOutputStream stream = new FileOutputStream(next.toFile())) {
       stream.write(content);

@@ -1,5 +1,6 @@
 package io.blockring.node.config;
 
+import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -8,15 +9,20 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The directory with what a node must not lose: its id, its cluster state. Locked against a second
  * process while open; the id in it names this node for ever, whatever its address.
  */
 public final class StateDirectory implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
+  private static final int STICKY = 01000;
   private static final String ID = "[a-z0-9][a-z0-9-]{0,62}";
 
   private final Path path;
@@ -44,7 +50,7 @@ public final class StateDirectory implements AutoCloseable {
               .formatted(wantedId));
     }
     try {
-      Files.createDirectories(path);
+      SecretFile.createDirectories(path);
       FileChannel lockFile =
           FileChannel.open(
               path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -53,6 +59,8 @@ public final class StateDirectory implements AutoCloseable {
           throw new StartException(
               "node.stateDir " + path + " is in use by another process: two nodes cannot share it");
         }
+        restrict(path, "rwx------");
+        restrict(path.resolve("lock"), "rw-------");
         return new StateDirectory(path, lockFile, readOrMakeId(path.resolve("node-id"), wantedId));
       } catch (StartException | IOException e) {
         lockFile.close();
@@ -60,6 +68,18 @@ public final class StateDirectory implements AutoCloseable {
       }
     } catch (IOException e) {
       throw new StartException("node.stateDir " + path + " cannot be used: " + e, e);
+    }
+  }
+
+  /** The state has the names of all mounts' objects. A directory such as /tmp is left as it is. */
+  private static void restrict(Path path, String permissions) {
+    try {
+      if (((int) Files.getAttribute(path, "unix:mode") & STICKY) == 0) {
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
+      }
+    } catch (IOException e) {
+      // A volume may belong to another user. The files in it are private all the same.
+      LOG.warn("{} cannot get permissions {}: {}", path, permissions, e.getMessage());
     }
   }
 

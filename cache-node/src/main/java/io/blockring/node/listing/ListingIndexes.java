@@ -3,6 +3,7 @@ package io.blockring.node.listing;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.origin.ListPage;
@@ -101,7 +102,7 @@ public final class ListingIndexes implements AutoCloseable {
       ControlClient control)
       throws StartException {
     try {
-      this.folder = Files.createDirectories(folder);
+      this.folder = SecretFile.createDirectories(folder);
     } catch (IOException e) {
       throw new StartException("node.stateDir: " + folder + " cannot be used: " + e, e);
     }
@@ -391,7 +392,7 @@ public final class ListingIndexes implements AutoCloseable {
       if (!member.isAlive() || member.isSelf()) {
         continue;
       }
-      try (OutputStream target = Files.newOutputStream(part)) {
+      try (OutputStream target = Files.newOutputStream(SecretFile.recreate(part))) {
         client.copyIndex(member.address().control(), record.getSha256(), target, PART_DEADLINE);
       } catch (IOException e) {
         log.debug("{} did not send index {}: {}", member.id(), record.getSha256(), e.getMessage());

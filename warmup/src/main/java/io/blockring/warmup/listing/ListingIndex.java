@@ -1,6 +1,7 @@
 package io.blockring.warmup.listing;
 
 import io.blockring.client.compression.Lz4;
+import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.origin.KeyOrder;
 import io.blockring.client.origin.ListPage;
 import java.io.ByteArrayInputStream;
@@ -70,6 +71,7 @@ public final class ListingIndex implements AutoCloseable {
 
   /** Starts a new index. */
   static ListingIndex create(Path file) throws IOException {
+    SecretFile.recreate(file);
     try {
       return new ListingIndex(
           new MVStore.Builder().fileName(file.toString()).cacheSize(CACHE_MEBIBYTES).open());

@@ -1,5 +1,6 @@
 package io.blockring.node.store.disk;
 
+import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -37,7 +38,7 @@ public final class Directory implements AutoCloseable {
    * @throws IOException when it cannot be made or written, or lacks what safe reuse needs
    */
   public static Directory take(Path path) throws IOException {
-    Files.createDirectories(path);
+    SecretFile.createDirectories(path);
     FileChannel lockFile =
         FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
