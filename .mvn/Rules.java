@@ -47,7 +47,7 @@ final class Rules {
           "mirror", List.of("client", "ring", "wire"),
           "ui", List.of(),
           "node", List.of("ui", "warmup", "mirror", "client", "ring", "wire"),
-          "cachectl", List.of());
+          "cachectl", List.of("client.credentials"));
 
   /** One library, one home: packages with those below them, or single classes. */
   private static final Map<String, List<String>> HOMES =
@@ -153,7 +153,7 @@ final class Rules {
       if (allowed != null
           && other.startsWith(OURS)
           && !moduleOf(other).equals(moduleOf(name))
-          && !allowed.contains(moduleOf(other))) {
+          && allowed.stream().noneMatch(part -> isWithin(other, OURS + part))) {
         broken.add("arrow: " + name + " needs " + other);
       }
     }

@@ -32,6 +32,9 @@ function headers(extra) {
 
 // Everyone who meets a 401 waits for one answer to one form.
 function login(usedToken) {
+  if (!window.isSecureContext) {
+    throw new ApiError(401, 'denied', 'the token would travel in clear: open this page with https://, or through a tunnel from 127.0.0.1');
+  }
   if (sessionStorage.getItem(TOKEN) !== usedToken) return Promise.resolve();
   asking ||= askForToken(usedToken !== null).finally(() => { asking = null; });
   return asking;

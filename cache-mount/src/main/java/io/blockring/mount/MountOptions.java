@@ -55,15 +55,14 @@ final class MountOptions {
   @Option(
       names = "--cluster-token-file",
       paramLabel = "FILE",
-      description =
-          "The cluster's secret, where its ports ask for it (security.cluster.tokenFile).")
+      description = "A reader's token (cachectl token issue), where the cluster asks for one.")
   @Nullable Path clusterTokenFile;
 
   @Option(
       names = "--mtls-certificate",
       paramLabel = "FILE",
       description = {
-        "PEM of a certificate and its chain, where the cluster's ports ask for one"
+        "PEM of a reader's certificate and its chain, where the cluster's ports ask for one"
             + " (security.mtls).",
         "Only together with the next two."
       })

@@ -31,8 +31,10 @@ import org.jspecify.annotations.Nullable;
  * so a reader can check a member's signature and cannot make one.
  */
 public final class PeerToken {
+  private static final String NAME = "[\\w.-]{1,64}";
+
   /** Groups: the name, and the expiry in seconds since 1970. */
-  static final Pattern READER_CLAIMS = Pattern.compile("reader:([\\w.-]{1,64}):(\\d{1,12})");
+  static final Pattern READER_CLAIMS = Pattern.compile("reader:(" + NAME + "):(\\d{1,12})");
 
   private static final Pattern READER =
       Pattern.compile("(?<claims>" + READER_CLAIMS + "):(?<cluster>[\\w-]+):(?<key>[\\w-]{43})");
@@ -55,7 +57,7 @@ public final class PeerToken {
   }
 
   /** 256 random bits as text: a new token for members, or a nonce. */
-  public static String random() {
+  static String random() {
     byte[] bytes = new byte[32];
     RANDOM.nextBytes(bytes);
     return encode(bytes);
@@ -66,7 +68,7 @@ public final class PeerToken {
    *
    * @throws IOException names the file and what to change, never a token
    */
-  public static List<PeerToken> read(Path file) throws IOException {
+  static List<PeerToken> read(Path file) throws IOException {
     List<String> lines =
         SecretFile.read(file).lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
     if (lines.isEmpty() || lines.size() > MAX_TOKENS) {
@@ -120,17 +122,15 @@ public final class PeerToken {
     return signingKey == null ? Role.READER : Role.MEMBER;
   }
 
-  /**
-   * Makes the text of a reader's token.
-   *
-   * @param name for the logs of nodes: 1 to 64 of A-Z a-z 0-9 . _ -
-   * @throws IllegalArgumentException for another name, or when this token is a reader's
-   */
-  public String issueReader(String name, Instant expiry) {
-    String issued = "reader:" + name + ":" + expiry.getEpochSecond();
-    if (!READER_CLAIMS.matcher(issued).matches()) {
+  static void requireName(String name) {
+    if (!name.matches(NAME)) {
       throw new IllegalArgumentException("'" + name + "' is not 1 to 64 of A-Z a-z 0-9 . _ -");
     }
+  }
+
+  /** Makes the text of a reader's token. */
+  String issueReader(String name, Instant expiry) {
+    String issued = "reader:" + name + ":" + expiry.getEpochSecond();
     if (role() != Role.MEMBER) {
       throw new IllegalArgumentException("a reader's token cannot issue tokens");
     }

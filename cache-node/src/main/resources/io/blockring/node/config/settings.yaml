@@ -88,21 +88,21 @@ security:
 
   # What nodes and clients prove to the block and control ports.
   cluster:
-    # File with the cluster's secret, at least 32 characters, permissions 0600 or 0640, the same on all nodes.
-    # Requests to the block and control ports then carry a short-lived token made with it. Further lines are older
-    # secrets, still accepted. The node reads it again when it changes.
+    # File with the members' token (cachectl token init): at least 32 characters, permissions 0600 or 0640, the same
+    # on all nodes. Further lines are older tokens, still accepted. The node reads it again when it changes.
+    # Callers that dial a proxy or load balancer need its HOST or HOST:PORT in security.hostNames.
     tokenFile: ""
 
   # TLS of the block and control ports, both ways.
   mtls:
-    # PEM file of this node's certificate and its chain.
+    # PEM file of this node's certificate and its chain (cachectl ca issue --role member).
     certificate: ""
 
     # PEM file of its private key (PKCS #8), permissions 0600 or 0640.
     key: ""
 
     # PEM file of the authority that signs nodes and clients of this cluster and nothing else:
-    # anyone who has a certificate of it is trusted.
+    # a certificate with OU=member is a member, and every other one is a reader.
     ca: ""
 
   # Listen beyond loopback without credentials and TLS: anyone who reaches the ports reads everything.

@@ -605,5 +605,8 @@ class ControlPortTest {
                 last,
                 ReadScope.forReader(20_000)))
         .isEqualTo(version);
+    assertThat(trouble("k").kind())
+        .as("a reader cannot plant a version for others")
+        .isEqualTo(OriginException.Kind.UNAVAILABLE);
   }
 }

@@ -67,7 +67,7 @@ public final class AdminClient {
       Address address = addresses.get(index);
       boolean isSent = false;
       try {
-        Socket socket = Response.connect(address, least(timeout, MAX_CONNECT));
+        Socket socket = Response.connect(login.resolve(address), least(timeout, MAX_CONNECT));
         Socket connection = address.isTls() ? encrypted(socket, address) : socket;
         isSent = true;
         Response response = exchange(connection, address, request);

@@ -2,8 +2,10 @@ package io.blockring.cachectl.admin;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
+import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,11 +34,23 @@ public record Login(String token, String caFile) {
       return new Login("", caFile);
     }
     try {
-      return new Login(Files.readString(Path.of(tokenFile)).strip(), caFile);
+      return new Login(SecretFile.read(Path.of(tokenFile)).strip(), caFile);
     } catch (IOException e) {
-      throw new CommandFailure(
-          ExitCode.CONFIG, "token file " + tokenFile + " cannot be read: " + e.getMessage());
+      throw new CommandFailure(ExitCode.CONFIG, "token file " + e.getMessage());
     }
+  }
+
+  /** Looks an address up, and refuses it when the token would leave this host unencrypted. */
+  InetSocketAddress resolve(Address address) throws CommandFailure {
+    InetSocketAddress resolved = new InetSocketAddress(address.host(), address.port());
+    boolean isRemote = !resolved.isUnresolved() && !resolved.getAddress().isLoopbackAddress();
+    if (!token.isEmpty() && !address.isTls() && isRemote) {
+      throw new CommandFailure(
+          ExitCode.USAGE,
+          "%s: the token would travel in clear. Use https://%s, or a tunnel from 127.0.0.1 (ssh -L)"
+              .formatted(address, address.authority()));
+    }
+    return resolved;
   }
 
   /** TLS over a connection, to a node whose certificate is for the host that was asked for. */

@@ -42,10 +42,9 @@ public final class Response implements AutoCloseable {
   }
 
   /** Opens a connection; only after that has anything been sent. */
-  static Socket connect(Address address, Duration timeout) throws IOException {
+  static Socket connect(InetSocketAddress target, Duration timeout) throws IOException {
     Socket socket = new Socket();
     try {
-      InetSocketAddress target = new InetSocketAddress(address.host(), address.port());
       if (target.isUnresolved()) {
         throw new IOException("no such host");
       }

@@ -68,6 +68,8 @@ public final class Cachectl {
     COMMANDS.put("diff", ApplyCommand.Diff::new);
     COMMANDS.put("export", ApplyCommand.Exporter::new);
     COMMANDS.put("origin", MountsCommand.Origin::new);
+    COMMANDS.put("ca", CredentialsCommand.Ca::new);
+    COMMANDS.put("token", CredentialsCommand.Token::new);
     COMMANDS.put("context", ContextCommand::new);
     COMMANDS.put("completion", Completion::new);
   }

@@ -287,13 +287,13 @@ class AdminAccessTest {
     tls = TlsIdentity.open(certificate, key);
     start();
     PeerAuthority authority = PeerAuthority.open(certificates.ca);
-    assertThat(nameShown(authority)).isEqualTo("CN=first");
+    assertThat(nameShown(authority)).isEqualTo("CN=first,OU=member");
 
     Path second = certificates.issue("second");
     Files.move(second, certificate, StandardCopyOption.REPLACE_EXISTING);
     Files.move(certificates.key("second"), key, StandardCopyOption.REPLACE_EXISTING);
     long until = System.nanoTime() + 20_000_000_000L;
-    while (!nameShown(authority).equals("CN=second")) {
+    while (!nameShown(authority).equals("CN=second,OU=member")) {
       assertThat(System.nanoTime() - until).as("the new certificate in use").isNegative();
     }
     try (HttpClient trusting = HttpClient.newBuilder().sslContext(context(authority)).build()) {
