@@ -8,6 +8,8 @@
     </encoder>
   </appender>
   <logger name="com.hazelcast" level="WARN"/>
+  <!-- It warns of each broken connection, so strangers could fill the log. -->
+  <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
   <logger name="org.apache.hc" level="WARN"/>

@@ -4,5 +4,6 @@
   </appender>
   <!-- Its tests damage hundreds of files on purpose. -->
   <logger name="io.blockring.node.state.StateFile" level="ERROR"/>
+  <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
   <root level="WARN"><appender-ref ref="console"/></root>
 </configuration>

@@ -102,6 +102,7 @@ final class NodeParts implements AutoCloseable {
   /** Members find each other before the first warm set is run. */
   private static final Duration SETTLING = Duration.ofSeconds(5);
 
+  private static final int USUAL_CONTROL_PORT = 7072;
   private static final int PARALLEL_BLOCKS = 8;
   private static final Duration FOLLOWER_LAG = Duration.ofSeconds(1);
   private static final Duration OFFER_DEADLINE = Duration.ofSeconds(60);
@@ -449,7 +450,8 @@ final class NodeParts implements AutoCloseable {
     int s3Port = ports.startS3(s3);
     int adminPort = ports.startAdmin(security, adminApi(base, mounted, reading, operating));
     closeables.add((AutoCloseable) () -> drainReaders(s3));
-    return new MemberAddress(settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort);
+    return new MemberAddress(
+        settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort, hazelcastPort());
   }
 
   /** Lets load balancers send the readers elsewhere while all ports still answer. */
@@ -558,7 +560,10 @@ final class NodeParts implements AutoCloseable {
   }
 
   private Cluster cluster(BlockStore store, ClusterState clusterState, ControlClient control) {
-    JoinList joinList = closing(new JoinList(settings.cluster().join(), settings.cluster().port()));
+    int ownPort = settings.ports().control();
+    JoinList joinList =
+        closing(
+            new JoinList(settings.cluster().join(), ownPort == 0 ? USUAL_CONTROL_PORT : ownPort));
     joinList.start();
     HazelcastGroup group =
         new HazelcastGroup(
@@ -570,9 +575,9 @@ final class NodeParts implements AutoCloseable {
         new Cluster(
             settings.cluster(),
             clusterState,
-            mayUseHazelcast() ? new HazelcastMembership(group, joinList) : new StateAlone(),
+            hazelcastPort() > 0 ? new HazelcastMembership(group, control) : new StateAlone(),
             control::exchange,
-            () -> joinList.controlAddresses(settings.ports().control()),
+            joinList::seeds,
             settings.timeouts().control(),
             () -> store.statistics().blocks() > 0,
             System::nanoTime,
@@ -581,14 +586,10 @@ final class NodeParts implements AutoCloseable {
     return cluster;
   }
 
-  private boolean mayUseHazelcast() {
-    boolean mayUse = settings.ports().isLoopback() || settings.security().isNetworkTrusted();
-    if (!mayUse) {
-      log.info(
-          "no Hazelcast without --trusted-network: the cluster state alone says who is alive, and"
-              + " cluster.join finds members by their control ports");
-    }
-    return mayUse;
+  /** 0 for none. Hazelcast has no TLS, so it runs only where nobody takes over connections. */
+  private int hazelcastPort() {
+    boolean isSafe = settings.ports().isLoopback() || settings.security().isNetworkTrusted();
+    return isSafe ? settings.cluster().port() : 0;
   }
 
   private Fills.Limits fillLimits(ByteBudget budget, int largestBlock) {

@@ -109,7 +109,7 @@ class SecurityIT {
       ClusterPlan intruder =
           plan(1)
               .withSetting(setting, other.toString())
-              .withSetting("cluster.join", "127.0.0.1:" + cluster.node(1).ports().cluster());
+              .withSetting("cluster.join", "127.0.0.1:" + cluster.node(1).ports().control());
       try (LocalCluster outside = LocalCluster.start(directory.resolve("outside"), intruder)) {
         Await.until("a call of the intruder is refused", SOON, () -> refusedOn(cluster));
         assertThat(status(outside.node(1)).number("nodes")).isEqualTo(1);

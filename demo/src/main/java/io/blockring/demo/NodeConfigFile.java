@@ -38,7 +38,7 @@ final class NodeConfigFile {
     List<String> addresses = new ArrayList<>();
     for (NodePorts node : all) {
       String host = NodeHost.of(plan, addresses.size() + 1).advertised();
-      addresses.add(host + ":" + node.cluster());
+      addresses.add(host + ":" + node.control());
     }
     return addresses;
   }

@@ -35,7 +35,7 @@ class NodeConfigFileTest {
     assertThat(settings.node().id()).isEqualTo("node-2");
     assertThat(settings.weightUnits()).isEqualTo(2);
     assertThat(settings.cluster().join())
-        .containsExactly(JoinEntry.parse("127.0.0.1:1005"), JoinEntry.parse("127.0.0.1:2005"));
+        .containsExactly(JoinEntry.parse("127.0.0.1:1003"), JoinEntry.parse("127.0.0.1:2003"));
     assertThat(settings.cluster().port()).isEqualTo(2005);
     assertThat(settings.ports().admin()).isEqualTo(2004);
     assertThat(settings.cluster().grace()).hasSeconds(30);

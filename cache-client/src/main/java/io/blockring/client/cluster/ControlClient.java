@@ -9,6 +9,7 @@ import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.BlockOffer;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
@@ -366,6 +367,13 @@ public final class ControlClient implements AutoCloseable {
   public StateExchange exchange(ControlAddress node, StateExchange message, Duration deadline)
       throws ControlException {
     return call(node, deadline, stub -> stub.exchangeState(message));
+  }
+
+  /** Vouches for the Hazelcast connection on which a node sent this challenge; for nodes. */
+  public void admit(ControlAddress node, String challenge, Duration deadline)
+      throws ControlException {
+    AdmitRequest request = AdmitRequest.newBuilder().setChallenge(challenge).build();
+    call(node, deadline, stub -> stub.admitConnection(request));
   }
 
   /** What a node counted and does; for nodes. */

@@ -224,6 +224,9 @@ public final class ControlWire {
     RoaringBitmap blocks = new RoaringBitmap();
     try {
       blocks.deserialize(wire.asReadOnlyByteBuffer());
+      if (!blocks.validate()) {
+        throw new IOException("its containers are empty or out of order");
+      }
     } catch (IOException | RuntimeException e) {
       throw new IllegalArgumentException("blocks are no bitmap", e);
     }

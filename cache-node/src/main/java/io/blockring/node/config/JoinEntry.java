@@ -4,7 +4,7 @@ package io.blockring.node.config;
  * One place to look for other members.
  *
  * @param name a host, or the file's path
- * @param port of Hazelcast there; 0: this node's own {@code cluster.port}
+ * @param port the control port there; 0: this node's own {@code ports.control}
  */
 public record JoinEntry(Kind kind, String name, int port) {
 

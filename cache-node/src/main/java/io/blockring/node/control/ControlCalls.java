@@ -18,6 +18,8 @@ import io.blockring.node.membership.MemberAddress;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.OwnResolver;
+import io.blockring.wire.v1.AdmitReply;
+import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.FiguresRequest;
@@ -139,6 +141,18 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
   @Override
   public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
     answer(reply, () -> cluster.answer(request));
+  }
+
+  @Override
+  public void admitConnection(AdmitRequest request, StreamObserver<AdmitReply> reply) {
+    answer(reply, () -> admit(cluster, request));
+  }
+
+  static AdmitReply admit(Cluster cluster, AdmitRequest request) {
+    if (!cluster.admit(request.getChallenge())) {
+      throw new IllegalArgumentException("no connection waits with this challenge");
+    }
+    return AdmitReply.getDefaultInstance();
   }
 
   @Override

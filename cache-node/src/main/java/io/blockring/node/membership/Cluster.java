@@ -29,6 +29,7 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
@@ -50,8 +51,8 @@ public final class Cluster implements AutoCloseable {
   private static final Duration MERGES_APART = Duration.ofSeconds(1);
   private static final long LAST_UPDATE = Duration.ofSeconds(5).toMillis();
 
-  /** A fifth of what a cluster state may have. */
-  static final int MOST_TOMBSTONES = ClusterState.MAX_RECORDS / 5;
+  /** They take about a fifth of {@link ClusterState#MAX_BYTES}. */
+  static final int MOST_TOMBSTONES = 10_000;
 
   private final String nodeId;
   private final MemberRecords records;
@@ -138,7 +139,9 @@ public final class Cluster implements AutoCloseable {
     join(weight, zone, address);
     clusterState.onChange(changed -> wake.release());
     membership.onChange(this::peersChanged);
-    membership.start(new Membership.Peer(nodeId, address.control()));
+    membership.start(
+        nodeId,
+        () -> view.members().stream().collect(Collectors.toMap(Member::id, Member::address)));
     exchanger.start();
     thread.start();
   }
@@ -193,6 +196,31 @@ public final class Cluster implements AutoCloseable {
     return memberId.equals(nodeId)
         ? 0
         : Math.max(0, now - presence.of(memberId, now).seenNanos()) / 1_000_000;
+  }
+
+  /** See {@link Membership#admit}. */
+  public boolean admit(String challenge) {
+    return membership.admit(challenge);
+  }
+
+  /** Waits, in the first seconds after the start, until the view has what the seeds answered. */
+  public void awaitSeeds() throws InterruptedException {
+    if (exchanger.awaitFirstTalks(seeds.get())) {
+      update();
+    }
+  }
+
+  /**
+   * The seeds that have not answered since the start and were never members, each with its last
+   * error. Empty while the known members outnumber them: {@code cluster.join} may name servers that
+   * are not installed yet.
+   */
+  public Map<ControlAddress, String> unreachableSeeds() {
+    Map<ControlAddress, String> silent = exchanger.neverAnswered(seeds.get());
+    if (!silent.isEmpty()) {
+      silent.keySet().removeAll(records.controlAddresses());
+    }
+    return silent.size() < view.members().size() ? Map.of() : silent;
   }
 
   /** Talks about the cluster state that ended well. */
@@ -378,7 +406,7 @@ public final class Cluster implements AutoCloseable {
   private Map<String, Presence.State> updatePresence(
       SortedMap<String, MemberRecord> living, long nowNanos) {
     Set<String> present = new HashSet<>(Set.of(nodeId));
-    membership.present().forEach(peer -> present.add(peer.nodeId()));
+    present.addAll(membership.present());
     List<Presence.Sighting> sightings = new ArrayList<>();
     living.forEach((id, record) -> sightings.add(sighting(id, record, present.contains(id))));
     return presence.update(sightings, nowNanos);
@@ -486,16 +514,12 @@ public final class Cluster implements AutoCloseable {
   /** Control addresses of all known members and of the seeds. */
   private Collection<ControlAddress> peers() {
     Set<ControlAddress> peers = new LinkedHashSet<>(seeds.get());
-    membership.present().stream()
-        .filter(peer -> !peer.nodeId().equals(nodeId))
-        .forEach(peer -> peers.add(peer.control()));
     records
         .living()
         .forEach(
             (id, record) -> {
-              MemberAddress address = MemberRecords.address(record);
-              if (!id.equals(nodeId) && !address.host().isEmpty() && address.controlPort() > 0) {
-                peers.add(address.control());
+              if (!id.equals(nodeId)) {
+                peers.add(MemberRecords.address(record).control());
               }
             });
     return peers;

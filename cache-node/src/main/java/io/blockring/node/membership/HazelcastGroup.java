@@ -7,15 +7,26 @@ import com.hazelcast.config.JavaSerializationFilterConfig;
 import com.hazelcast.config.JoinConfig;
 import com.hazelcast.config.MemberAttributeConfig;
 import com.hazelcast.config.ServerSocketEndpointConfig;
+import com.hazelcast.config.SocketInterceptorConfig;
+import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.instance.BuildInfoProvider;
+import com.hazelcast.instance.EndpointQualifier;
+import com.hazelcast.instance.impl.DefaultNodeContext;
+import com.hazelcast.instance.impl.DefaultNodeExtension;
+import com.hazelcast.instance.impl.HazelcastInstanceFactory;
+import com.hazelcast.instance.impl.Node;
+import com.hazelcast.instance.impl.NodeExtension;
+import com.hazelcast.nio.MemberSocketInterceptor;
 import com.hazelcast.spi.discovery.DiscoveryNode;
 import com.hazelcast.spi.discovery.SimpleDiscoveryNode;
 import com.hazelcast.spi.discovery.integration.DiscoveryService;
+import com.hazelcast.spi.impl.executionservice.ExecutionService;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * How this node's Hazelcast is set up: small, quiet, member to member only.
@@ -27,7 +38,6 @@ import java.util.Map;
  */
 public record HazelcastGroup(String cluster, String bindHost, String advertisedHost, int port) {
   static final String NODE_ID = "blockring.node";
-  static final String CONTROL = "blockring.control";
 
   /** Measured: a hang is seen after 5.2 to 5.6 s with these; Hazelcast's own defaults take 63 s. */
   private static final Map<String, String> PROPERTIES =
@@ -54,41 +64,68 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
           Map.entry("hazelcast.slow.operation.detector.enabled", "false"),
           Map.entry("hazelcast.health.monitoring.level", "OFF"));
 
-  Config config(Membership.Peer self, JoinList joinList) {
+  /** Blocks until this node is in a group. Every connection passes the gate. */
+  static HazelcastInstance start(Config config, MemberSocketInterceptor gate) {
+    return HazelcastInstanceFactory.newHazelcastInstance(
+        config, config.getInstanceName(), new GatedContext(gate));
+  }
+
+  /** Hazelcast asks its node extension for the interceptor of member connections. */
+  private static final class GatedContext extends DefaultNodeContext {
+    private final MemberSocketInterceptor gate;
+
+    GatedContext(MemberSocketInterceptor gate) {
+      this.gate = gate;
+    }
+
+    @Override
+    public NodeExtension createNodeExtension(Node node) {
+      return new DefaultNodeExtension(node) {
+        @Override
+        public MemberSocketInterceptor getSocketInterceptor(EndpointQualifier endpoint) {
+          return gate;
+        }
+      };
+    }
+  }
+
+  Config config(String nodeId, Supplier<List<InetSocketAddress>> others) {
     Config config = new Config();
     config.setClusterName(cluster + "-hz" + minorVersion());
-    config.setInstanceName(self.nodeId() + "@" + port);
+    config.setInstanceName(nodeId + "@" + port);
     PROPERTIES.forEach(config::setProperty);
     config.setProperty("hazelcast.socket.bind.any", "" + isEveryInterface());
     // Not as an "interface" of the endpoint: that must be one that the system lists, which neither
     // 0.0.0.0 nor most of 127.0.0.0/8 is.
     config.setProperty("hazelcast.local.localAddress", bindAddress().getHostAddress());
+    // Each connection waits at the gate on a thread of this pool; idle threads end.
+    config
+        .getExecutorConfig(ExecutionService.IO_EXECUTOR)
+        .setPoolSize(2 * HazelcastGate.MAX_WAITING);
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
     config.getManagementCenterConfig().setConsoleEnabled(false).setDataAccessEnabled(false);
     config.getSerializationConfig().setJavaSerializationFilterConfig(noForeignClasses());
-    config.setMemberAttributeConfig(
-        new MemberAttributeConfig()
-            .setAttribute(NODE_ID, self.nodeId())
-            .setAttribute(CONTROL, self.control().toString()));
-    network(config.getAdvancedNetworkConfig(), joinList);
+    config.setMemberAttributeConfig(new MemberAttributeConfig().setAttribute(NODE_ID, nodeId));
+    network(config.getAdvancedNetworkConfig(), others);
     return config;
   }
 
   /** The advanced form has one port for members and, unlike the plain form, none for clients. */
-  private void network(AdvancedNetworkConfig network, JoinList joinList) {
+  private void network(AdvancedNetworkConfig network, Supplier<List<InetSocketAddress>> others) {
     network.setEnabled(true);
     ServerSocketEndpointConfig endpoint = new ServerSocketEndpointConfig();
     endpoint.setPort(port).setPortAutoIncrement(false);
     endpoint.setPublicAddress(
         (advertisedHost.contains(":") ? "[" + advertisedHost + "]" : advertisedHost) + ":" + port);
+    endpoint.setSocketInterceptorConfig(new SocketInterceptorConfig().setEnabled(true));
     endpoint.setSocketConnectTimeoutSeconds(2);
     network.setMemberEndpointConfig(endpoint);
     JoinConfig join = network.getJoin();
     join.getAutoDetectionConfig().setEnabled(false);
     join.getMulticastConfig().setEnabled(false);
     join.getTcpIpConfig().setEnabled(false);
-    join.getDiscoveryConfig().setDiscoveryServiceProvider(settings -> new Seeds(joinList));
+    join.getDiscoveryConfig().setDiscoveryServiceProvider(settings -> new Seeds(others));
   }
 
   private boolean isEveryInterface() {
@@ -119,11 +156,11 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
    * Hazelcast asks for the nodes at every attempt to join and, once joined, at every search for
    * other halves of a split: so seeds that appear later are found without a restart.
    */
-  private record Seeds(JoinList joinList) implements DiscoveryService {
+  private record Seeds(Supplier<List<InetSocketAddress>> others) implements DiscoveryService {
     @Override
     public Iterable<DiscoveryNode> discoverNodes() {
       List<DiscoveryNode> nodes = new ArrayList<>();
-      joinList.seeds().forEach(s -> nodes.add(new SimpleDiscoveryNode(new Address(s.address()))));
+      others.get().forEach(s -> nodes.add(new SimpleDiscoveryNode(new Address(s))));
       return nodes;
     }
 

@@ -4,70 +4,88 @@ import com.hazelcast.cluster.InitialMembershipEvent;
 import com.hazelcast.cluster.InitialMembershipListener;
 import com.hazelcast.cluster.Member;
 import com.hazelcast.cluster.MembershipEvent;
-import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
-import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Membership by a Hazelcast group without data: who is in it, and their control addresses. */
+/**
+ * Membership by a Hazelcast group without data. Hazelcast starts in the background, and only when
+ * the cluster state has a second member.
+ */
 public final class HazelcastMembership implements Membership {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastMembership.class);
   private static final Duration RETRY = Duration.ofSeconds(5);
+  private static final Duration LOOK_FOR_MEMBERS = Duration.ofSeconds(1);
 
   private final HazelcastGroup group;
-  private final JoinList joinList;
+  private final ControlClient control;
+  private volatile @Nullable HazelcastGate gate;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
   private @Nullable HazelcastInstance instance;
   private @Nullable Thread starter;
   private boolean isClosed;
-  private volatile List<Peer> present = List.of();
+  private volatile Set<String> present = Set.of();
 
   /**
    * @param group where to listen, under which name
-   * @param joinList where to look for others; belongs to the caller
+   * @param control vouches for this node's connections; belongs to the caller
    */
-  public HazelcastMembership(HazelcastGroup group, JoinList joinList) {
+  public HazelcastMembership(HazelcastGroup group, ControlClient control) {
     this.group = group;
-    this.joinList = joinList;
+    this.control = control;
   }
 
   @Override
-  public void start(Peer self) {
+  public void start(String nodeId, Supplier<Map<String, MemberAddress>> members) {
     synchronized (lock) {
       if (isClosed || starter != null) {
         return;
       }
-      starter = Thread.ofPlatform().name("hazelcast-start").daemon().start(() -> join(self));
+      HazelcastGate opened = new HazelcastGate(nodeId, members, control);
+      gate = opened;
+      starter =
+          Thread.ofPlatform().name("hazelcast-start").daemon().start(() -> join(nodeId, opened));
     }
   }
 
-  private void join(Peer self) {
-    while (!Thread.currentThread().isInterrupted()) {
-      try {
-        HazelcastInstance joined = Hazelcast.newHazelcastInstance(group.config(self, joinList));
-        adopt(joined);
-        return;
-      } catch (RuntimeException e) {
-        LOG.warn(
-            "Hazelcast could not start on {}:{} ({}): trying again in {} s; until then the cluster"
-                + " state alone says who is alive",
-            group.bindHost(),
-            group.port(),
-            e.toString(),
-            RETRY.toSeconds());
-      }
-      try {
+  private void join(String nodeId, HazelcastGate gate) {
+    try {
+      do {
+        Thread.sleep(LOOK_FOR_MEMBERS);
+      } while (gate.others().isEmpty());
+      while (!tryToJoin(nodeId, gate)) {
         Thread.sleep(RETRY);
-      } catch (InterruptedException e) {
-        return;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean tryToJoin(String nodeId, HazelcastGate gate) {
+    try {
+      adopt(HazelcastGroup.start(group.config(nodeId, gate::others), gate));
+      return true;
+    } catch (RuntimeException e) {
+      LOG.warn(
+          "Hazelcast could not start on {}:{} ({}): trying again in {} s; until then the cluster"
+              + " state alone says who is alive",
+          group.bindHost(),
+          group.port(),
+          e.toString(),
+          RETRY.toSeconds());
+      synchronized (lock) {
+        return isClosed; // Hazelcast may have swallowed the interrupt.
       }
     }
   }
@@ -91,26 +109,22 @@ public final class HazelcastMembership implements Membership {
       return;
     }
     Set<Member> members = joined.getCluster().getMembers();
-    present = members.stream().map(HazelcastMembership::peer).filter(Objects::nonNull).toList();
+    present =
+        members.stream()
+            .map(member -> member.getAttribute(HazelcastGroup.NODE_ID))
+            .filter(Objects::nonNull)
+            .collect(Collectors.toUnmodifiableSet());
     listeners.forEach(Runnable::run);
   }
 
-  private static @Nullable Peer peer(Member member) {
-    String id = member.getAttribute(HazelcastGroup.NODE_ID);
-    String control = member.getAttribute(HazelcastGroup.CONTROL);
-    if (id == null || control == null) {
-      return null;
-    }
-    try {
-      return new Peer(id, ControlAddress.parse(control));
-    } catch (IllegalArgumentException e) {
-      LOG.warn("Hazelcast member {} has no usable address: {}", id, e.getMessage());
-      return null;
-    }
+  @Override
+  public boolean admit(String challenge) {
+    HazelcastGate opened = gate;
+    return opened != null && opened.admit(challenge);
   }
 
   @Override
-  public List<Peer> present() {
+  public Set<String> present() {
     return present;
   }
 
@@ -133,7 +147,7 @@ public final class HazelcastMembership implements Membership {
     if (running != null) {
       running.getLifecycleService().terminate();
     }
-    present = List.of();
+    present = Set.of();
   }
 
   /** Hazelcast's events all mean the same here: read the members again. */

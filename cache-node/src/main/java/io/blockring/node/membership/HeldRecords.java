@@ -115,12 +115,8 @@ final class HeldRecords {
   private static SortedMap<String, RoaringBitmap> parsed(List<StateRecord> records) {
     SortedMap<String, RoaringBitmap> byMember = new TreeMap<>();
     for (StateRecord record : records) {
-      try {
-        RoaringBitmap part = ControlWire.blocks(record.body());
-        byMember.computeIfAbsent(member(record), m -> new RoaringBitmap()).or(part);
-      } catch (RuntimeException e) {
-        LOG.warn("record {} by {} is not a set of slots: ignored", record.key(), record.author());
-      }
+      RoaringBitmap part = ControlWire.blocks(record.body());
+      byMember.computeIfAbsent(member(record), m -> new RoaringBitmap()).or(part);
     }
     return byMember;
   }

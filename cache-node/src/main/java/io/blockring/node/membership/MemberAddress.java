@@ -2,9 +2,9 @@ package io.blockring.node.membership;
 
 import io.blockring.client.cluster.ControlAddress;
 
-/** Where a member listens; a port is 0 when unknown. */
+/** Where a member listens; {@code clusterPort} is Hazelcast's, and 0 without Hazelcast. */
 public record MemberAddress(
-    String host, int blockPort, int controlPort, int s3Port, int adminPort) {
+    String host, int blockPort, int controlPort, int s3Port, int adminPort, int clusterPort) {
 
   public ControlAddress control() {
     return new ControlAddress(host, controlPort);

@@ -2,12 +2,14 @@ package io.blockring.node.membership;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.RecordKey;
 import io.blockring.node.state.StateRecord;
 import io.blockring.ring.RingMember;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.MemberRecord;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -39,6 +41,18 @@ record MemberRecords(ClusterState clusterState) {
       }
     }
     return members;
+  }
+
+  /** Of all members, removed ones included. */
+  Set<ControlAddress> controlAddresses() {
+    Set<ControlAddress> addresses = new HashSet<>();
+    for (StateRecord record : clusterState.all(MEMBER)) {
+      MemberRecord member = parse(record);
+      if (member != null && !member.getHost().isEmpty()) {
+        addresses.add(address(member).control());
+      }
+    }
+    return addresses;
   }
 
   /** Changes a member's record in one step, if there is such a member. */
@@ -134,6 +148,7 @@ record MemberRecords(ClusterState clusterState) {
         record.getBlockPort(),
         record.getControlPort(),
         record.getS3Port(),
-        record.getAdminPort());
+        record.getAdminPort(),
+        record.getClusterPort());
   }
 }

@@ -1,7 +1,8 @@
 package io.blockring.node.membership;
 
-import io.blockring.client.cluster.ControlAddress;
-import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * A group of processes that notices quickly who comes and goes. A hint: a member it misses may well
@@ -9,14 +10,18 @@ import java.util.List;
  */
 public interface Membership extends AutoCloseable {
 
-  /** A process that the group has now. */
-  record Peer(String nodeId, ControlAddress control) {}
+  /**
+   * Joins in the background and keeps trying; returns at once.
+   *
+   * @param members the addresses in the cluster state, by node id; no others are used
+   */
+  void start(String nodeId, Supplier<Map<String, MemberAddress>> members);
 
-  /** Joins as this peer in the background and keeps trying; returns at once. */
-  void start(Peer self);
+  /** The node ids in the group, this node's included once it has joined. Never blocks. */
+  Set<String> present();
 
-  /** Who is in the group, this process included once it has joined. Never blocks. */
-  List<Peer> present();
+  /** Lets in the connection that a member vouched for; false when none has this challenge. */
+  boolean admit(String challenge);
 
   /** Calls back after {@link #present} has changed; must not block. */
   void onChange(Runnable listener);

@@ -97,6 +97,7 @@ final class OwnRecord {
             .setControlPort(address.controlPort())
             .setS3Port(address.s3Port())
             .setAdminPort(address.adminPort())
+            .setClusterPort(address.clusterPort())
             .clearRemovedBecause()
             .clearNotAwaited()
             .build();

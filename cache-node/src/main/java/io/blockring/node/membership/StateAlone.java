@@ -1,6 +1,8 @@
 package io.blockring.node.membership;
 
-import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * No group at all, for networks that Hazelcast may not be on: who is alive is known from cluster
@@ -9,11 +11,16 @@ import java.util.List;
 public final class StateAlone implements Membership {
 
   @Override
-  public void start(Peer self) {}
+  public void start(String nodeId, Supplier<Map<String, MemberAddress>> members) {}
 
   @Override
-  public List<Peer> present() {
-    return List.of();
+  public boolean admit(String challenge) {
+    return false;
+  }
+
+  @Override
+  public Set<String> present() {
+    return Set.of();
   }
 
   @Override

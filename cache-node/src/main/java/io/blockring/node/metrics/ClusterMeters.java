@@ -14,6 +14,7 @@ public final class ClusterMeters {
 
   public static void bind(Metrics metrics, Cluster cluster, ClusterState clusterState) {
     metrics.gauge(NodeMeter.STATE_RECORDS, clusterState::size);
+    metrics.gauge(NodeMeter.STATE_BYTES, clusterState::bytes);
     metrics.counter(NodeMeter.STATE_EXCHANGES, cluster::exchanges, "ok");
     metrics.counter(NodeMeter.STATE_EXCHANGES, cluster::failedExchanges, "failed");
     metrics.counter(NodeMeter.STATE_REFUSED_RECORDS, clusterState::refusedRecords);

@@ -246,6 +246,10 @@ public enum NodeMeter {
 
   STATE_RECORDS(
       Type.GAUGE, "blockring_state_records", "Records in the cluster state, tombstones included."),
+  STATE_BYTES(
+      Type.GAUGE,
+      "blockring_state_bytes",
+      "Size of the cluster state. The limit is 14 MiB, and 16 MiB for member records."),
   STATE_EXCHANGES(
       Type.COUNTER,
       "blockring_state_exchanges",
@@ -254,7 +258,7 @@ public enum NodeMeter {
   STATE_REFUSED_RECORDS(
       Type.COUNTER,
       "blockring_state_refused_records",
-      "Records from peers that were malformed, or one too many."),
+      "Records that were not valid, or had no room."),
   STATE_FAILED_SAVES(
       Type.COUNTER,
       "blockring_state_failed_saves",

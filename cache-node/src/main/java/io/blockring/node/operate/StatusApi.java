@@ -1,5 +1,6 @@
 package io.blockring.node.operate;
 
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.figures.ClusterSeries;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.figures.SampleHistory;
@@ -59,6 +60,7 @@ public final class StatusApi {
   }
 
   private ClusterStatus status(Call call) throws InterruptedException {
+    cluster.awaitSeeds();
     Gatherer.Gathered gathered = gatherer.recent();
     ClusterView view = cluster.view();
     List<Problem> problems = problems(view, gathered);
@@ -117,6 +119,7 @@ public final class StatusApi {
               clusterName,
               "no member has weight: every read goes to the bucket"));
     }
+    addUnreachableSeeds(view, problems);
     addHeldRepair(view, problems);
     for (Member member : view.members()) {
       addAbsence(member, problems);
@@ -237,6 +240,25 @@ public final class StatusApi {
                       + (member.isHeld()
                           ? "; it keeps its slots until cachectl repair --start"
                           : "; its slots get other owners")));
+    }
+  }
+
+  private void addUnreachableSeeds(ClusterView view, List<Problem> problems) {
+    Map<ControlAddress, String> seeds = cluster.unreachableSeeds();
+    if (!seeds.isEmpty()) {
+      List<String> shown = seeds.keySet().stream().limit(10).map(Object::toString).toList();
+      problems.add(
+          degraded(
+              "peers_unreachable",
+              view.selfId(),
+              "these addresses of cluster.join do not answer: "
+                  + String.join(", ", shown)
+                  + (seeds.size() > shown.size()
+                      ? " and " + (seeds.size() - shown.size()) + " more"
+                      : "")
+                  + " ("
+                  + seeds.values().iterator().next()
+                  + ")"));
     }
   }
 

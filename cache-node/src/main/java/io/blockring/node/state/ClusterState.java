@@ -35,8 +35,15 @@ import org.slf4j.LoggerFactory;
  * it.
  */
 public final class ClusterState implements AutoCloseable {
-  /** Records a cluster state may have; further ones are refused. */
-  public static final int MAX_RECORDS = 50_000;
+  /** What all records together may take, by {@link StateRecord#bytes}; further ones are refused. */
+  public static final int MAX_BYTES = 16 << 20;
+
+  /**
+   * The last part of {@link #MAX_BYTES} is for members, so servers can join a full cluster state.
+   */
+  private static final int MEMBER_RESERVE_BYTES = 2 << 20;
+
+  private static final long WARNINGS_APART_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
    * Whose version is the time at which tombstones were let go last. Of two cluster states the one
@@ -63,11 +70,12 @@ public final class ClusterState implements AutoCloseable {
   /** Guarded by writeLock. */
   private boolean isClosed;
 
+  private volatile long nextWarningNanos;
   private volatile Contents contents;
 
   /** Everything at one moment. */
   private record Contents(
-      SortedMap<RecordKey, StateRecord> records, int tombstones, String fingerprint) {}
+      SortedMap<RecordKey, StateRecord> records, int tombstones, long bytes, String fingerprint) {}
 
   /** What an edit leaves behind. */
   public record Content(boolean isTombstone, ByteString body) {}
@@ -85,6 +93,7 @@ public final class ClusterState implements AutoCloseable {
   private ClusterState(
       StateFile file, String author, Collection<StateRecord> records, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
+    this.nextWarningNanos = nanoTime.getAsLong();
     this.file = file;
     this.author = author;
     TreeMap<RecordKey, StateRecord> map = new TreeMap<>();
@@ -136,9 +145,19 @@ public final class ClusterState implements AutoCloseable {
 
   /** All records of a kind that are not removed, by id. */
   public List<StateRecord> living(String kind) {
+    return all(kind).stream().filter(record -> !record.isTombstone()).toList();
+  }
+
+  /** All records of a kind, tombstones included, by id. */
+  public List<StateRecord> all(String kind) {
     return contents.records.values().stream()
-        .filter(record -> record.key().kind().equals(kind) && !record.isTombstone())
+        .filter(record -> record.key().kind().equals(kind))
         .toList();
+  }
+
+  /** What the records take of {@link #MAX_BYTES}. */
+  public long bytes() {
+    return contents.bytes;
   }
 
   /** How many records there are, tombstones included. */
@@ -183,19 +202,19 @@ public final class ClusterState implements AutoCloseable {
   /**
    * Writes a record over whatever stands.
    *
-   * @throws IllegalStateException when there are as many as there may be
+   * @throws IllegalStateException when there is no room for it
    */
   public void put(RecordKey key, ByteString body) {
     if (!edit(key, before -> new Content(false, body))) {
-      throw new IllegalStateException(
-          "the cluster state has " + size() + " records, the limit: no room for " + key);
+      throw new IllegalStateException(noRoom(key, bytes()));
     }
   }
 
   /**
    * Replaces a record in one step, out-versioning what stands.
    *
-   * @return whether anything changed; a new record that is one too many does not
+   * @return whether anything changed; false also when there is no room
+   * @throws IllegalArgumentException when the record is not valid for its kind
    */
   public boolean edit(RecordKey key, Edit edit) {
     synchronized (writeLock) {
@@ -206,6 +225,7 @@ public final class ClusterState implements AutoCloseable {
       }
       long version = before == null ? 1 : before.version() + 1;
       StateRecord record = new StateRecord(key, version, author, after.isTombstone(), after.body());
+      RecordRules.check(record);
       if (apply(List.of(record)).isEmpty()) {
         return false;
       }
@@ -315,9 +335,10 @@ public final class ClusterState implements AutoCloseable {
         }
       }
     }
-    records.put(
-        CLEARED,
-        new StateRecord(CLEARED, cleared.version(), cleared.author(), false, ByteString.EMPTY));
+    StateRecord clearing =
+        new StateRecord(CLEARED, cleared.version(), cleared.author(), false, ByteString.EMPTY);
+    RecordRules.check(clearing);
+    records.put(CLEARED, clearing);
     replace(records);
     return changed;
   }
@@ -326,11 +347,17 @@ public final class ClusterState implements AutoCloseable {
   private Set<RecordKey> apply(Collection<StateRecord> states) {
     TreeMap<RecordKey, StateRecord> records = new TreeMap<>(contents.records);
     Set<RecordKey> changed = new TreeSet<>();
+    long bytes = bytes();
     for (StateRecord record : states) {
       StateRecord before = records.get(record.key());
-      if (before == null && records.size() >= MAX_RECORDS) {
-        refuse(1);
-      } else if (before == null || record.supersedes(before)) {
+      if (before != null && !record.supersedes(before)) {
+        continue;
+      }
+      int growth = record.bytes() - (before == null ? 0 : before.bytes());
+      if (growth > 0 && bytes + growth > limitFor(record.key())) {
+        refuse(noRoom(record.key(), bytes));
+      } else {
+        bytes += growth;
         records.put(record.key(), record);
         changed.add(record.key());
       }
@@ -339,6 +366,15 @@ public final class ClusterState implements AutoCloseable {
       replace(records);
     }
     return changed;
+  }
+
+  private static int limitFor(RecordKey key) {
+    return key.kind().equals("member") ? MAX_BYTES : MAX_BYTES - MEMBER_RESERVE_BYTES;
+  }
+
+  private static String noRoom(RecordKey key, long bytes) {
+    return "no room for %s: the cluster state has %d bytes, limit %d"
+        .formatted(key, bytes, limitFor(key));
   }
 
   private void replace(SortedMap<RecordKey, StateRecord> records) {
@@ -377,8 +413,13 @@ public final class ClusterState implements AutoCloseable {
     }
   }
 
-  void refuse(int records) {
-    refusedRecords.add(records);
+  void refuse(String reason) {
+    refusedRecords.increment();
+    long now = nanoTime.getAsLong();
+    if (now - nextWarningNanos >= 0) {
+      nextWarningNanos = now + WARNINGS_APART_NANOS;
+      LOG.warn("a record is refused ({} so far; one line a minute): {}", refusedRecords(), reason);
+    }
   }
 
   /** Every record's stamp. */
@@ -398,7 +439,7 @@ public final class ClusterState implements AutoCloseable {
     List<StateRecord> chosen = new ArrayList<>();
     long bytes = 0;
     for (StateRecord record : missing.values()) {
-      bytes += record.body().size() + RecordKey.MAX_LENGTH;
+      bytes += record.bytes();
       if (bytes > maxBytes && !chosen.isEmpty()) {
         break;
       }
@@ -412,6 +453,10 @@ public final class ClusterState implements AutoCloseable {
     records.values().forEach(r -> sha256.update(r.stamp().toWire().toByteArray()));
     String fingerprint = HexFormat.of().formatHex(sha256.digest(), 0, 16);
     int tombstones = (int) records.values().stream().filter(StateRecord::isTombstone).count();
-    return new Contents(records, tombstones, fingerprint);
+    return new Contents(
+        records,
+        tombstones,
+        records.values().stream().mapToLong(StateRecord::bytes).sum(),
+        fingerprint);
   }
 }

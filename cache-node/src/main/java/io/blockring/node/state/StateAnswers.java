@@ -54,7 +54,7 @@ record StateAnswers(ClusterState clusterState, String cluster, Supplier<String> 
       try {
         records.add(StateRecord.ofWire(wire));
       } catch (IllegalArgumentException e) {
-        clusterState.refuse(1);
+        clusterState.refuse(String.valueOf(e.getMessage()));
       }
     }
     clusterState.merge(digest(message), records);

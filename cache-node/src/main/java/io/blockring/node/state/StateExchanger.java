@@ -5,6 +5,7 @@ import io.blockring.wire.v1.StateExchange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -29,6 +30,7 @@ public final class StateExchanger implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateExchanger.class);
   private static final int MAX_TALKS = 64;
   private static final int MAX_ROUNDS = 16;
+  private static final Duration FIRST_TALKS = Duration.ofSeconds(3);
 
   /** Between rounds when nothing changes. */
   private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -59,6 +61,13 @@ public final class StateExchanger implements AutoCloseable {
   private final LongAdder failures = new LongAdder();
   private final Semaphore wake = new Semaphore(0);
   private final Thread loop;
+
+  /** By peer: empty once it has answered, its last error until then. */
+  private final Map<ControlAddress, String> firstContact = new ConcurrentHashMap<>();
+
+  /** On the real clock, because callers sleep until then. */
+  private volatile long firstTalksEndNanos = System.nanoTime() + FIRST_TALKS.toNanos();
+
   private volatile boolean isClosed;
 
   /**
@@ -90,7 +99,30 @@ public final class StateExchanger implements AutoCloseable {
   /** Begins to talk to peers. */
   public void start() {
     clusterState.onChange(changed -> poke());
+    firstTalksEndNanos = System.nanoTime() + FIRST_TALKS.toNanos();
     loop.start();
+  }
+
+  /**
+   * Waits until a talk with each of these peers has ended, until 3 s after the start at most.
+   *
+   * @return false when that time was over before the call
+   */
+  public boolean awaitFirstTalks(Collection<ControlAddress> awaited) throws InterruptedException {
+    boolean isEarly = System.nanoTime() - firstTalksEndNanos < 0;
+    while (System.nanoTime() - firstTalksEndNanos < 0
+        && !firstContact.keySet().containsAll(awaited)) {
+      Thread.sleep(ROUNDS_APART);
+    }
+    return isEarly;
+  }
+
+  /** Those of these peers that have never answered, each with its last error; the caller's own. */
+  public Map<ControlAddress, String> neverAnswered(Collection<ControlAddress> asked) {
+    Map<ControlAddress, String> errors = new LinkedHashMap<>();
+    asked.forEach(peer -> errors.put(peer, firstContact.getOrDefault(peer, "no answer yet")));
+    errors.values().removeIf(String::isEmpty);
+    return errors;
   }
 
   /**
@@ -145,10 +177,10 @@ public final class StateExchanger implements AutoCloseable {
 
   private void run() {
     while (!isClosed) {
-      for (ControlAddress peer : peers.get()) {
-        want(peer);
-      }
-      wantedTalks.keySet().retainAll(peers.get());
+      Collection<ControlAddress> all = peers.get();
+      all.forEach(this::want);
+      wantedTalks.keySet().retainAll(all);
+      firstContact.keySet().retainAll(all);
       try {
         if (wake.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
           Thread.sleep(ROUNDS_APART);
@@ -193,17 +225,24 @@ public final class StateExchanger implements AutoCloseable {
     try {
       talk(peer);
       exchanges.increment();
+      firstContact.put(peer, "");
     } catch (IOException e) {
-      failures.increment();
+      failed(peer, e);
       LOG.debug("cluster state exchange with {} failed: {}", peer, e.getMessage());
     } catch (RuntimeException e) {
-      failures.increment();
+      failed(peer, e);
       LOG.warn("cluster state exchange with {} failed", peer, e);
     }
   }
 
+  private void failed(ControlAddress peer, Exception e) {
+    failures.increment();
+    firstContact.merge(peer, String.valueOf(e.getMessage()), (was, is) -> was.isEmpty() ? was : is);
+  }
+
   /** Repeats until both states are equal, because one message carries a limited size of records. */
   private void talk(ControlAddress peer) throws IOException {
+    String before = "";
     for (int round = 0; round < MAX_ROUNDS; round++) {
       StateExchange theirs = ask(peer, answers.question());
       if (theirs.getFromMember().equals(nodeId)) {
@@ -216,6 +255,11 @@ public final class StateExchanger implements AutoCloseable {
         compareRings(theirs);
         return;
       }
+      String both = theirs.getStateFingerprint() + clusterState.fingerprint();
+      if (both.equals(before)) {
+        return; // One side refuses what the other has.
+      }
+      before = both;
       ask(peer, answers.offer(theirs));
     }
   }

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -31,6 +32,9 @@ record StateFile(Path path) {
       return List.of();
     }
     try {
+      if (Files.size(path) > ClusterState.MAX_BYTES) {
+        throw new IOException(Files.size(path) + " bytes, limit " + ClusterState.MAX_BYTES);
+      }
       return parse(ByteBuffer.wrap(Files.readAllBytes(path)));
     } catch (IOException | IllegalArgumentException e) {
       LOG.warn(
@@ -56,8 +60,15 @@ record StateFile(Path path) {
           "header says %d bytes with checksum %08x, found %d with %08x"
               .formatted(length, expected, file.remaining(), found));
     }
-    List<Record> records = StateExchange.parseFrom(file).getRecordsList();
-    return records.stream().map(StateRecord::ofWire).toList();
+    List<StateRecord> records = new ArrayList<>();
+    for (Record wire : StateExchange.parseFrom(file).getRecordsList()) {
+      try {
+        records.add(StateRecord.ofWire(wire));
+      } catch (IllegalArgumentException e) {
+        LOG.warn("{} has a bad record, which is dropped: {}", path, e.getMessage());
+      }
+    }
+    return records;
   }
 
   void save(Collection<StateRecord> records) throws IOException {

@@ -55,6 +55,14 @@ public record StateRecord(
     return end < 0 ? author : author.substring(0, end);
   }
 
+  /**
+   * About what this state takes of the heap. The stamp counts twice, so the digest of a full
+   * cluster state fits one message.
+   */
+  int bytes() {
+    return 256 + 2 * stamp().toWire().getSerializedSize() + body.size();
+  }
+
   /** Whether this state stands when both are known. */
   boolean supersedes(StateRecord other) {
     return STANDING.compare(this, other) > 0;
@@ -77,10 +85,16 @@ public record StateRecord(
         .build();
   }
 
+  /**
+   * @throws IllegalArgumentException when it breaks the {@link RecordRules}
+   */
   static StateRecord ofWire(Record wire) {
     Stamp stamp = Stamp.ofWire(wire.getStamp());
-    return new StateRecord(
-        stamp.key(), stamp.version(), stamp.author(), wire.getTombstone(), wire.getBody());
+    StateRecord record =
+        new StateRecord(
+            stamp.key(), stamp.version(), stamp.author(), wire.getTombstone(), wire.getBody());
+    RecordRules.check(record);
+    return record;
   }
 
   /** A record's entry in a digest. */

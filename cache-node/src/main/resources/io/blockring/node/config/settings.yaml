@@ -24,11 +24,11 @@ cluster:
   name: blockring
 
   # Where to find other members, any of: dns:NAME (all its addresses), file:PATH (one HOST or HOST:PORT on a line),
-  # HOST, HOST:PORT. PORT is the other member's cluster.port; without it, this node's own. The node looks again every
+  # HOST, HOST:PORT. PORT is the other member's ports.control; without it, this node's own. The node looks again every
   # 5 s, and remembers the addresses of a name for up to 30 s, so entries may come and go. Empty: a cluster of one.
   join: []
 
-  # Port on which members tell each other who is alive (Hazelcast).
+  # Port on which members tell each other who is alive (Hazelcast). Only members get in. 0: no Hazelcast.
   port: 5701                    # 0 to 65535
 
   # How long a member may be away before it counts as gone. A shorter reboot moves no block.

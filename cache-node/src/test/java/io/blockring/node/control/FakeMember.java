@@ -6,6 +6,8 @@ import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.Version;
 import io.blockring.node.membership.Cluster;
+import io.blockring.wire.v1.AdmitReply;
+import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.BlockOffer;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
@@ -74,6 +76,11 @@ public class FakeMember {
       @Override
       public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
         ControlCalls.answer(reply, () -> cluster.answer(request));
+      }
+
+      @Override
+      public void admitConnection(AdmitRequest request, StreamObserver<AdmitReply> reply) {
+        ControlCalls.answer(reply, () -> ControlCalls.admit(cluster, request));
       }
 
       @Override

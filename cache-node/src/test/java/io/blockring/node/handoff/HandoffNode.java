@@ -134,7 +134,8 @@ final class HandoffNode implements AutoCloseable {
     server = service.server(cluster, 0);
     int controlPort = server.start();
     seeds.add(new ControlAddress("127.0.0.1", controlPort));
-    cluster.start(plan::weight, "", new MemberAddress("127.0.0.1", blockPort, controlPort, 1, 1));
+    cluster.start(
+        plan::weight, "", new MemberAddress("127.0.0.1", blockPort, controlPort, 1, 1, 0));
     handoff.start();
     parts.addAll(List.of(handoff, cluster, server, port, peers, client, store));
   }

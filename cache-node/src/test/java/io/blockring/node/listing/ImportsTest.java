@@ -85,7 +85,7 @@ class ImportsTest {
             () -> true,
             System::nanoTime,
             System::currentTimeMillis);
-    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
+    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
     MountTable mounts = new MountTable(List.of(mount));
     indexes =
         new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, mounts, cluster, client);

@@ -38,13 +38,13 @@ class ClearedStateTest {
   }
 
   private void put(String mount, String body) {
-    cluster.any().clusterState.put(new RecordKey("mount", mount), ByteString.copyFromUtf8(body));
+    cluster.any().clusterState.put(new RecordKey("note", mount), ByteString.copyFromUtf8(body));
     cluster.pass(CONVERGED);
   }
 
   private void remove(String mount) {
     ClusterState.Content none = new ClusterState.Content(true, ByteString.EMPTY);
-    cluster.any().clusterState.edit(new RecordKey("mount", mount), _ -> none);
+    cluster.any().clusterState.edit(new RecordKey("note", mount), _ -> none);
   }
 
   private void removeMany() {
@@ -58,7 +58,7 @@ class ClearedStateTest {
 
   private static TreeMap<String, String> mounts(SimulatedCluster.Node node) {
     TreeMap<String, String> mounts = new TreeMap<>();
-    for (StateRecord record : node.clusterState.living("mount")) {
+    for (StateRecord record : node.clusterState.living("note")) {
       mounts.put(record.key().id(), record.body().toStringUtf8());
     }
     return mounts;
@@ -111,7 +111,7 @@ class ClearedStateTest {
     while (cluster.running().stream()
         .anyMatch(node -> node.clusterState.clearedEpochMillis() == 0)) {
       if (cluster.random.nextInt(12) == 0) { // Now and then they agree.
-        cluster.any().clusterState.put(new RecordKey("mount", "m" + written++), ByteString.EMPTY);
+        cluster.any().clusterState.put(new RecordKey("note", "m" + written++), ByteString.EMPTY);
       }
       cluster.pass(SimulatedCluster.STEP);
     }

@@ -1,19 +1,31 @@
 package io.blockring.node.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.hazelcast.config.Config;
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.nio.MemberSocketInterceptor;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.node.config.JoinEntry;
-import io.blockring.node.control.FakeMember;
 import io.blockring.ring.RingMember;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +44,7 @@ class ClusterIT {
   void members_find_each_other_agree_notice_a_death_and_a_return() throws Exception {
     List<Integer> ports = freePorts(6);
     List<JoinEntry> join =
-        ports.subList(0, 3).stream().map(p -> JoinEntry.parse("127.0.0.1:" + p)).toList();
+        ports.subList(3, 6).stream().map(p -> JoinEntry.parse("127.0.0.1:" + p)).toList();
     for (int i = 0; i < 3; i++) {
       nodes.add(node("n" + i, i + 1, ports.get(i), ports.get(3 + i), join));
     }
@@ -40,6 +52,8 @@ class ClusterIT {
     Duration found = await(() -> nodes.stream().allMatch(n -> n.alive().size() == 3));
     Duration agreed = await(this::agree);
     System.out.printf("3 alive after %s, one ring %s later%n", found, agreed);
+
+    await(() -> nodes.stream().allMatch(n -> n.group().size() == 3));
 
     nodes.get(2).cluster().setWeight("n0", 40);
     Duration weight =
@@ -76,17 +90,98 @@ class ClusterIT {
     List<JoinEntry> join = List.of(JoinEntry.parse("file:" + seeds));
     nodes.add(node("a", 1, ports.get(0), ports.get(2), join));
     nodes.add(node("b", 1, ports.get(1), ports.get(3), join));
-    await(() -> nodes.stream().allMatch(TestNode::isJoined));
     assertThat(nodes).allSatisfy(n -> assertThat(n.alive()).hasSize(1));
 
-    Files.writeString(seeds, "127.0.0.1:" + ports.get(0) + "\n127.0.0.1:" + ports.get(1) + "\n");
+    Files.writeString(seeds, "127.0.0.1:" + ports.get(2) + "\n127.0.0.1:" + ports.get(3) + "\n");
     Duration found = await(() -> nodes.stream().allMatch(n -> n.alive().size() == 2) && agree());
     System.out.printf("later seeds found after %s%n", found);
   }
 
+  @Test
+  void a_stranger_with_hazelcast_and_the_clusters_name_stays_outside() throws Exception {
+    List<Integer> ports = freePorts(5);
+    List<JoinEntry> join = List.of(JoinEntry.parse("127.0.0.1:" + ports.get(2)));
+    nodes.add(node("a", 1, ports.get(0), ports.get(2), join));
+    nodes.add(node("b", 1, ports.get(1), ports.get(3), join));
+    await(() -> nodes.stream().allMatch(n -> n.group().size() == 2));
+    InetSocketAddress target = new InetSocketAddress("127.0.0.1", ports.get(0));
+
+    // The stranger has our code and passes over the challenge, but has no member's credential.
+    List<Socket> tries = new CopyOnWriteArrayList<>();
+    MemberSocketInterceptor unproved =
+        new MemberSocketInterceptor() {
+          @Override
+          public void onConnect(Socket socket) throws IOException {
+            tries.add(socket);
+            challenge(socket);
+          }
+
+          @Override
+          public void onAccept(Socket socket) {}
+
+          @Override
+          public void init(Properties properties) {}
+        };
+    Config config =
+        new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", ports.get(4))
+            .config("evil", () -> List.of(target));
+    config.setProperty("hazelcast.max.join.seconds", "4");
+    assertThat(membersMetBy(config, unproved)).as("who would store the stranger's maps").isZero();
+    assertThat(tries).isNotEmpty();
+
+    List<Socket> silent = new ArrayList<>();
+    List<String> challenges = new ArrayList<>();
+    for (int i = 0; i < 4 * HazelcastGate.MAX_WAITING; i++) {
+      silent.add(new Socket(target.getAddress(), target.getPort()));
+      challenges.add(challenge(silent.getLast()));
+    }
+    assertThat(challenges).doesNotHaveDuplicates();
+    assertThat(nodes.getFirst().cluster().admit(challenges.getFirst())).as("pushed out").isFalse();
+    for (Socket socket : silent) {
+      try (socket) {
+        assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThanOrEqualTo("HZC".length());
+      } catch (SocketException e) {
+        assertThat(e).hasMessageContaining("reset");
+      }
+    }
+  }
+
+  @Test
+  void nobody_vouches_for_a_challenge_that_comes_from_another_address() throws Exception {
+    MemberAddress live = new MemberAddress("127.0.0.1", 1, 1, 1, 1, 1);
+    try (ServerSocket stranger = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        Socket ours = new Socket(stranger.getInetAddress(), stranger.getLocalPort());
+        Socket theirs = stranger.accept();
+        ControlClient control = new ControlClient()) {
+      new DataOutputStream(theirs.getOutputStream()).writeUTF("live");
+      HazelcastGate gate = new HazelcastGate("a", () -> Map.of("live", live), control);
+      assertThatThrownBy(() -> gate.onConnect(ours)).hasMessageContaining("is not the member");
+    }
+  }
+
+  private static int membersMetBy(Config config, MemberSocketInterceptor gate) {
+    try {
+      HazelcastInstance stranger = HazelcastGroup.start(config, gate);
+      int others = stranger.getCluster().getMembers().size() - 1;
+      stranger.getLifecycleService().terminate();
+      return others;
+    } catch (IllegalStateException gaveUp) {
+      return 0;
+    }
+  }
+
+  private static String challenge(Socket socket) throws IOException {
+    socket.setSoTimeout(60_000);
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    assertThat(in.readUTF()).isEqualTo("a");
+    return in.readUTF();
+  }
+
   private TestNode node(String id, int weight, int hazelcast, int control, List<JoinEntry> join)
       throws Exception {
-    return new TestNode(id, weight, hazelcast, control, join, directory, new FakeMember());
+    // Containers listen on every interface, or on the one that has their name.
+    String bindHost = List.of("127.0.0.1", "0.0.0.0", "localhost").get(nodes.size());
+    return new TestNode(id, weight, hazelcast, control, join, directory, bindHost);
   }
 
   private boolean agree() {

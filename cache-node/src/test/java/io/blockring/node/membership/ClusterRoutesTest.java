@@ -59,7 +59,7 @@ class ClusterRoutesTest {
   }
 
   private static Member member(String id, Liveness liveness) {
-    MemberAddress address = new MemberAddress("127.0.0.1", 1, 2, 3, 4);
+    MemberAddress address = new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0);
     return new Member(
         id, 1, false, false, 0, false, "", "", address, 0, liveness, false, id.equals("a"));
   }

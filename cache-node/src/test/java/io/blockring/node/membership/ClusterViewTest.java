@@ -127,7 +127,7 @@ class ClusterViewTest {
 
   private static Member member(
       String id, Liveness liveness, boolean isDraining, boolean isIsolated) {
-    MemberAddress address = new MemberAddress("127.0.0.1", 1, 2, 3, 4);
+    MemberAddress address = new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0);
     return new Member(
         id,
         1,

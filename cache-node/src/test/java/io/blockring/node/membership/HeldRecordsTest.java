@@ -1,6 +1,7 @@
 package io.blockring.node.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.blockring.node.state.ClusterState;
@@ -85,9 +86,10 @@ class HeldRecordsTest {
   }
 
   @Test
-  void a_record_that_is_no_set_of_slots_is_ignored() {
-    clusterState.put(new RecordKey(HeldRecords.HELD, "b/0"), ByteString.copyFromUtf8("nonsense"));
-    clusterState.put(new RecordKey(HeldRecords.HELD, "c"), ByteString.copyFromUtf8(""));
+  void a_record_that_is_no_set_of_slots_is_refused() {
+    RecordKey key = new RecordKey(HeldRecords.HELD, "b/0");
+    assertThatThrownBy(() -> clusterState.put(key, ByteString.copyFromUtf8("nonsense")))
+        .hasMessageContainingAll("held/b/0", "no bitmap");
     assertThat(held.all()).isEmpty();
   }
 

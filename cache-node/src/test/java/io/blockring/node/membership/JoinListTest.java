@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.config.JoinEntry;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,20 +25,17 @@ class JoinListTest {
                 JoinEntry.parse("127.0.0.1:6000"),
                 JoinEntry.parse("dns:127.0.0.9"),
                 JoinEntry.parse("file:" + file)),
-            5701)) {
+            7072)) {
       list.refresh();
       assertThat(list.seeds())
           .containsExactly(
-              seed("127.0.0.1", 6000, true),
-              seed("127.0.0.9", 5701, false),
-              seed("127.0.0.2", 5701, false));
-      assertThat(list.controlAddresses(7072))
-          .containsExactly(
-              new ControlAddress("127.0.0.9", 7072), new ControlAddress("127.0.0.2", 7072));
+              new ControlAddress("127.0.0.1", 6000),
+              new ControlAddress("127.0.0.9", 7072),
+              new ControlAddress("127.0.0.2", 7072));
 
       Files.writeString(file, "127.0.0.2\n[::1]:7\n");
       list.refresh();
-      assertThat(list.seeds()).hasSize(4).contains(seed("::1", 7, true));
+      assertThat(list.seeds()).hasSize(4).contains(new ControlAddress("::1", 7));
 
       Files.delete(file);
       list.refresh();
@@ -60,9 +56,5 @@ class JoinListTest {
     assertThatThrownBy(() -> JoinEntry.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("'" + text + "'");
-  }
-
-  private static JoinList.Seed seed(String host, int port, boolean hasOwnPort) {
-    return new JoinList.Seed(new InetSocketAddress(host, port), hasOwnPort);
   }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class OwnRecordTest {
-  private static final MemberAddress HERE = new MemberAddress("10.0.0.1", 1, 2, 3, 4);
+  private static final MemberAddress HERE = new MemberAddress("10.0.0.1", 1, 2, 3, 4, 0);
 
   @TempDir Path directory;
   private ClusterState clusterState;

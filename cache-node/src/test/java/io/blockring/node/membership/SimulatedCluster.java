@@ -73,7 +73,7 @@ final class SimulatedCluster {
               () -> nanos,
               () -> epochMillis() + clockError.toMillis());
       cluster.onChange(view -> everOwned.or(view.ring().slotsOf(id)));
-      cluster.join(() -> weight, "", new MemberAddress("node", 1, FIRST_PORT + number, 2, 3));
+      cluster.join(() -> weight, "", new MemberAddress("node", 1, FIRST_PORT + number, 2, 3, 0));
     }
 
     private ControlAddress control() {

@@ -10,6 +10,7 @@ import io.blockring.node.state.ClusterState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The frame of a node without blocks: cluster state, cluster, control port, Hazelcast, all real.
@@ -30,30 +31,31 @@ public final class TestNode implements AutoCloseable {
       int controlPort,
       List<JoinEntry> join,
       Path directory,
-      FakeMember service)
+      String bindHost)
       throws Exception {
     this.id = id;
     ClusterSettings settings =
         new ClusterSettings("test", join, hazelcastPort, Duration.ofMinutes(10), 12, 20_000, 0);
-    joinList = new JoinList(join, hazelcastPort);
+    joinList = new JoinList(join, controlPort);
     joinList.start();
     membership =
         new HazelcastMembership(
-            new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", hazelcastPort), joinList);
+            new HazelcastGroup("test", bindHost, "127.0.0.1", hazelcastPort), client);
     cluster =
         new Cluster(
             settings,
             ClusterState.open(directory.resolve(id + ".cluster-state"), id),
             membership,
             client::exchange,
-            List::of,
+            joinList::seeds,
             Duration.ofSeconds(2),
             () -> true,
             System::nanoTime,
             System::currentTimeMillis);
-    server = service.server(cluster, controlPort);
+    server = new FakeMember().server(cluster, controlPort);
     this.controlPort = server.start();
-    cluster.start(() -> weight, "", new MemberAddress("127.0.0.1", 1, this.controlPort, 2, 3));
+    cluster.start(
+        () -> weight, "", new MemberAddress("127.0.0.1", 1, this.controlPort, 2, 3, hazelcastPort));
   }
 
   public String id() {
@@ -77,9 +79,9 @@ public final class TestNode implements AutoCloseable {
     return cluster.view().members().stream().filter(Member::isAlive).map(Member::id).toList();
   }
 
-  /** Whether Hazelcast has started. */
-  public boolean isJoined() {
-    return !membership.present().isEmpty();
+  /** Who is in the Hazelcast group. */
+  public Set<String> group() {
+    return membership.present();
   }
 
   @Override

@@ -294,7 +294,7 @@ class MetricsTest {
             () -> true,
             System::nanoTime,
             System::currentTimeMillis);
-    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
+    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
     return cluster;
   }
 

@@ -42,7 +42,7 @@ class OwnProblemsTest {
   }
 
   private void see(OwnProblems problems, Member.Liveness liveness) {
-    MemberAddress address = new MemberAddress("10.0.0.2", 7071, 7072, 7070, 7073);
+    MemberAddress address = new MemberAddress("10.0.0.2", 7071, 7072, 7070, 7073, 0);
     problems.follow(
         List.of(
             new Member(

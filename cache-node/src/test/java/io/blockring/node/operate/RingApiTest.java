@@ -52,7 +52,7 @@ class RingApiTest {
             () -> true,
             System::nanoTime,
             System::currentTimeMillis);
-    cluster.start(() -> 8, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
+    cluster.start(() -> 8, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
     FigureSample half =
         FigureSample.newBuilder().setStoreUsedBytes(4 * GIB).setStoreCapacityBytes(8 * GIB).build();
     Figures figures = Figures.newBuilder().addSamples(half).build();

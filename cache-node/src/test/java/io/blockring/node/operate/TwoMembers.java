@@ -26,7 +26,7 @@ final class TwoMembers implements AutoCloseable {
     b = cluster("b", folder, List.of());
     server = serviceOfB.server(b, 0);
     int port = server.start();
-    b.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, port, 2, 3));
+    b.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, port, 2, 3, 0));
     a = cluster("a", folder, List.of(new ControlAddress("127.0.0.1", port)));
   }
 
@@ -45,7 +45,7 @@ final class TwoMembers implements AutoCloseable {
 
   /** Returns when a knows that both own a part of the ring. */
   void meet() {
-    a.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 1, 2, 3));
+    a.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 1, 2, 3, 0));
     while (a.view().ring().owningMembers().size() < 2) {
       LockSupport.parkNanos(1_000_000);
     }

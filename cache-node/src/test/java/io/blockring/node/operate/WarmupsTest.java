@@ -59,7 +59,7 @@ class WarmupsTest {
             () -> true,
             System::nanoTime,
             System::currentTimeMillis);
-    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4));
+    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
     sets = new StoredWarmSets(cluster, clusterState);
     warmups = new Warmups(cluster, control, sets, new SlowBucket());
   }

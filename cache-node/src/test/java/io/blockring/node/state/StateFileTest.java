@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class StateFileTest {
-  private static final RecordKey KEY = new RecordKey("member", "gpu-07");
+  private static final RecordKey KEY = new RecordKey("note", "gpu-07");
 
   @TempDir Path directory;
   private Path file;
@@ -28,7 +29,7 @@ class StateFileTest {
     clusterState.put(KEY, ByteString.copyFromUtf8("one"));
     clusterState.put(KEY, ByteString.copyFromUtf8("two"));
     clusterState.edit(
-        new RecordKey("member", "x"), b -> new ClusterState.Content(true, ByteString.EMPTY));
+        new RecordKey("note", "x"), b -> new ClusterState.Content(true, ByteString.EMPTY));
   }
 
   @Test
@@ -38,7 +39,7 @@ class StateFileTest {
     assertThat(record.version()).isEqualTo(2);
     assertThat(record.body().toStringUtf8()).isEqualTo("two");
     assertThat(clusterState.size()).isEqualTo(2);
-    assertThat(clusterState.living("member")).hasSize(1);
+    assertThat(clusterState.living("note")).hasSize(1);
     assertThat(record.author()).startsWith("a~").isNotEqualTo(clusterState.author());
   }
 
@@ -53,6 +54,23 @@ class StateFileTest {
       assertThat(ClusterState.open(file, "a").size()).as("flip %s of seed 7", i).isZero();
     }
     assertThat(directory.resolve("cluster-state.damaged")).exists();
+  }
+
+  @Test
+  void a_bad_record_on_disk_is_dropped_and_the_others_stay() throws Exception {
+    List<StateRecord> records = new ArrayList<>(new StateFile(file).load());
+    records.add(new StateRecord(new RecordKey("member", "x"), 1, "a", false, ByteString.EMPTY));
+    new StateFile(file).save(records);
+    ClusterState clusterState = ClusterState.open(file, "a");
+    assertThat(clusterState.all("member")).isEmpty();
+    assertThat(clusterState.size()).isEqualTo(2);
+  }
+
+  @Test
+  void a_file_beyond_the_bound_is_not_read() throws Exception {
+    ByteString large = ByteString.copyFrom(new byte[StateRecord.MAX_BODY]);
+    new StateFile(file).save(Collections.nCopies(257, new StateRecord(KEY, 1, "a", false, large)));
+    assertThat(ClusterState.open(file, "a").size()).isZero();
   }
 
   @Test

@@ -68,7 +68,7 @@ class StateMergeTest {
     List<ClusterState> nodes = List.of(emptyState(), emptyState(), emptyState(), emptyState());
     for (int step = 0; step < 150; step++) {
       ClusterState writer = nodes.get(random.nextInt(nodes.size()));
-      RecordKey key = new RecordKey("member", "n" + random.nextInt(12));
+      RecordKey key = new RecordKey("note", "n" + random.nextInt(12));
       ByteString body = ByteString.copyFromUtf8("step " + step);
       boolean isRemoval = random.nextInt(4) == 0;
       writer.edit(key, before -> new ClusterState.Content(isRemoval, body));
@@ -86,14 +86,14 @@ class StateMergeTest {
         .extracting(ClusterState::fingerprint)
         .containsOnly(nodes.getFirst().fingerprint());
     assertThat(nodes)
-        .extracting(node -> node.living("member"))
-        .containsOnly(nodes.getFirst().living("member"));
+        .extracting(node -> node.living("note"))
+        .containsOnly(nodes.getFirst().living("note"));
   }
 
   @Test
   void a_question_between_equal_cluster_states_carries_no_digest() {
     ClusterState one = emptyState();
-    one.put(new RecordKey("member", "a"), ByteString.copyFromUtf8("x"));
+    one.put(new RecordKey("note", "a"), ByteString.copyFromUtf8("x"));
     ClusterState other = emptyState();
     talk(one, other);
 
@@ -106,7 +106,7 @@ class StateMergeTest {
   @Test
   void a_malformed_record_is_counted_and_the_rest_is_taken() {
     ClusterState one = emptyState();
-    one.put(new RecordKey("member", "a"), ByteString.copyFromUtf8("x"));
+    one.put(new RecordKey("note", "a"), ByteString.copyFromUtf8("x"));
     StateExchange offer = answers(one).offer(StateExchange.getDefaultInstance());
     StateExchange broken =
         offer.toBuilder()
@@ -126,19 +126,20 @@ class StateMergeTest {
   void a_full_cluster_state_says_that_it_took_nothing() {
     ClusterState full = emptyState();
     List<StateRecord> all = new ArrayList<>();
-    for (int i = 0; i < ClusterState.MAX_RECORDS; i++) {
-      all.add(new StateRecord(new RecordKey("mount", "m" + i), 1, "a", true, ByteString.EMPTY));
+    ByteString large = ByteString.copyFrom(new byte[StateRecord.MAX_BODY]);
+    for (int i = 0; i < 300; i++) {
+      all.add(new StateRecord(new RecordKey("note", "m" + i), 1, "a", false, large));
     }
     full.merge(all);
-    RecordKey more = new RecordKey("mount", "more");
+    RecordKey more = new RecordKey("note", "more");
 
-    assertThat(full.edit(more, before -> new ClusterState.Content(false, ByteString.EMPTY)))
-        .isFalse();
-    assertThatThrownBy(() -> full.put(more, ByteString.EMPTY))
+    assertThat(full.edit(more, before -> new ClusterState.Content(false, large))).isFalse();
+    assertThatThrownBy(() -> full.put(more, large))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("50000 records, the limit");
-    full.put(new RecordKey("mount", "m1"), ByteString.EMPTY);
-    assertThat(full.living("mount")).hasSize(1);
+        .hasMessageContainingAll("no room for note/more", "limit 14680064");
+    full.remove(new RecordKey("note", "m1"));
+    full.remove(new RecordKey("note", "m2"));
+    full.put(more, large);
   }
 
   private void talk(ClusterState asking, ClusterState answering) {
@@ -162,7 +163,7 @@ class StateMergeTest {
     for (int i = 0; i < count; i++) {
       states.add(
           new StateRecord(
-              new RecordKey(random.nextBoolean() ? "member" : "bypass", "n" + random.nextInt(10)),
+              new RecordKey(random.nextBoolean() ? "note" : "bypass", "n" + random.nextInt(10)),
               1 + random.nextInt(5),
               "author" + i,
               random.nextInt(5) == 0,

@@ -1,0 +1,123 @@
+package io.blockring.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.node.membership.Eventually;
+import io.blockring.node.state.ClusterState;
+import io.blockring.node.state.StateRecord;
+import io.blockring.wire.v1.IndexRecord;
+import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.Record;
+import io.blockring.wire.v1.RecordStamp;
+import io.blockring.wire.v1.StateExchange;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A running node among peers that send bad records, too many records, or nothing. */
+class HostileStateTest {
+  private static final MemberRecord MEMBER =
+      MemberRecord.newBuilder().setHost("127.0.0.1").setBlockPort(1).setControlPort(1).build();
+
+  @TempDir Path folder;
+  @AutoClose final ControlClient peer = new ControlClient();
+
+  @Test
+  void bad_records_and_a_flood_harm_nobody_before_or_after_a_restart() throws Exception {
+    try (RunningNode node = new RunningNode(folder)) {
+      List<Record> bad =
+          List.of(
+              record("member", "empty", 1, ByteString.EMPTY),
+              record("member", "host", 1, MEMBER.toBuilder().setHost("a b").build().toByteString()),
+              record(
+                  "member",
+                  "port",
+                  1,
+                  MEMBER.toBuilder().setBlockPort(70_000).build().toByteString()),
+              record("member", "irreplaceable", 1L << 62, MEMBER.toByteString()),
+              record("member", "two\nlines", 1, MEMBER.toByteString()),
+              record("held", "x/0", 1, ByteString.copyFromUtf8("no bitmap")),
+              record("warm-up", "no-paths", 1, ByteString.EMPTY),
+              record(
+                  "listing-index",
+                  "x",
+                  1,
+                  IndexRecord.newBuilder().setSha256("../x").build().toByteString()));
+      assertThat(send(node, bad)).containsExactly("gpu-01");
+
+      ByteString large = ByteString.copyFrom(new byte[StateRecord.MAX_BODY]);
+      for (int first = 0; first < 2_000; first += 200) { // 131 MB
+        send(
+            node,
+            IntStream.range(first, first + 200)
+                .mapToObj(i -> record("note", "n" + i, 1, large))
+                .toList());
+      }
+      send(
+          node,
+          IntStream.range(0, 1_000)
+              .mapToObj(i -> record("note", "s" + i, 1, ByteString.EMPTY))
+              .toList());
+      assertThat(Files.size(folder.resolve("state/cluster-state")))
+          .isBetween(ClusterState.MAX_BYTES / 2L, (long) ClusterState.MAX_BYTES);
+      assertThat(send(node, List.of(record("member", "newcomer", 1, MEMBER.toByteString()))))
+          .contains("newcomer");
+      assertThat(node.admin("status")).contains("gpu-01");
+    }
+    try (RunningNode node = new RunningNode(folder)) {
+      assertThat(node.admin("nodes")).contains("gpu-01", "newcomer");
+    }
+  }
+
+  @Test
+  void a_node_whose_seeds_never_answer_is_degraded_from_its_first_status_on() throws Exception {
+    try (RunningNode node = new RunningNode(folder, "--cluster.join=127.0.0.1:1,127.0.0.2:1")) {
+      assertThat(node.admin("status"))
+          .contains("degraded", "peers_unreachable", "do not answer: 127.0.0.1:1, 127.0.0.2:1");
+
+      send(node, List.of(record("member", "first-seed", 1, MEMBER.toByteString())));
+      Eventually.within(
+          Duration.ofSeconds(60),
+          () -> !status(node).contains("peers_unreachable"),
+          () -> status(node));
+    }
+  }
+
+  private static String status(RunningNode node) {
+    try {
+      return node.admin("status");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the ids of the records that the node has afterwards. */
+  private List<String> send(RunningNode node, List<Record> records) throws Exception {
+    StateExchange message =
+        StateExchange.newBuilder()
+            .setCluster("blockring")
+            .setStateFingerprint("other")
+            .addAllRecords(records)
+            .build();
+    return peer.exchange(node.control(), message, Duration.ofSeconds(60)).getDigestList().stream()
+        .map(RecordStamp::getId)
+        .toList();
+  }
+
+  private static Record record(String kind, String id, long version, ByteString body) {
+    return Record.newBuilder()
+        .setStamp(
+            RecordStamp.newBuilder().setKind(kind).setId(id).setVersion(version).setAuthor("evil"))
+        .setBody(body)
+        .build();
+  }
+}
