@@ -67,6 +67,9 @@ final class Rules {
                   "io.blockring.client.peer",
                   // See ADR 0030.
                   "io.blockring.client.cluster.TokenNegotiator",
+                  // See ADR 0032.
+                  "io.blockring.node.port",
+                  "io.blockring.node.http.HttpServers",
                   // See ADR 0006.
                   "io.blockring.node.http.s3.Netty",
                   // gRPC takes Netty's settings of TLS, and no others that say version and session.

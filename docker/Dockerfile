@@ -42,6 +42,6 @@ VOLUME ["/var/lib/blockring", "/var/cache/blockring"]
 EXPOSE 7070 7071 7072 7073 5701
 # The node answers SIGTERM by closing its store and ends with 0; give it more than Docker's 10 s when disks are slow.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=10s --timeout=3s --start-period=60s --retries=3 CMD ["/opt/blockring/bin/healthcheck"]
+HEALTHCHECK --interval=10s --timeout=10s --start-period=60s --retries=3 CMD ["/opt/blockring/bin/healthcheck"]
 ENTRYPOINT ["/opt/blockring/bin/cachectl"]
 CMD ["serve"]

@@ -42,7 +42,12 @@ public final class Origins {
         }
       }
       case OriginLocation.Directory directory ->
-          new FileOrigin(directory.path(), settings.identityMode(), settings.limits(), counters);
+          new FileOrigin(
+              directory.path(),
+              settings.followsUpwardLinks(),
+              settings.identityMode(),
+              settings.limits(),
+              counters);
     };
   }
 

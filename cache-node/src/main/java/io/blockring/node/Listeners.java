@@ -21,20 +21,21 @@ import io.blockring.node.metrics.ClusterMeters;
 import io.blockring.node.metrics.EdgeMeters;
 import io.blockring.node.metrics.Metrics;
 import io.blockring.node.metrics.PeerMeters;
+import io.blockring.node.port.HostNames;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.node.read.NodeBlocks;
 import io.blockring.node.read.NodeNamespace;
 import io.blockring.node.security.NodeSecurity;
 import java.io.IOException;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Opens the ports of a node, each with what answers there and its metrics.
  *
  * @param closeables gets each server before it starts
  */
-record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) {
+record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, ReadHealth health) {
 
   /** Returns the port it got, as the others do. This node itself is answered without it. */
   int startControl(
@@ -55,6 +56,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
                 calls,
                 blocks,
                 listings));
+    health.watch("control", server.eventLoops());
     ClusterMeters.bindControl(metrics, server);
     return server.start();
   }
@@ -67,11 +69,13 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
                 BlockPortSettings.sizedFor(
                     threads(Pool.BLOCK_LOOPS),
                     threads(Pool.PROOFS),
-                    settings.limits().connections()),
+                    settings.limits().connections(),
+                    hostNames()),
                 admission,
                 blocks,
                 () -> cluster.view().ring().fingerprint(),
                 ring -> cluster.mergeSoon()));
+    health.watch("block", port.eventLoops());
     PeerMeters.bindPort(metrics, port.counters());
     try {
       return port.bind(settings.ports().host(), settings.ports().blocks());
@@ -89,6 +93,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
             settings.security().insecure(),
             "",
             "us-east-1",
+            hostNames(),
             S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
     S3Endpoint endpoint = closeables.add(new S3Endpoint(s3, security.tls(), namespace));
     EdgeMeters.bindS3(metrics, endpoint.counters());
@@ -97,7 +102,9 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
 
   int startS3(S3Endpoint endpoint) throws StartException {
     try {
-      return endpoint.listen(settings.ports().host(), settings.ports().s3());
+      int port = endpoint.listen(settings.ports().host(), settings.ports().s3());
+      health.watch("S3", endpoint.eventLoops());
+      return port;
     } catch (IOException e) {
       throw StartException.port(
           "S3 endpoint", "ports.s3", settings.ports().host(), settings.ports().s3(), e);
@@ -105,9 +112,9 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
   }
 
   int startAdmin(NodeSecurity security, List<Route> api) throws StartException {
-    Set<String> names = new HashSet<>(settings.security().hostNames());
-    names.add(settings.advertisedHost());
-    AdminAccess access = new AdminAccess(security.keys(), settings.security().openMetrics(), names);
+
+    AdminAccess access =
+        new AdminAccess(security.keys(), settings.security().openMetrics(), hostNames());
     AdminServer admin =
         new AdminServer(
             settings.ports().host(),
@@ -119,11 +126,18 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables) 
     closeables.add(admin);
     EdgeMeters.bindAdmin(metrics, admin::statistics);
     try {
-      return admin.start();
+      health.start();
+      return admin.start(health);
     } catch (IOException e) {
       throw StartException.port(
           "admin port", "ports.admin", settings.ports().host(), settings.ports().admin(), e);
     }
+  }
+
+  private HostNames hostNames() {
+    List<String> names = new ArrayList<>(settings.security().hostNames());
+    names.add(settings.advertisedHost());
+    return new HostNames(names);
   }
 
   private int threads(Pool pool) {

@@ -3,6 +3,7 @@ package io.blockring.node;
 import io.blockring.client.Namespace;
 import io.blockring.client.origin.Copies;
 import io.blockring.client.origin.OriginLocation;
+import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.DeclaredMount;
 import io.blockring.node.config.MountOrigin;
 import io.blockring.node.config.MountSettings;
@@ -245,8 +246,9 @@ final class LiveMounts implements AutoCloseable {
   private void requireFit(String name, MountSettings mount) {
     for (MountOrigin place : mount.places()) {
       OriginLocation location = place.location();
-      if (!settings.security().mayBeDeclared(location)) {
-        throw new IllegalArgumentException(settings.security().refusal(location));
+      String refusal = new AllowedOrigins(settings).refusal(place);
+      if (refusal != null) {
+        throw new IllegalArgumentException(refusal);
       }
       if (location instanceof OriginLocation.Directory(var path) && !Files.isDirectory(path)) {
         throw new IllegalArgumentException("directory " + path + " does not exist on this node");

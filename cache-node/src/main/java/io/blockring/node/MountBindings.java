@@ -295,6 +295,7 @@ final class MountBindings implements AutoCloseable {
         set.identity(),
         credentials.source(),
         credentials.roleArn(),
-        place.limits());
+        place.limits(),
+        place.upwardLinks());
   }
 }

@@ -11,6 +11,7 @@ import io.blockring.client.object.ObjectReads;
 import io.blockring.client.object.Opens;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
@@ -63,6 +64,8 @@ import io.blockring.node.operate.StatusApi;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.VersionHandover;
 import io.blockring.node.operate.Warmups;
+import io.blockring.node.port.LibraryLogs;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.node.read.BlockTiers;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.MountTable;
@@ -431,7 +434,9 @@ final class NodeParts implements AutoCloseable {
       throws StartException {
     NodeSecurity security = base.security;
     Cluster cluster = base.cluster;
-    Listeners ports = new Listeners(settings, metrics, closeables);
+    LibraryLogs.limit();
+    ReadHealth health = closing(new ReadHealth(Thread::startVirtualThread));
+    Listeners ports = new Listeners(settings, metrics, closeables, health);
     int controlPort =
         ports.startControl(
             security.admission(),
@@ -490,7 +495,12 @@ final class NodeParts implements AutoCloseable {
                 .routes(),
             new NodesApi(cluster, gatherer, ring).routes(),
             ring.routes(),
-            new MountsApi(cluster, mounted.table, operating.mounts::settingsOf).routes(),
+            new MountsApi(
+                    cluster,
+                    mounted.table,
+                    operating.mounts::settingsOf,
+                    new AllowedOrigins(settings))
+                .routes(),
             List.of(operating.mirrors.route(), AdminServer.readiness(isReady::get)),
             operating.declared.routes(),
             new BlocksApi(cluster, namespace, base.control, owners, listings).routes(),

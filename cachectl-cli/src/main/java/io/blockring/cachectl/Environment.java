@@ -28,6 +28,11 @@ public record Environment(
     @Nullable InputStream keyboard,
     Pause pause) {
 
+  public Environment {
+    out = new EscapingStream(out);
+    err = new EscapingStream(err);
+  }
+
   /** Where nobody can be asked anything. */
   public Environment(
       Map<String, String> variables,

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What a warm set may say, and what it means. */
 public final class WarmSets {
@@ -47,6 +48,10 @@ public final class WarmSets {
     }
     requireAtMost("number of include", set.getIncludeCount(), MOST_PATTERNS);
     requireAtMost("number of exclude", set.getExcludeCount(), MOST_PATTERNS);
+    Stream.concat(sent.getIncludeList().stream(), sent.getExcludeList().stream())
+        .forEach(
+            pattern ->
+                requireAtMost("length of a pattern", pattern.length(), Glob.MOST_CHARACTERS));
     requireAtMost("replicas", set.getReplicas(), MOST_REPLICAS);
     requireAtMost("maxOriginRequests", set.getMaxOriginRequests(), MOST_ORIGIN_REQUESTS);
     requireAtMost("ttlSeconds", set.getTtlSeconds(), MOST_TTL_SECONDS);
@@ -100,38 +105,15 @@ public final class WarmSets {
     return PRIORITIES.indexOf(set.getPriority());
   }
 
-  /**
-   * Takes the paths that an include pattern matches, if there is any, and no exclude pattern. A
-   * pattern without a slash is matched against the last part of a path, one with a slash against
-   * all of it: {@code *} is anything but a slash, {@code **} anything, {@code ?} one character that
-   * is no slash.
-   */
+  /** Takes the paths that an include pattern matches, if there is any, and no exclude pattern. */
   static Predicate<String> filter(WarmSet set) {
-    List<Pattern> include = set.getIncludeList().stream().map(WarmSets::pattern).toList();
-    List<Pattern> exclude = set.getExcludeList().stream().map(WarmSets::pattern).toList();
+    List<Glob> include = set.getIncludeList().stream().map(Glob::new).toList();
+    List<Glob> exclude = set.getExcludeList().stream().map(Glob::new).toList();
     return path -> (include.isEmpty() || matchesAny(include, path)) && !matchesAny(exclude, path);
   }
 
-  private static Pattern pattern(String text) {
-    StringBuilder regex = new StringBuilder(text.contains("/") ? "" : "(?:.*/)?");
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (c == '*' && text.startsWith("**", i)) {
-        regex.append(".*");
-        i++;
-      } else if (c == '*') {
-        regex.append("[^/]*");
-      } else if (c == '?') {
-        regex.append("[^/]");
-      } else {
-        regex.append(Pattern.quote(String.valueOf(c)));
-      }
-    }
-    return Pattern.compile(regex.toString(), Pattern.DOTALL);
-  }
-
-  private static boolean matchesAny(List<Pattern> patterns, String path) {
-    return patterns.stream().anyMatch(pattern -> pattern.matcher(path).matches());
+  private static boolean matchesAny(List<Glob> patterns, String path) {
+    return patterns.stream().anyMatch(pattern -> pattern.matches(path));
   }
 
   /** Which paths belong to a set. */

@@ -42,7 +42,8 @@ record BlockPortServer(BlockStore store) implements BlockService {
     try (SsdBlockStore store = SsdBlockStore.open(StoreSettings.of(List.of(disk)));
         BlockPort port =
             new BlockPort(
-                BlockPortSettings.sizedFor(1, settings.verifyThreads(), settings.maxConnections()),
+                BlockPortSettings.sizedFor(
+                    1, settings.verifyThreads(), settings.maxConnections(), settings.hostNames()),
                 PeerAdmission.everyone(),
                 new BlockPortServer(store),
                 () -> "",

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
  * with the setting's key. Holds no secrets and may be printed.
  *
  * @param assumeRoleArn a role to take with the credentials; empty for none
+ * @param followsUpwardLinks whether a symbolic link in a directory may leave its own folder
  */
 public record OriginSettings(
     OriginLocation location,
@@ -17,7 +18,8 @@ public record OriginSettings(
     IdentityMode identityMode,
     OriginCredentials credentials,
     String assumeRoleArn,
-    OriginLimits limits) {
+    OriginLimits limits,
+    boolean followsUpwardLinks) {
 
   private static final Pattern ROLE = Pattern.compile("(arn:[^\\s]{1,2000})?");
 
@@ -45,29 +47,39 @@ public record OriginSettings(
         IdentityMode.AUTO,
         new OriginCredentials.DefaultChain(),
         "",
-        OriginLimits.DEFAULT);
+        OriginLimits.DEFAULT,
+        false);
   }
 
   public OriginSettings withEndpoint(String url, String region, boolean isPathStyle) {
     Endpoint other =
         new Endpoint(url, region, isPathStyle, endpoint.isRequesterPays(), endpoint.isUnordered());
-    return new OriginSettings(location, other, identityMode, credentials, assumeRoleArn, limits);
+    return new OriginSettings(
+        location, other, identityMode, credentials, assumeRoleArn, limits, followsUpwardLinks);
   }
 
   public OriginSettings withIdentityMode(IdentityMode mode) {
-    return new OriginSettings(location, endpoint, mode, credentials, assumeRoleArn, limits);
+    return new OriginSettings(
+        location, endpoint, mode, credentials, assumeRoleArn, limits, followsUpwardLinks);
   }
 
   /**
    * @param newAssumeRoleArn empty for none
    */
   public OriginSettings withCredentials(OriginCredentials source, String newAssumeRoleArn) {
-    return new OriginSettings(location, endpoint, identityMode, source, newAssumeRoleArn, limits);
+    return new OriginSettings(
+        location, endpoint, identityMode, source, newAssumeRoleArn, limits, followsUpwardLinks);
   }
 
   public OriginSettings withLimits(OriginLimits newLimits) {
     return new OriginSettings(
-        location, endpoint, identityMode, credentials, assumeRoleArn, newLimits);
+        location,
+        endpoint,
+        identityMode,
+        credentials,
+        assumeRoleArn,
+        newLimits,
+        followsUpwardLinks);
   }
 
   private static void requireUnset(String key, boolean isUnset, OriginLocation directory) {

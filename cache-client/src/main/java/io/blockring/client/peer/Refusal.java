@@ -22,6 +22,8 @@ public enum Refusal {
   /** The bucket no longer has this version. */
   CHANGED(412, "changed", "Precondition Failed"),
   OUT_OF_RANGE(416, "out-of-range", "Range Not Satisfiable"),
+  /** A port without credentials is not known by the name in {@code Host}. */
+  BAD_HOST(421, "bad-host", "Misdirected Request"),
   /** The bucket was asked and did not deliver; {@link BlockWire#ORIGIN} says how. */
   ORIGIN_TROUBLE(424, "origin-trouble", "Failed Dependency"),
   HEAD_TOO_LARGE(431, "head-too-large", "Request Header Fields Too Large"),

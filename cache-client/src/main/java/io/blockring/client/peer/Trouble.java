@@ -65,6 +65,7 @@ public record Trouble(
           MALFORMED,
           MISALIGNED,
           UNKNOWN_PATH,
+          BAD_HOST,
           METHOD,
           HEAD_TIMEOUT,
           OUT_OF_RANGE,

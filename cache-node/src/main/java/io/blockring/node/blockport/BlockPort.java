@@ -3,6 +3,8 @@ package io.blockring.node.blockport;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.read.ReadLog;
+import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.port.EventLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -11,24 +13,17 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.ServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,9 +44,9 @@ public final class BlockPort implements AutoCloseable {
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private final ThreadPoolExecutor verifier;
   private final PortContext context;
-  private final boolean isEpoll;
+
   private final ByteBufAllocator allocator;
-  private final MultiThreadIoEventLoopGroup loops;
+  private final EventLoops loops;
   private @Nullable Channel listener;
 
   /**
@@ -102,14 +97,11 @@ public final class BlockPort implements AutoCloseable {
             counters,
             verifier,
             new SendQueue(settings.permitTimeout(), counters.queued),
+            new ConnectionLimit("block", settings.maxConnections(), counters.shed),
             new ReadLog(),
             ringFingerprint,
             otherRing);
-    this.isEpoll = isEpoll;
-    IoHandlerFactory io = isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    this.loops =
-        new MultiThreadIoEventLoopGroup(
-            settings.eventLoops(), new DefaultThreadFactory("blockport", true), io);
+    this.loops = new EventLoops("blockport", settings.eventLoops(), isEpoll);
   }
 
   /**
@@ -131,11 +123,9 @@ public final class BlockPort implements AutoCloseable {
   }
 
   private ServerBootstrap bootstrap() {
-    Class<? extends ServerSocketChannel> channel =
-        isEpoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
     return new ServerBootstrap()
-        .group(loops)
-        .channel(channel)
+        .group(loops.group())
+        .channelFactory(context.connections().guard(loops::newListener))
         .option(ChannelOption.SO_BACKLOG, BACKLOG)
         .option(ChannelOption.SO_REUSEADDR, true)
         .childOption(ChannelOption.ALLOCATOR, allocator)
@@ -158,6 +148,11 @@ public final class BlockPort implements AutoCloseable {
                 accepted.pipeline().addLast(new Connection(context, connections, accepted));
               }
             });
+  }
+
+  /** For health checks. */
+  public List<Executor> eventLoops() {
+    return loops.executors();
   }
 
   public BlockPortCounters counters() {
@@ -185,7 +180,7 @@ public final class BlockPort implements AutoCloseable {
       awaitEmpty(TimeUnit.SECONDS.toNanos(1));
     }
     verifier.shutdown(); // No interrupt: it would close the store's file.
-    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    loops.close();
   }
 
   private boolean awaitEmpty(long nanos) {

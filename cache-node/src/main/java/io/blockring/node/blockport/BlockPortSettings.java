@@ -1,5 +1,6 @@
 package io.blockring.node.blockport;
 
+import io.blockring.node.port.HostNames;
 import java.time.Duration;
 
 /**
@@ -10,7 +11,7 @@ import java.time.Duration;
  *     byte; at least bandwidth times round trip of one connection
  * @param chunkBytes sent for one connection before the loop serves its other connections, so that
  *     whole blocks do not starve small ranges
- * @param maxConnections open at the same time; further ones get a 503, and many more are closed
+ * @param maxConnections see {@link io.blockring.node.port.ConnectionLimit}
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
  * @param stallTimeout a reader that takes no byte for this long is reset
@@ -22,6 +23,7 @@ import java.time.Duration;
  * @param verifyThreads threads that prove large blocks for plain readers
  * @param verifyQueue such blocks that may wait; then 503
  * @param drain how long {@link BlockPort#close} lets replies end
+ * @param hostNames checked where readers show no credentials
  */
 public record BlockPortSettings(
     int eventLoops,
@@ -36,7 +38,8 @@ public record BlockPortSettings(
     Duration defaultDeadline,
     int verifyThreads,
     int verifyQueue,
-    Duration drain) {
+    Duration drain,
+    HostNames hostNames) {
 
   public BlockPortSettings {
     requireAtLeast("eventLoops", eventLoops, 1);
@@ -48,11 +51,12 @@ public record BlockPortSettings(
   }
 
   public static BlockPortSettings defaults() {
-    return sizedFor(2, 2, 4096);
+    return sizedFor(2, 2, 4096, HostNames.PRIVATE_ONLY);
   }
 
   /** The default limits for this many event loops, verifying threads and connections. */
-  public static BlockPortSettings sizedFor(int loops, int proofs, int connections) {
+  public static BlockPortSettings sizedFor(
+      int loops, int proofs, int connections, HostNames hostNames) {
     return new BlockPortSettings(
         loops,
         256 * 1024,
@@ -66,7 +70,8 @@ public record BlockPortSettings(
         Duration.ofSeconds(30),
         proofs,
         256,
-        Duration.ofSeconds(5));
+        Duration.ofSeconds(5),
+        hostNames);
   }
 
   private static void requireAtLeast(String name, int value, int least) {

@@ -42,9 +42,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** DSCP CS1 in an IP header's traffic class. */
   static final int BACKGROUND = 0x20;
 
-  /** Connections beyond the limit that get a 503. Further ones are closed. */
-  private static final int MOST_TURNED_AWAY = 64;
-
   private final PortContext port;
   private final Set<Connection> all;
   private final SocketChannel channel;
@@ -59,7 +56,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private @Nullable Future<?> tick;
   private long quietSinceNanos;
   private boolean isServing;
-  private boolean isTurnedAway;
+  private boolean isAdmitted;
   private boolean isLingering;
   private boolean isDraining;
   private boolean isMarked;
@@ -85,13 +82,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   public void channelActive(ChannelHandlerContext context) {
     all.add(this);
     port.counters().openConnections.increment();
-    int excess = all.size() - port.settings().maxConnections();
-    isTurnedAway = excess > 0;
-    (isTurnedAway ? port.counters().shed : port.counters().connections).increment();
-    if (excess > MOST_TURNED_AWAY) {
-      channel.close();
-      return;
-    }
+    port.counters().connections.increment();
     quietSinceNanos = System.nanoTime();
     long tickNanos = tickNanos();
     tick =
@@ -153,7 +144,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Whether the reply to this request is the connection's last. */
   boolean isClosingAfter(BlockRequest request) {
-    return isDraining || isTurnedAway || request.isLast();
+    return isDraining || !isAdmitted || request.isLast();
   }
 
   /** The last byte of a reply has been handed to the kernel. */
@@ -263,6 +254,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
       }
       HttpHead head = HttpHead.parse(pending, end);
       Role caller = requireRole();
+      requireKnownHost(head);
+
       BlockRequest request = BlockRequest.parse(head, port.settings().defaultDeadline(), named);
       if (caller != Role.MEMBER && !request.isForReaders()) {
         throw new RefusedException(
@@ -303,14 +296,24 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return role;
   }
 
+  /** Checks the first request only: a browser uses a connection for one host. */
+  private void requireKnownHost(HttpHead head)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    if (!isAdmitted && port.admission() instanceof PeerAdmission.Everyone) {
+      String refusal = port.settings().hostNames().refusal(head.value("host"));
+      if (refusal != null) {
+        throw new RefusedException(Refusal.BAD_HOST, refusal);
+      }
+    }
+  }
+
   private void begin(PortExchange begun) {
     exchange = begun;
-    if (isTurnedAway) {
+    isAdmitted =
+        isAdmitted || port.connections().admit(channel.remoteAddress(), channel.localAddress());
+    if (!isAdmitted) {
       begun.refuse(
-          Trouble.of(
-              new Answer.Busy(
-                  "this node has its " + port.settings().maxConnections() + " connections",
-                  Duration.ofSeconds(1))));
+          Trouble.of(new Answer.Busy(port.connections().refusal(), Duration.ofSeconds(1))));
     } else {
       begun.start();
     }

@@ -3,6 +3,7 @@ package io.blockring.node.blockport;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.TierName;
+import io.blockring.node.port.ConnectionLimit;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -22,6 +23,7 @@ record PortContext(
     BlockPortCounters counters,
     Executor verifier,
     SendQueue queue,
+    ConnectionLimit connections,
     ReadLog log,
     Supplier<String> ring,
     Consumer<String> otherRing) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * node's settings, but for credentials: those stay with the nodes.
  */
 public final class DeclaredMount {
-  private static final String NODES_OWN = ".+\\.credentials\\.(?!entry$|anonymous$).*";
+  private static final String NODES_OWN = "(?s).+\\.credentials\\.(?!entry$|anonymous$).*";
 
   /** A document with this mount only. */
   private record Document(Map<String, MountSettings> mounts) {

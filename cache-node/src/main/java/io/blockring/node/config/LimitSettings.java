@@ -35,7 +35,7 @@ public record LimitSettings(
     BLOCK_LOOPS("event loops of the block port", "half", 2, cpus -> cpus / 2),
     PROOFS("proofs for readers that do not check themselves", "half", 2, cpus -> cpus / 2),
     S3_LOOPS("event loops of the S3 port", "half", 2, cpus -> cpus / 2),
-    /** Shared by the server and the clients of the control port: small messages. */
+    /** The server has this many, and so have its clients together: small messages. */
     CONTROL_LOOPS("event loops of the control port", "a quarter, at most 8", 1, atMost(8)),
     /** Wait for the device more than they compute; two, so that one long read blocks no other. */
     DISK_READS("reads of each disk", "half, 2 to 16", 4, cpus -> Math.clamp(cpus / 2, 2, 16)),

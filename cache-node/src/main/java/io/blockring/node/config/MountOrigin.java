@@ -16,6 +16,7 @@ public record MountOrigin(
     boolean pathStyle,
     boolean requesterPays,
     boolean unorderedListing,
+    boolean upwardLinks,
     CredentialSettings credentials,
     int maxConcurrentRequests,
     Duration connectTimeout,

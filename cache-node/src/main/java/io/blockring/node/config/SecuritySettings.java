@@ -2,7 +2,6 @@ package io.blockring.node.config;
 
 import static io.blockring.node.config.Settings.checkBoth;
 
-import io.blockring.client.origin.OriginLocation;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,7 +16,8 @@ public record SecuritySettings(
     MutualTlsSettings mtls,
     boolean insecure,
     boolean trustedNetwork,
-    List<String> declaredOrigins) {
+    List<String> declaredOrigins,
+    List<String> declaredEndpoints) {
 
   /** Section {@code security.tls}: the S3 and admin ports. */
   public record TlsSettings(String certificate, String key) {
@@ -62,19 +62,6 @@ public record SecuritySettings(
   /** Whether Hazelcast may listen beyond loopback, and plain bytes may be sent. */
   public boolean isNetworkTrusted() {
     return insecure || trustedNetwork;
-  }
-
-  /** Whether a mount that is declared for the whole cluster may be there. */
-  public boolean mayBeDeclared(OriginLocation location) {
-    String place = location + "/";
-    return declaredOrigins.stream()
-        .anyMatch(allowed -> place.startsWith(allowed.endsWith("/") ? allowed : allowed + "/"));
-  }
-
-  /** Why such a mount is not opened here. */
-  public String refusal(OriginLocation location) {
-    return "%s is not below any of this node's security.declaredOrigins, which are %s"
-        .formatted(location, declaredOrigins);
   }
 
   /** What is missing before this node may listen beyond loopback, one sentence; empty if none. */

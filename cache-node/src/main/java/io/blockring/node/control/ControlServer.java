@@ -6,13 +6,20 @@ import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.node.config.StartException;
+import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.port.EventLoops;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerTransportFilter;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.epoll.Epoll;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -20,22 +27,26 @@ import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /** Listens on the control port. Calls run on virtual threads, a bounded number at once. */
 public final class ControlServer implements AutoCloseable {
   private static final int MAX_HEADER_BYTES = 16 << 10;
   private static final int MAX_CALLS_PER_CONNECTION = 1024;
 
+  /** A connection that cancels more calls in 10 s is closed (HTTP/2 rapid reset). */
+  private static final int MAX_RESETS = 4 * MAX_CALLS_PER_CONNECTION;
+
   /**
    * What callers may take.
    *
-   * @param connections open at once; further ones are closed
+   * @param connections see {@link ConnectionLimit}
    * @param calls running at once in all; further ones are refused as busy
    * @param handshake how long a connection may take to say what it is
    */
@@ -49,6 +60,8 @@ public final class ControlServer implements AutoCloseable {
   private final String host;
   private final int port;
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+  private final EventLoops loops = new EventLoops("control", 0, Epoll.isAvailable());
+  private final LongAdder shedConnections = new LongAdder();
   private final CallLimit calls;
   private final ConnectionLimit connections;
   private final Server server;
@@ -64,7 +77,7 @@ public final class ControlServer implements AutoCloseable {
     this.host = host;
     this.port = port;
     this.calls = new CallLimit(limits.calls());
-    this.connections = new ConnectionLimit(limits.connections());
+    this.connections = new ConnectionLimit("control", limits.connections(), shedConnections);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .executor(executor)
@@ -76,8 +89,12 @@ public final class ControlServer implements AutoCloseable {
             .permitKeepAliveWithoutCalls(true)
             .maxConnectionIdle(10, TimeUnit.MINUTES)
             .handshakeTimeout(limits.handshake().toMillis(), TimeUnit.MILLISECONDS)
-            .addTransportFilter(connections)
-            .intercept(calls);
+            .maxRstFramesPerWindow(MAX_RESETS, 10)
+            .bossEventLoopGroup(loops.group())
+            .workerEventLoopGroup(loops.group())
+            .channelFactory(connections.guard(loops::newListener))
+            .intercept(calls)
+            .intercept(new ConnectionCheck(connections));
     for (BindableService service : services) {
       builder.addService(service);
     }
@@ -118,9 +135,15 @@ public final class ControlServer implements AutoCloseable {
     try {
       return server.start().getPort();
     } catch (IOException e) {
+      loops.close();
       executor.shutdown();
       throw StartException.port("control port", "ports.control", host, port, e);
     }
+  }
+
+  /** For health checks. */
+  public List<Executor> eventLoops() {
+    return loops.executors();
   }
 
   /** Calls running now. */
@@ -128,14 +151,14 @@ public final class ControlServer implements AutoCloseable {
     return calls.running();
   }
 
-  /** Connections open now, those within their handshake not counted. */
+  /** Connections open now. */
   int openConnections() {
     return connections.open();
   }
 
-  /** Calls refused because too many ran. */
+  /** Calls and connections refused because there were too many. */
   public long shedCalls() {
-    return calls.shed();
+    return calls.shed() + shedConnections.sum();
   }
 
   /** Stops listening, lets running calls end for up to a second, then breaks them off. */
@@ -150,45 +173,22 @@ public final class ControlServer implements AutoCloseable {
       server.shutdownNow();
       Thread.currentThread().interrupt();
     }
+    loops.close();
     executor.shutdown();
   }
 
-  /**
-   * Bounds the connections that are open at once; one more is closed as soon as its handshake is
-   * over.
-   */
-  private static final class ConnectionLimit extends ServerTransportFilter {
-    private static final Attributes.Key<Boolean> IS_COUNTED =
-        Attributes.Key.create("io.blockring.node.control.isCounted");
-
-    private final int limit;
-    private final Semaphore free;
-
-    ConnectionLimit(int limit) {
-      this.limit = limit;
-      this.free = new Semaphore(limit);
-    }
-
-    int open() {
-      return limit - free.availablePermits();
-    }
-
+  /** Admits the connection of a call whose credentials have been checked. */
+  private record ConnectionCheck(ConnectionLimit connections) implements ServerInterceptor {
     @Override
-    public Attributes transportReady(Attributes attributes) {
-      if (!free.tryAcquire()) {
-        // What is thrown here closes the connection.
-        throw Status.RESOURCE_EXHAUSTED
-            .withDescription(limit + " connections are open already")
-            .asRuntimeException();
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      Attributes ends = call.getAttributes();
+      if (connections.admit(
+          ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))) {
+        return next.startCall(call, headers);
       }
-      return attributes.toBuilder().set(IS_COUNTED, true).build();
-    }
-
-    @Override
-    public void transportTerminated(@Nullable Attributes attributes) {
-      if (attributes != null && attributes.get(IS_COUNTED) != null) {
-        free.release();
-      }
+      call.close(Status.RESOURCE_EXHAUSTED.withDescription(connections.refusal()), new Metadata());
+      return new ServerCall.Listener<>() {};
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.declare;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.DeclaredMount;
 import io.blockring.node.config.MountOrigin;
 import io.blockring.node.config.MountSettings;
@@ -59,8 +60,9 @@ public record DeclaredMounts(ClusterState clusterState, NodeSettings own) implem
       problems.add(e.getMessage());
     }
     for (MountOrigin place : mount.places()) {
-      if (!own.security().mayBeDeclared(place.location())) {
-        problems.add(own.security().refusal(place.location()));
+      String refusal = new AllowedOrigins(own).refusal(place);
+      if (refusal != null) {
+        problems.add(refusal);
       }
     }
     if (!problems.isEmpty()) {

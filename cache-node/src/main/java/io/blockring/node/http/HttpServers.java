@@ -1,10 +1,22 @@
 package io.blockring.node.http;
 
 import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.node.port.ConnectionLimit;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.Epoll;
+import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.impl.transports.EpollTransport;
+import io.vertx.core.impl.transports.NioTransport;
+import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.net.KeyCertOptions;
+import io.vertx.core.net.impl.ConnectionBase;
+import io.vertx.core.spi.transport.Transport;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +51,54 @@ public final class HttpServers {
         .setMaxHeaderSize(maxHeaderBytes);
   }
 
+  /** Starts the event loops of one port. The limit sees each connection before Vert.x does. */
+  public static Vertx start(int eventLoops, ConnectionLimit limit) {
+    Transport transport =
+        Epoll.isAvailable()
+            ? new EpollTransport() {
+              @Override
+              public ChannelFactory<ServerChannel> serverChannelFactory(boolean isDomain) {
+                return limit.guard(super.serverChannelFactory(isDomain));
+              }
+            }
+            : new NioTransport() {
+              @Override
+              public ChannelFactory<ServerChannel> serverChannelFactory(boolean isDomain) {
+                return limit.guard(super.serverChannelFactory(isDomain));
+              }
+            };
+    return VertxBootstrap.create()
+        .options(eventLoops(eventLoops))
+        .transport(transport)
+        .init()
+        .vertx();
+  }
+
+  /** See {@link ConnectionLimit#admit}. */
+  public static boolean admit(HttpConnection connection, ConnectionLimit limit) {
+    Channel channel = channel(connection);
+    return limit.admit(channel.remoteAddress(), channel.localAddress());
+  }
+
+  /**
+   * Drops a connection with a TCP reset, so that no reader takes what it has for a whole response.
+   * Vert.x's own close would first wait for queued bytes to be sent.
+   */
+  public static void reset(HttpConnection connection) {
+    ConnectionLimit.reset(channel(connection));
+  }
+
+  /** Whether earlier responses wait in memory because the caller does not read them. */
+  public static boolean isBackedUp(HttpConnection connection) {
+    return !channel(connection).isWritable();
+  }
+
+  private static Channel channel(HttpConnection connection) {
+    return ((ConnectionBase) connection).channel();
+  }
+
   /** No files are served, so none are cached. */
-  public static VertxOptions eventLoops(int count) {
+  private static VertxOptions eventLoops(int count) {
     return new VertxOptions()
         .setEventLoopPoolSize(count)
         // Nothing here blocks but Vert.x itself, at its start.

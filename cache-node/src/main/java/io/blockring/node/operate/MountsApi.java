@@ -2,6 +2,7 @@ package io.blockring.node.operate;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.MountSettings;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.OperationException;
@@ -20,13 +21,18 @@ import org.jspecify.annotations.Nullable;
 public final class MountsApi {
   private final Cluster cluster;
   private final MountTable mounts;
+  private final AllowedOrigins allowed;
   private final Function<String, @Nullable MountSettings> settingsOf;
 
   /**
    * @param settingsOf the settings of a mount that is open here
    */
   public MountsApi(
-      Cluster cluster, MountTable mounts, Function<String, @Nullable MountSettings> settingsOf) {
+      Cluster cluster,
+      MountTable mounts,
+      Function<String, @Nullable MountSettings> settingsOf,
+      AllowedOrigins allowed) {
+    this.allowed = allowed;
     this.cluster = cluster;
     this.mounts = mounts;
     this.settingsOf = settingsOf;
@@ -36,7 +42,7 @@ public final class MountsApi {
     return List.of(
         Route.of("GET", "mounts", this::mounts),
         Route.of("POST", "mounts/{mount}/bypass", this::setBypass),
-        Route.of("POST", "origin-probe", OriginProbe::answer));
+        Route.of("POST", "origin-probe", call -> OriginProbe.answer(call, allowed)));
   }
 
   private Map<String, List<Mount>> mounts(Call call) {

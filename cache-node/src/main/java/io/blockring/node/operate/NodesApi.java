@@ -39,7 +39,7 @@ public final class NodesApi {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "nodes", call -> Map.of("nodes", nodes())),
+        Route.of("GET", "nodes", call -> Map.of("nodes", nodesFor(call))),
         Route.of("POST", "nodes/{node}/weight", this::setWeight),
         Route.of("POST", "nodes/{node}/maintenance", this::setMaintenance),
         Route.of("POST", "nodes/{node}/drain", this::drain),
@@ -180,6 +180,23 @@ public final class NodesApi {
         .filter(node -> node.getId().equals(member.id()))
         .findFirst()
         .orElseThrow();
+  }
+
+  /** A key with paths learns where it can read, but no operator's notes and no inner address. */
+  private List<NodeStatus> nodesFor(Call call) throws InterruptedException {
+    if (!call.asker().isLimited()) {
+      return nodes();
+    }
+    return nodes().stream()
+        .map(
+            node ->
+                node.toBuilder()
+                    .clearIsolatedBecause()
+                    .clearAskedLast()
+                    .clearAdminAddress()
+                    .clearBlockAddress()
+                    .build())
+        .toList();
   }
 
   private List<NodeStatus> nodes() throws InterruptedException {

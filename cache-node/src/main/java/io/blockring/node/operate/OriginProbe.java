@@ -8,12 +8,16 @@ import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginSettings;
 import io.blockring.client.read.OriginException;
+import io.blockring.node.config.AllowedOrigins;
+import io.blockring.node.config.DeclaredMount;
+import io.blockring.node.config.SettingsException;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.OperationException;
 import io.blockring.wire.v1.OriginFindings;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -26,12 +30,13 @@ final class OriginProbe {
 
   private OriginProbe() {}
 
-  static OriginFindings answer(Call call) throws OperationException {
+  static OriginFindings answer(Call call, AllowedOrigins allowed) throws OperationException {
     Call.Fields fields = call.fields(Set.of("url", "endpoint", "region", "pathStyle"));
     String url = fields.text("url");
     if (!url.startsWith("s3://") && !url.startsWith("file:///")) {
       throw OperationException.badInput("url", url, "s3://BUCKET/PREFIX or file:///DIRECTORY");
     }
+    requireAllowed(url, fields.text("endpoint", ""), allowed);
     OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
     try (Origin origin = Origins.open(settings(url, fields), new OriginCounters())) {
       String check = "list";
@@ -55,6 +60,21 @@ final class OriginProbe {
           OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
     }
     return findings.build();
+  }
+
+  /** A probe may read what a declared mount with the default credentials may read. */
+  private static void requireAllowed(String url, String endpoint, AllowedOrigins allowed)
+      throws OperationException {
+    try {
+      Map<String, String> mount = Map.of("origin.url", url, "origin.endpoint", endpoint);
+      String refusal = allowed.refusal(DeclaredMount.read("probe", mount).origin());
+      if (refusal != null) {
+        throw new OperationException(OperationException.Kind.FORBIDDEN, refusal);
+      }
+    } catch (SettingsException e) {
+      throw new OperationException(
+          OperationException.Kind.INVALID, String.join("; ", e.problems()));
+    }
   }
 
   private static OriginSettings settings(String url, Call.Fields fields) throws OperationException {

@@ -17,7 +17,7 @@ public final class EventSecret {
   public static final String PLAIN = "secret=";
 
   private static final String SCHEME = "sha256=";
-  private static final int LEAST_LENGTH = 16;
+  private static final int LEAST_LENGTH = 32;
 
   /** Without a file: nothing is signed. */
   public static final EventSecret NONE = new EventSecret(() -> "");

@@ -70,11 +70,11 @@ security:
   # Give metrics out without a token, also when there are keys.
   openMetrics: false
 
-  # Names under which browsers reach the admin port, besides node.host, addresses and names without a dot.
-  # Only asked where there are no keys.
+  # Names under which callers reach the S3, block and admin ports. Only ports without credentials check them. Always
+  # allowed: node.host, addresses, names without a dot, and names in .localhost, .internal, .svc and .cluster.local.
   hostNames: []
 
-  # File with the secret that senders of bucket events sign with, at least 16 characters, permissions 0600 or 0640.
+  # File with the secret that senders of bucket events sign with, at least 32 characters, permissions 0600 or 0640.
   # The node reads it again when it changes. Empty: events come with an operator's key.
   eventsSecretFile: ""
 
@@ -118,6 +118,10 @@ security:
   # or lie below. Without a file:///DIR here, no such mount reads files of this host.
   declaredOrigins: ["s3://"]
 
+  # Endpoints that such mounts and cachectl origin probe may name: https://minio:9000. Any credentials of this node may
+  # go there. Always allowed: Amazon S3, and the endpoint of a mount in these settings with that mount's credentials or none.
+  declaredEndpoints: []
+
 # Blocks on the node's disks.
 store:
   # The disks, of any sizes. Empty: one in stateDir/blocks with a budget of 10GiB.
@@ -158,7 +162,7 @@ limits:
   # The JVM's own threads (collector, compilers) follow -XX:ActiveProcessorCount.
   cpu: 0                        # at least 0
 
-  # Connections accepted on each port. More are closed at once.
+  # Connections of the block port, and again of the control port. A full port shares them equally among addresses.
   connections: 4096             # at least 1
 
   # What the listing indexes of all mounts may take of the disk with node.stateDir, at most 120 bytes an object.
@@ -241,6 +245,10 @@ mounts:
       # The store does not list in the order of UTF-8 bytes, so nodes sort its listings. Without this key a node starts
       # to sort when it sees names out of order. Directory buckets of S3 Express need no key.
       unorderedListing: false
+
+      # For directories: also follow symbolic links that leave their own folder but stay in the mount, as those of a
+      # Hugging Face cache do. Anyone who may write in a folder can then lead that folder's keys to all files of the mount.
+      upwardLinks: false
 
       # How to sign requests: the keys of section credentials.
       credentials: *credentials

@@ -86,7 +86,8 @@ final class PortFixture implements AutoCloseable {
         defaults.defaultDeadline(),
         1,
         verifyQueue,
-        Duration.ofSeconds(2));
+        Duration.ofSeconds(2),
+        defaults.hostNames());
   }
 
   PeerAddress address() {

@@ -78,6 +78,41 @@ class DeclaredMountTest {
             Declarable.difference("budget.bytesPerDay", "1024KiB", "0"));
   }
 
+  @Test
+  void credentials_go_only_where_the_nodes_own_settings_send_them() throws Exception {
+    AllowedOrigins allowed =
+        new AllowedOrigins(
+            Settings.read(
+                List.of(
+                    "--security.declaredEndpoints=https://ours/",
+                    "--mounts.m.origin.url=s3://acme",
+                    "--mounts.m.origin.endpoint=https://partner",
+                    "--mounts.m.origin.credentials.entry=partner"),
+                Map.of()));
+    assertThat(allowed.refusal(place("", "entry", ""))).isNull();
+    assertThat(allowed.refusal(place("https://ours", "entry", ""))).isNull();
+    assertThat(allowed.refusal(place("https://partner", "entry", "partner"))).isNull();
+    assertThat(allowed.refusal(place("https://partner", "anonymous", "true"))).isNull();
+    assertThat(allowed.refusal(place("https://partner", "entry", ""))).isNotNull();
+    assertThat(allowed.refusal(place("http://ours", "entry", ""))).isNotNull();
+    assertThat(allowed.refusal(place("https://ours.evil.example", "anonymous", "true")))
+        .isNotNull();
+  }
+
+  private static MountOrigin place(String endpoint, String key, String value)
+      throws SettingsException {
+    return DeclaredMount.read(
+            "m",
+            Map.of(
+                "origin.url",
+                "s3://other",
+                "origin.endpoint",
+                endpoint,
+                "origin.credentials." + key,
+                value))
+        .origin();
+  }
+
   private static List<String> problems(String name, Map<String, String> given) {
     return catchThrowableOfType(SettingsException.class, () -> DeclaredMount.read(name, given))
         .problems();

@@ -284,7 +284,7 @@ class ControlPortTest {
 
   @Test
   @Timeout(120)
-  void one_connection_more_than_may_be_open_is_closed_until_another_ends() throws Exception {
+  void one_connection_more_than_may_be_open_is_refused_until_another_ends() throws Exception {
     List<ControlClient> clients = new ArrayList<>();
     try (ControlClient late = new ControlClient()) {
       for (int i = 0; i < 4; i++) {
@@ -292,9 +292,9 @@ class ControlPortTest {
         clients.getLast().topology(address, DEADLINE);
       }
       assertThat(server.openConnections()).isEqualTo(4);
-      assertThatThrownBy(() -> late.topology(address, Duration.ofSeconds(2)))
-          .isInstanceOf(ControlException.class);
-      assertThat(server.openConnections()).isEqualTo(4);
+      assertThatThrownBy(() -> late.topology(address, DEADLINE))
+          .isInstanceOf(ControlException.class)
+          .hasMessageContaining("4 connections");
     } finally {
       clients.forEach(ControlClient::close);
     }

@@ -3,6 +3,8 @@ package io.blockring.node.operate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.blockring.node.config.AllowedOrigins;
+import io.blockring.node.config.Settings;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.security.ApiKey;
 import io.blockring.wire.v1.OriginFindings.Finding;
@@ -22,7 +24,8 @@ class OriginProbeTest {
     long deadline = System.nanoTime() + 60_000_000_000L;
     byte[] body = "{\"url\": \"file://%s\"}".formatted(path).getBytes(StandardCharsets.UTF_8);
     Call call = new Call(Map.of(), Map.of(), body, null, null, "", deadline, ApiKey.ANYONE);
-    return OriginProbe.answer(call).getFindingsList();
+    var own = Settings.read(List.of("--security.declaredOrigins=file://" + path), Map.of());
+    return OriginProbe.answer(call, new AllowedOrigins(own)).getFindingsList();
   }
 
   @Test

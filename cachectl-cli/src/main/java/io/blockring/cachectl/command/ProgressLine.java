@@ -49,7 +49,8 @@ final class ProgressLine {
     int full = (int) (Math.clamp(fraction, 0, 1) * CELLS);
     String line = "[" + "#".repeat(full) + ".".repeat(CELLS - full) + "] " + text;
     String shown = line.length() <= MAX_COLUMNS ? line : line.substring(0, MAX_COLUMNS);
-    terminal.print("\r" + shown + " ".repeat(Math.max(0, drawn - shown.length())));
+    terminal.write('\r');
+    terminal.print(shown + " ".repeat(Math.max(0, drawn - shown.length())));
     terminal.flush();
     drawn = shown.length();
   }
@@ -57,7 +58,9 @@ final class ProgressLine {
   /** Leaves an empty line, for what comes next. */
   void clear() {
     if (drawn > 0) {
-      terminal.print("\r" + " ".repeat(drawn) + "\r");
+      terminal.write('\r');
+      terminal.print(" ".repeat(drawn));
+      terminal.write('\r');
       terminal.flush();
       drawn = 0;
     }

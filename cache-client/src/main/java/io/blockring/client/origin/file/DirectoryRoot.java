@@ -5,16 +5,22 @@ import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a mount: turns keys into files below it and nowhere else. Symbolic links are
- * followed as long as they stay below; the check is on the real path.
+ * The directory of a mount: turns keys into files below it and nowhere else. A symbolic link is
+ * followed only to a target below its own folder, because an API key may be limited to that folder.
+ *
+ * @param followsUpwardLinks whether a link may lead anywhere in the mount instead
  */
-record DirectoryRoot(Path path) {
+record DirectoryRoot(Path path, boolean followsUpwardLinks) {
 
   /**
    * The real path of what the key names.
@@ -26,15 +32,29 @@ record DirectoryRoot(Path path) {
     try {
       Path named = named(key);
       Path root = real();
-      Path real = named.toRealPath();
-      if (!real.startsWith(root)) {
-        throw new OriginException(
-            Kind.DENIED, path + ": '" + key + "' is a link that leads out of the directory");
+      Path real = root;
+      for (Path part : path.relativize(named)) {
+        real = follow(root, real, part);
+        if (real == null) {
+          String limit = followsUpwardLinks ? "the directory" : "its folder (see upwardLinks)";
+          throw new OriginException(
+              Kind.DENIED, path + ": '" + key + "' is a link that leads out of " + limit);
+        }
       }
       return real;
     } catch (IOException e) {
       throw translate("'" + key + "'", e);
     }
+  }
+
+  /** The real path of an entry of a folder; null for a link that must not be followed. */
+  @Nullable Path follow(Path realRoot, Path realFolder, Path name) throws IOException {
+    Path entry = realFolder.resolve(name);
+    boolean isLink =
+        Files.readAttributes(entry, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+            .isSymbolicLink();
+    Path real = isLink ? entry.toRealPath() : entry;
+    return real.startsWith(followsUpwardLinks ? realRoot : realFolder) ? real : null;
   }
 
   /** The directory itself without links. */

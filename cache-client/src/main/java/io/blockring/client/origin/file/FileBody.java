@@ -60,7 +60,7 @@ final class FileBody implements Origin.Body {
     private void requireUnchanged() throws OriginException, IOException {
       try {
         FileState now = FileState.of(path);
-        if (!now.equals(state)) {
+        if (!now.equals(state) || !path.toRealPath().equals(path)) {
           throw new OriginException(
               Kind.CHANGED, "%s: was %s, is %s".formatted(name, state.identity(), now.identity()));
         }

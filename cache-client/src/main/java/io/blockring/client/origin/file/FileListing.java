@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * One page of a directory tree's files in key order. Directories that cannot hold a name of the
  * page are not entered; each of the others is read whole, once per page.
  *
- * <p>Left out: what is no regular file, links that lead nowhere, out of the root or back to a
+ * <p>Left out: what is no regular file, links that lead nowhere, out of their folder or back to a
  * directory above, and names that are not in the system's encoding (warned about).
  */
 final class FileListing {
@@ -118,11 +118,14 @@ final class FileListing {
       return null;
     }
     try {
-      Path real = Files.isSymbolicLink(path) ? path.toRealPath() : path;
+      Path real = root.follow(realRoot, above.getFirst(), path.getFileName());
+      if (real == null) {
+        return null;
+      }
       FileState state = FileState.of(real);
-      boolean isInside = real.startsWith(realRoot);
+
       boolean isLoop = state.isDirectory() && above.contains(real);
-      return !isInside || isLoop || !(state.isRegular() || state.isDirectory())
+      return isLoop || !(state.isRegular() || state.isDirectory())
           ? null
           : new Child(state.isDirectory() ? key + "/" : key, real, state);
     } catch (NoSuchFileException e) {

@@ -45,7 +45,20 @@ public final class FileOrigin implements Origin {
    */
   public FileOrigin(
       Path directory, IdentityMode identityMode, OriginLimits limits, OriginCounters counters) {
-    this.root = new DirectoryRoot(directory);
+    this(directory, false, identityMode, limits, counters);
+  }
+
+  /**
+   * @param followsUpwardLinks whether a symbolic link may leave its own folder; none leaves the
+   *     directory
+   */
+  public FileOrigin(
+      Path directory,
+      boolean followsUpwardLinks,
+      IdentityMode identityMode,
+      OriginLimits limits,
+      OriginCounters counters) {
+    this.root = new DirectoryRoot(directory, followsUpwardLinks);
     this.identityMode = identityMode;
     this.counters = counters;
     int count = limits.maxConcurrentRequests();

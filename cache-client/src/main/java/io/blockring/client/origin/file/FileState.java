@@ -3,6 +3,7 @@ package io.blockring.client.origin.file;
 import io.blockring.client.namespace.Identity;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Map;
@@ -28,11 +29,13 @@ record FileState(
   /** Twice the longest tick of a kernel's clock: an older time stamp will not be given again. */
   static final long SETTLED_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** Follows symbolic links. */
+  /** Takes a real path. A link that has replaced the file since is not followed. */
   static FileState of(Path path) throws IOException {
     Map<String, Object> a =
         Files.readAttributes(
-            path, "unix:dev,ino,size,lastModifiedTime,ctime,isRegularFile,isDirectory");
+            path,
+            "unix:dev,ino,size,lastModifiedTime,ctime,isRegularFile,isDirectory",
+            LinkOption.NOFOLLOW_LINKS);
     return new FileState(
         of(a, "dev"),
         of(a, "ino"),

@@ -190,7 +190,8 @@ class S3RefusalsTest extends ScriptedBucketTests {
                 IdentityMode.AUTO,
                 keys,
                 "",
-                PATIENT));
+                PATIENT,
+                false));
   }
 
   @Test

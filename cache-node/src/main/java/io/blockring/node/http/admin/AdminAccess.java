@@ -1,21 +1,18 @@
 package io.blockring.node.http.admin;
 
+import io.blockring.node.port.FailedLogins;
+import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
 import io.blockring.node.security.EventSecret;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.HostAndPort;
-import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,27 +37,24 @@ public final class AdminAccess {
 
   private final Supplier<ApiKeys> keys;
   private final boolean areMetricsOpen;
-  private final Set<String> hostNames;
-  private final FailedLogins failedLogins = new FailedLogins(System::nanoTime);
+  private final HostNames hostNames;
+  private final FailedLogins failedLogins = new FailedLogins("admin", System::nanoTime);
 
   /**
    * @param keys as they are now; without any, everybody may do everything
    * @param areMetricsOpen whether metrics need no token
-   * @param hostNames under which this port is known, besides addresses and names without a dot
+   * @param hostNames checked while there are no keys
    */
-  public AdminAccess(Supplier<ApiKeys> keys, boolean areMetricsOpen, Set<String> hostNames) {
+  public AdminAccess(Supplier<ApiKeys> keys, boolean areMetricsOpen, HostNames hostNames) {
     this.keys = keys;
     this.areMetricsOpen = areMetricsOpen;
-    this.hostNames =
-        hostNames.stream()
-            .map(name -> name.toLowerCase(Locale.ROOT))
-            .collect(Collectors.toUnmodifiableSet());
+    this.hostNames = hostNames;
   }
 
   /** Returns the caller's key; throws when the request is not allowed. */
   ApiKey admit(HttpServerRequest request, Route route) throws OperationException {
     requireSameOrigin(request);
-    if (isOpen(route.template()) || eventProof(request, route) != null) {
+    if (!needsLogin(request, route)) {
       return ApiKey.ANYONE;
     }
     ApiKeys now = keys.get();
@@ -101,10 +95,20 @@ public final class AdminAccess {
     }
   }
 
-  /** Static files hold nothing of the cluster; what they show they ask for with a token. */
-  private boolean isOpen(String template) {
+  /** Whether {@link #admit} checks the request's token or, without keys, its {@code Host}. */
+  boolean needsLogin(HttpServerRequest request, Route route) {
+    boolean isOpenMetrics =
+        route.template().equals("/metrics") && areMetricsOpen && !keys.get().isEmpty();
+    return !isPublic(route) && !isOpenMetrics && eventProof(request, route) == null;
+  }
+
+  /**
+   * Whether anyone may ask. These answers hold nothing of the cluster and never wait. The event
+   * loop gives them, so strangers cannot use up the places of other requests.
+   */
+  static boolean isPublic(Route route) {
+    String template = route.template();
     return template.equals("/readyz")
-        || template.equals("/metrics") && areMetricsOpen
         || template.equals("/")
         || template.equals("/ui")
         || template.startsWith("/ui/");
@@ -123,13 +127,22 @@ public final class AdminAccess {
             : null;
     if (found == null) {
       // Only now: wrong guesses must not lock out other callers at the same address.
-      String address = request.remoteAddress().hostAddress();
-      failedLogins.requireFew(address);
-      failedLogins.add(address);
-      throw new OperationException(
-          OperationException.Kind.UNAUTHORIZED, "no key of this node has this token");
+      throw failedLogin(
+          request,
+          new OperationException(
+              OperationException.Kind.UNAUTHORIZED, "no key of this node has this token"));
     }
     return found;
+  }
+
+  /** Counts a wrong token or signature, and returns the error to answer with. */
+  OperationException failedLogin(HttpServerRequest request, OperationException refusal) {
+    String address = request.remoteAddress().hostAddress();
+    Duration wait = failedLogins.add(address);
+    return wait.isZero()
+        ? refusal
+        : new OperationException(
+            OperationException.Kind.TOO_MANY_LOGINS, "too many wrong tokens from " + address, wait);
   }
 
   private static void requireAllowed(ApiKey asker, Route route) throws OperationException {
@@ -166,74 +179,10 @@ public final class AdminAccess {
     }
   }
 
-  /**
-   * A page whose own name is made to lead here (DNS rebinding) is of our origin to a browser. Its
-   * name is one that somebody registered, so it has a dot, and is not among ours.
-   */
   private void requireKnownHost(HttpServerRequest request) throws OperationException {
-    HostAndPort authority = request.authority();
-    String host = authority == null ? "" : authority.host().toLowerCase(Locale.ROOT);
-    boolean isKnown =
-        !host.isEmpty() && (host.indexOf('.') < 0 || isAddress(host) || hostNames.contains(host));
-    if (!isKnown) {
-      throw new OperationException(
-          OperationException.Kind.BAD_HOST,
-          "this node is not known as '" + host + "': add it to security.hostNames if it is");
-    }
-  }
-
-  private static boolean isAddress(@Nullable String host) {
-    try {
-      InetAddress.ofLiteral(String.valueOf(host));
-      return true;
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
-  }
-
-  /**
-   * Bounds how many wrong tokens of one address are answered as such: a few at once, then one every
-   * few seconds. A right token never comes here: guesses are kept hopeless by how long tokens are.
-   * Safe for many threads.
-   */
-  static final class FailedLogins {
-    static final int AT_ONCE = 20;
-    static final Duration ONE_PER = Duration.ofSeconds(6);
-    private static final int MAX_ADDRESSES = 10_000;
-
-    private final LongSupplier nanoClock;
-
-    /** When the address will have made up for its failures; the longest quiet is dropped first. */
-    private final Map<String, Long> clearAtNanos = // guarded by this
-        new LinkedHashMap<>(16, 0.75f, true) {
-          @Override
-          protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-            return size() > MAX_ADDRESSES;
-          }
-        };
-
-    FailedLogins(LongSupplier nanoClock) {
-      this.nanoClock = nanoClock;
-    }
-
-    synchronized void requireFew(String address) throws OperationException {
-      Long clearAt = clearAtNanos.get(address);
-      long debt = clearAt == null ? 0 : clearAt - nanoClock.getAsLong();
-      // What is being made up for right now counts as one: hence one less.
-      long allowed = (AT_ONCE - 1) * ONE_PER.toNanos();
-      if (debt > allowed) {
-        throw new OperationException(
-            OperationException.Kind.TOO_MANY_LOGINS,
-            "too many wrong tokens from " + address,
-            Duration.ofNanos(debt - allowed));
-      }
-    }
-
-    synchronized void add(String address) {
-      long now = nanoClock.getAsLong();
-      Long clearAt = clearAtNanos.get(address);
-      long from = clearAt == null || clearAt - now < 0 ? now : clearAt;
-      clearAtNanos.put(address, from + ONE_PER.toNanos());
+    String refusal = hostNames.refusal(request.getHeader("host"));
+    if (refusal != null) {
+      throw new OperationException(OperationException.Kind.BAD_HOST, refusal);
     }
   }
 }

@@ -7,6 +7,9 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.blockring.client.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.node.http.HttpServers;
+import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.node.security.ApiKey;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -44,6 +47,7 @@ final class AdminExchange {
           .build();
 
   private final Vertx vertx;
+  private final AdminAccess access;
   private final Context eventLoop;
   private final HttpServerRequest request;
   private final HttpServerResponse response;
@@ -53,7 +57,8 @@ final class AdminExchange {
   private @Nullable Thread handlerThread;
 
   /** Call it on the request's event loop. */
-  AdminExchange(Vertx vertx, HttpServerRequest request) {
+  AdminExchange(Vertx vertx, HttpServerRequest request, AdminAccess access) {
+    this.access = access;
     this.vertx = vertx;
     this.eventLoop = vertx.getOrCreateContext();
     this.request = request;
@@ -64,14 +69,31 @@ final class AdminExchange {
    * Finds the route and the caller's key, reads the body, takes a place among the requests of the
    * route's kind, starts the handler.
    */
-  void begin(AdminAccess access, List<Route> routes, Map<RequestLimit.Kind, RequestLimit> limits) {
+  void begin(
+      List<Route> routes,
+      Map<RequestLimit.Kind, RequestLimit> limits,
+      ConnectionLimit connections,
+      ReadHealth health) {
+    if (HttpServers.isBackedUp(request.connection())) {
+      HttpServers.reset(request.connection());
+      return;
+    }
     if (request.path() != null && request.path().equals("/healthz")) {
-      send(new Reply.Text(200, "text/plain; charset=utf-8", "ok\n", List.of()));
+      String problem = health.problem();
+      String text = Objects.requireNonNullElse(problem, "ok") + "\n";
+      send(
+          new Reply.Text(
+              problem == null ? 200 : 503, "text/plain; charset=utf-8", text, List.of()));
       return;
     }
     try {
       Found found = find(routes);
       ApiKey asker = access.admit(request, found.route);
+      if (access.needsLogin(request, found.route)
+          && found.route.kind() != RequestLimit.Kind.PROBES
+          && !HttpServers.admit(request.connection(), connections)) {
+        throw new OperationException(OperationException.Kind.BUSY, connections.refusal());
+      }
       Duration deadline = deadline();
       long deadlineNanos = System.nanoTime() + deadline.toNanos();
       RequestLimit limit = Objects.requireNonNull(limits.get(found.route.kind()));
@@ -196,12 +218,7 @@ final class AdminExchange {
   }
 
   private void run(Found found, ApiKey asker, RequestLimit limit, long deadlineNanos) {
-    try {
-      limit.enter();
-    } catch (OperationException e) {
-      send(e.reply(traceId));
-      return;
-    }
+
     Call call =
         new Call(
             found.variables,
@@ -212,7 +229,18 @@ final class AdminExchange {
             traceId,
             deadlineNanos,
             asker);
-    if (!found.route.method().equals("GET")) {
+    if (AdminAccess.isPublic(found.route)) {
+      send(Objects.requireNonNull(replyOf(found.route, call)));
+      return;
+    }
+    try {
+      limit.enter();
+    } catch (OperationException e) {
+      send(e.reply(traceId));
+      return;
+    }
+    // The signature of an event is not checked yet, so a stranger could fill the log here.
+    if (!found.route.method().equals("GET") && !found.route.template().equals(ListingApi.EVENTS)) {
       LOG.info(
           "{} {} by {} from {}, trace {}",
           request.method(),
@@ -221,8 +249,11 @@ final class AdminExchange {
           request.remoteAddress().hostAddress(),
           traceId);
     }
-    handlerThread =
-        Thread.ofVirtual().name("admin-request").start(() -> answer(found.route, limit, call));
+    // The kernel preempts a platform thread, so operators' work cannot occupy the readers'
+    // carriers.
+    boolean isRead = found.route.kind() == RequestLimit.Kind.OBJECTS;
+    Thread.Builder threads = isRead ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
+    handlerThread = threads.name("admin-request").start(() -> answer(found.route, limit, call));
   }
 
   /** Runs on the handler's thread, which has a place within the limit. */
@@ -247,7 +278,9 @@ final class AdminExchange {
       }
       return answer instanceof Reply reply ? reply : Reply.ok(answer);
     } catch (OperationException e) {
-      return e.reply(traceId);
+      boolean isLogin =
+          e.kind() == OperationException.Kind.UNAUTHORIZED && call.signature() != null;
+      return (isLogin ? access.failedLogin(request, e) : e).reply(traceId);
     } catch (ReadException e) {
       return OperationException.of(e).reply(traceId);
     } catch (InterruptedException e) {

@@ -2,9 +2,10 @@ package io.blockring.node.http.admin;
 
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.http.HttpServers;
+import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.ui.ConsoleFiles;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
@@ -16,14 +17,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the admin API on one address. Event loops only move bytes; every request runs on a virtual
- * thread of its own, within the limits of {@link AdminLimits}. Safe for many threads.
+ * Serves the admin API on one address. Event loops only move bytes; every request runs on a thread
+ * of its own, within the limits of {@link AdminLimits}. Safe for many threads.
  */
 public final class AdminServer implements AutoCloseable {
   private static final long START_SECONDS = 10;
@@ -37,7 +38,8 @@ public final class AdminServer implements AutoCloseable {
   private final Map<RequestLimit.Kind, RequestLimit> limits =
       new EnumMap<>(RequestLimit.Kind.class);
   private final List<Route> routes;
-  private final AtomicInteger connections = new AtomicInteger();
+  private final ConnectionLimit connections =
+      new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
 
   /**
    * @param host address to listen on
@@ -56,7 +58,7 @@ public final class AdminServer implements AutoCloseable {
       Supplier<String> metrics) {
     this.tls = tls;
     this.access = access;
-    this.vertx = Vertx.vertx(HttpServers.eventLoops(1)); // People and tools are few.
+    this.vertx = HttpServers.start(1, connections); // People and tools are few.
     this.host = host;
     this.port = port;
     this.routes = new ArrayList<>(api);
@@ -90,14 +92,16 @@ public final class AdminServer implements AutoCloseable {
   /**
    * Begins to listen.
    *
+   * @param health what {@code /healthz} reports
    * @return the port
    * @throws IOException when the address cannot be listened on; names it and why
    */
-  public int start() throws IOException {
+  public int start(ReadHealth health) throws IOException {
     HttpServer starting = vertx.createHttpServer(options());
-    starting.connectionHandler(this::admit);
+
     starting.requestHandler(
-        request -> new AdminExchange(vertx, request).begin(access, routes, limits));
+        request ->
+            new AdminExchange(vertx, request, access).begin(routes, limits, connections, health));
     try {
       starting.listen().await(START_SECONDS, TimeUnit.SECONDS);
     } catch (Exception e) {
@@ -130,13 +134,6 @@ public final class AdminServer implements AutoCloseable {
         .setIdleTimeoutUnit(TimeUnit.SECONDS)
         // A request may be silent until its deadline, so a connection may be a little longer.
         .setIdleTimeout((int) AdminLimits.MAX_DEADLINE.plusSeconds(10).toSeconds());
-  }
-
-  private void admit(HttpConnection connection) {
-    connection.closeHandler(closed -> connections.decrementAndGet());
-    if (connections.incrementAndGet() > AdminLimits.MAX_CONNECTIONS) {
-      connection.close();
-    }
   }
 
   /**

@@ -4,6 +4,7 @@ import io.blockring.client.Namespace;
 import io.blockring.client.ReadException;
 import io.blockring.client.origin.ListPage;
 import io.blockring.node.security.ApiKey;
+import io.blockring.warmup.Glob;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.NamePage;
 import java.net.URI;
@@ -123,7 +124,7 @@ public record ListingApi(ListingOperations listings, Namespace namespace) {
     String path = call.parameter("path");
     MountPath found = found(call, path);
     NameFilter filter =
-        new NameFilter(
+        NameFilter.of(
             call.parameter("name", ""), call.wholeNumber("larger"), call.wholeNumber("newer"));
     int limit = limit(call);
     List<ListPage.Entry> matches = new ArrayList<>();
@@ -212,12 +213,11 @@ public record ListingApi(ListingOperations listings, Namespace namespace) {
   /**
    * What a search looks for.
    *
-   * @param glob of the last part of a key: {@code *} any characters, {@code ?} one, {@code \} takes
-   *     the next as it is; empty: any name
+   * @param glob of the key
    * @param leastBytes of the object
    * @param newerEpochMillis modified after that moment
    */
-  record NameFilter(String glob, long leastBytes, long newerEpochMillis) {
+  record NameFilter(Glob glob, long leastBytes, long newerEpochMillis) {
 
     boolean accepts(ListPage.Entry entry) {
       if (entry.isPrefix()
@@ -225,38 +225,18 @@ public record ListingApi(ListingOperations listings, Namespace namespace) {
           || (newerEpochMillis > 0 && entry.lastModifiedEpochMillis() <= newerEpochMillis)) {
         return false;
       }
-      return glob.isEmpty() || matches(entry.name().substring(entry.name().lastIndexOf('/') + 1));
+      return glob.matches(entry.name());
     }
 
-    /**
-     * Goes back to the last star only: no pattern takes longer than its length times the name's.
-     */
-    private boolean matches(String name) {
-      int at = 0;
-      int in = 0;
-      int star = -1;
-      int starIn = 0;
-      while (in < name.length()) {
-        boolean isEscaped = at + 1 < glob.length() && glob.charAt(at) == '\\';
-        char wanted = at < glob.length() ? glob.charAt(isEscaped ? at + 1 : at) : 0;
-        if (at < glob.length() && !isEscaped && wanted == '*') {
-          star = at++;
-          starIn = in;
-        } else if (at < glob.length()
-            && ((!isEscaped && wanted == '?') || wanted == name.charAt(in))) {
-          at += isEscaped ? 2 : 1;
-          in++;
-        } else if (star >= 0) {
-          at = star + 1;
-          in = ++starIn;
-        } else {
-          return false;
-        }
+    /** An empty pattern takes any name. */
+    static NameFilter of(String pattern, long leastBytes, long newerEpochMillis)
+        throws OperationException {
+      if (pattern.length() > Glob.MOST_CHARACTERS) {
+        throw OperationException.badInput(
+            "name", pattern, "at most " + Glob.MOST_CHARACTERS + " characters");
       }
-      while (at < glob.length() && glob.charAt(at) == '*') {
-        at++;
-      }
-      return at == glob.length();
+      return new NameFilter(
+          new Glob(pattern.isEmpty() ? "*" : pattern), leastBytes, newerEpochMillis);
     }
   }
 }

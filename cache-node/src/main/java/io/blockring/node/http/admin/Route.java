@@ -20,7 +20,10 @@ public record Route(
     RequestLimit.Kind kind,
     Handler handler) {
 
-  /** Answers one request, on a virtual thread. */
+  /**
+   * Answers one request, on a thread of its own; see {@link AdminAccess#isPublic} for the
+   * exception.
+   */
   @FunctionalInterface
   public interface Handler {
     /** Returns a {@link Reply}, or what is to be sent as JSON. */

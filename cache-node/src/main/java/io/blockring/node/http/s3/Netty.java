@@ -1,19 +1,14 @@
 package io.blockring.node.http.s3;
 
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.TooLongFrameException;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.buffer.BufferInternal;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Date;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** The few things that Vert.x's public API cannot do, done with the Netty below it. */
@@ -27,26 +22,6 @@ final class Netty {
    */
   static Buffer wrap(ByteBuffer memory) {
     return BufferInternal.buffer(Unpooled.wrappedBuffer(memory));
-  }
-
-  /**
-   * Drops a connection with a TCP reset, so that no reader takes what it has for a whole response.
-   * What lies in queues is dropped too; Vert.x's own close would first wait for it to be sent.
-   */
-  static void reset(HttpConnection connection) {
-    Channel channel = ((ConnectionBase) connection).channel();
-    try {
-      channel.eventLoop().execute(() -> resetNow(channel));
-    } catch (RejectedExecutionException e) {
-      // The loop has ended, and closed its channels before.
-    }
-  }
-
-  private static void resetNow(Channel channel) {
-    if (channel.isOpen()) {
-      channel.config().setOption(ChannelOption.SO_LINGER, 0);
-      channel.unsafe().close(channel.voidPromise());
-    }
   }
 
   /** A date as HTTP's headers have it, in whole seconds: {@code Wed, 21 Oct 2026 07:28:00 GMT}. */

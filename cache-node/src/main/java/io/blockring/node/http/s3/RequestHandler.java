@@ -1,5 +1,6 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.node.http.HttpServers;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
@@ -49,14 +50,10 @@ final class RequestHandler {
 
   /** Called on the event loop of a new connection. */
   void accept(HttpConnection connection) {
-    int open = counters.connections.incrementAndGet();
+    counters.connections.incrementAndGet();
     connection.closeHandler(_ -> counters.connections.decrementAndGet());
     if (isClosing) {
-      Netty.reset(connection);
-    } else if (open > limits.maxConnections()) {
-      counters.shedConnections.increment();
-      LOG.debug("closed a connection: {} are open already", limits.maxConnections());
-      Netty.reset(connection);
+      HttpServers.reset(connection);
     }
   }
 
@@ -163,7 +160,7 @@ final class RequestHandler {
     counters.active.increment();
     underWay.add(reply);
     try {
-      service.answer(request.method().name(), request.uri(), request.headers(), reply);
+      service.answer(request, reply);
     } finally {
       underWay.remove(reply);
       counters.active.decrement();
@@ -186,6 +183,8 @@ final class RequestHandler {
       counters.resets.increment();
       LOG.warn("{} broke off, trace {}: {}", request.uri(), reply.traceId(), e.getMessage());
       reply.reset();
+    } else if (e.code().status() <= 403 && HttpServers.isBackedUp(request.connection())) {
+      reply.reset(); // A stranger who asks and never reads would fill the memory with refusals.
     } else {
       reply.end(e);
     }

@@ -3,11 +3,11 @@ package io.blockring.node.http.s3;
 import io.blockring.client.Namespace;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.http.HttpServers;
+import io.blockring.node.port.ConnectionLimit;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -47,6 +48,7 @@ public final class S3Endpoint implements AutoCloseable {
   private final RequestHandler requests;
   private final AtomicBoolean isClosed = new AtomicBoolean();
   private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
+  private final List<Executor> eventLoops = new CopyOnWriteArrayList<>();
   private final Vertx vertx;
 
   /**
@@ -57,10 +59,17 @@ public final class S3Endpoint implements AutoCloseable {
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
     this.settings = settings;
     this.tls = tls;
-    VertxOptions loops = HttpServers.eventLoops(settings.limits().eventLoops());
-    this.vertx = Vertx.vertx(loops.setPreferNativeTransport(true));
+    ConnectionLimit connections =
+        new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
+    this.vertx = HttpServers.start(settings.limits().eventLoops(), connections);
     this.requests =
-        new RequestHandler(new S3Service(settings, namespace), settings.limits(), counters);
+        new RequestHandler(
+            new S3Service(settings, namespace, connections), settings.limits(), counters);
+  }
+
+  /** For health checks. */
+  public List<Executor> eventLoops() {
+    return List.copyOf(eventLoops);
   }
 
   public S3Counters counters() {
@@ -151,6 +160,7 @@ public final class S3Endpoint implements AutoCloseable {
               .invalidRequestHandler(requests::refuse)
               .exceptionHandler(e -> LOG.debug("connection failed before a request", e));
       servers.add(server);
+      eventLoops.add(task -> context.runOnContext(_ -> task.run()));
       return server.listen(port, host);
     }
   }

@@ -3,6 +3,7 @@ package io.blockring.node.http.s3;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.node.http.HttpServers;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
@@ -97,6 +98,9 @@ final class S3Reply implements ByteSink {
       header("Connection", "close");
     }
     return header("Server", "Blockring")
+        // An HTML file in a bucket must not read other files through a browser.
+        .header("Content-Security-Policy", "sandbox")
+        .header("X-Content-Type-Options", "nosniff")
         .header("Date", Netty.date(System.currentTimeMillis()))
         .header("x-amz-request-id", requestId)
         .header("x-blockring-trace", traceId);
@@ -255,7 +259,7 @@ final class S3Reply implements ByteSink {
 
   /** Gives the response up: its connection is reset. */
   void reset() {
-    Netty.reset(request.connection());
+    HttpServers.reset(request.connection());
   }
 
   /**

@@ -3,9 +3,13 @@ package io.blockring.node.http.s3;
 import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.ReadException;
+import io.blockring.node.http.HttpServers;
+import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.port.FailedLogins;
+import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
-import io.vertx.core.MultiMap;
+import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -55,12 +59,17 @@ final class S3Service {
 
   private final Supplier<ApiKeys> keys;
   private final SigV4 signatures = new SigV4(InstantSource.system());
+  private final FailedLogins failedLogins = new FailedLogins("S3", System::nanoTime);
+  private final HostNames hostNames;
+  private final ConnectionLimit connections;
   private final String domain;
   private final Namespace namespace;
   private final BucketAnswers buckets;
   private final ObjectAnswers objects;
 
-  S3Service(S3Settings settings, Namespace namespace) {
+  S3Service(S3Settings settings, Namespace namespace, ConnectionLimit connections) {
+    this.hostNames = settings.hostNames();
+    this.connections = connections;
     this.keys = settings.keys();
     this.domain = settings.domain();
     this.namespace = namespace;
@@ -70,11 +79,16 @@ final class S3Service {
   }
 
   /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
-  void answer(String method, String target, MultiMap headers, S3Reply reply)
-      throws S3Exception, IOException {
-    S3Request request = S3Request.parse(method, target, headers, domain);
+  void answer(HttpServerRequest http, S3Reply reply) throws S3Exception, IOException {
+    String method = http.method().name();
+    S3Request request = S3Request.parse(method, http.uri(), http.headers(), domain);
     ApiKeys known = keys.get();
-    ApiKey asker = known.isEmpty() ? ApiKey.ANYONE : signatures.check(request, known);
+    ApiKey asker = known.isEmpty() ? anyone(http) : login(http, request, known);
+    if (!HttpServers.admit(http.connection(), connections)) {
+      throw new S3Exception(
+              S3Code.SLOW_DOWN, "Please reduce your request rate: " + connections.refusal())
+          .retryAfter(Duration.ofSeconds(1));
+    }
     if (!method.equals("GET") && !method.equals("HEAD")) {
       throw readOnly(request);
     }
@@ -108,6 +122,29 @@ final class S3Service {
       }
     } catch (ReadException e) {
       throw S3Exception.of(e, request);
+    }
+  }
+
+  private ApiKey anyone(HttpServerRequest http) throws S3Exception {
+    String refusal = hostNames.refusal(http.getHeader("host"));
+    if (refusal != null) {
+      throw new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + refusal);
+    }
+    return ApiKey.ANYONE;
+  }
+
+  /** An address that keeps failing is no longer told whether a key id exists. */
+  private ApiKey login(HttpServerRequest http, S3Request request, ApiKeys known)
+      throws S3Exception {
+    try {
+      return signatures.check(request, known);
+    } catch (S3Exception e) {
+      String address = http.remoteAddress().hostAddress();
+      throw failedLogins.add(address).isZero()
+          ? e
+          : new S3Exception(
+              S3Code.ACCESS_DENIED,
+              "Access Denied: too many requests from " + address + " had no good signature");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKeys;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -14,9 +15,15 @@ import java.util.regex.Pattern;
  * @param domain where {@code <mount>.<domain>} is a virtual host, without a port; empty for path
  *     style only
  * @param region what HeadBucket and GetBucketLocation say; signatures of any region are accepted
+ * @param hostNames checked while there are no keys
  */
 public record S3Settings(
-    Supplier<ApiKeys> keys, boolean isInsecure, String domain, String region, Limits limits) {
+    Supplier<ApiKeys> keys,
+    boolean isInsecure,
+    String domain,
+    String region,
+    HostNames hostNames,
+    Limits limits) {
   private static final Pattern DOMAIN = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?");
 
   public S3Settings {
@@ -31,13 +38,14 @@ public record S3Settings(
 
   /** No authentication, loopback only, path style, the default limits. */
   public static S3Settings loopback() {
-    return new S3Settings(ApiKeys::none, false, "", "us-east-1", Limits.of(2));
+    return new S3Settings(
+        ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, Limits.of(2));
   }
 
   /**
    * What the endpoint may use at most.
    *
-   * @param maxConnections more are closed as soon as they are accepted
+   * @param maxConnections see {@link io.blockring.node.port.ConnectionLimit}
    * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
    * @param queueTimeout how long a request waits for a permit before it is answered 503
    * @param maxHeaderBytes of the request line, and again of all headers together

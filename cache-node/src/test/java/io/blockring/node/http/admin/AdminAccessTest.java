@@ -1,7 +1,6 @@
 package io.blockring.node.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -9,8 +8,10 @@ import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
-import io.blockring.node.http.admin.AdminAccess.FailedLogins;
 import io.blockring.node.operate.StatusApi;
+import io.blockring.node.port.FailedLogins;
+import io.blockring.node.port.HostNames;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
 import io.blockring.node.security.Certificates;
@@ -26,8 +27,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -55,6 +56,7 @@ class AdminAccessTest {
   private @Nullable TlsIdentity tls;
   private AdminServer server;
   private int port;
+  private final ReadHealth health = new ReadHealth(Runnable::run);
 
   private static ApiKey key(String name, RoleName role, List<String> paths) {
     return new ApiKey(name, role, "", new Secret(""), new Secret(name + "'s-token"), paths);
@@ -72,10 +74,10 @@ class AdminAccessTest {
             "127.0.0.1",
             0,
             tls,
-            new AdminAccess(() -> keys, false, Set.of("cache.example.org")),
+            new AdminAccess(() -> keys, false, new HostNames(List.of("cache.example.org"))),
             node.routes,
             () -> "reads_total 42\n");
-    port = server.start();
+    port = server.start(health);
   }
 
   @AfterEach
@@ -212,6 +214,56 @@ class AdminAccessTest {
   }
 
   @Test
+  void a_key_with_paths_is_told_no_notes_and_no_inner_addresses() throws Exception {
+    node.cluster.setIsolated("gpu-03", true, "ticket 4711");
+    assertThat(as(READER, "GET", "/api/v1/nodes").body()).contains("ticket 4711", ".1:7071");
+    assertThat(as(LIMITED, "GET", "/api/v1/nodes").body())
+        .contains(".1:7070")
+        .doesNotContain("ticket 4711", ".1:7071", ".1:7073");
+  }
+
+  @Test
+  void health_fails_when_reads_find_no_thread() throws Exception {
+    health.watch("S3", List.of(_ -> {}));
+    for (int i = 0; i < 10; i++) {
+      health.check();
+    }
+    HttpResponse<String> response = ask("GET", "/healthz");
+    assertThat(response.statusCode()).isEqualTo(503);
+    assertThat(response.body()).contains("S3 port");
+  }
+
+  @Test
+  void probes_are_answered_when_a_key_holds_every_connection() throws Exception {
+    byte[] request =
+        "GET /api/v1/mounts HTTP/1.1\r\nhost: x\r\nauthorization: Bearer reader's-token\r\n\r\n"
+            .getBytes(StandardCharsets.US_ASCII);
+    List<Socket> held = new ArrayList<>();
+    try {
+      while (held.size() < AdminLimits.MAX_CONNECTIONS) {
+        held.add(new Socket("127.0.0.1", port));
+        held.getLast().getOutputStream().write(request);
+        assertThat(held.getLast().getInputStream().read()).isPositive();
+      }
+      assertRefused(as(READER, "GET", "/api/v1/mounts"), 503, "busy");
+      assertThat(ask("GET", "/healthz").statusCode()).isEqualTo(200);
+      assertThat(as(READER, "GET", "/metrics").statusCode()).isEqualTo(200);
+    } finally {
+      for (Socket socket : held) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void an_operators_request_does_not_run_on_the_carriers_of_readers() throws Exception {
+    server.close();
+    server = node.server(0, Route.of("GET", "is-virtual", _ -> Thread.currentThread().isVirtual()));
+    port = server.start(health);
+    assertThat(ask("GET", "/api/v1/is-virtual").body()).isEqualTo("false");
+  }
+
+  @Test
   void keys_that_change_count_from_the_next_request_on() throws Exception {
     assertThat(as(READER, "GET", "/api/v1/status").statusCode()).isEqualTo(200);
     keys = ApiKeys.of(OPERATOR);
@@ -233,22 +285,6 @@ class AdminAccessTest {
     assertThat(as(READER, "GET", "/api/v1/status").statusCode())
         .as("a right token from where the guesses come")
         .isEqualTo(200);
-  }
-
-  @Test
-  void one_more_guess_is_free_after_a_while() throws OperationException {
-    long[] now = {0};
-    FailedLogins logins = new FailedLogins(() -> now[0]);
-    for (int i = 0; i < FailedLogins.AT_ONCE; i++) {
-      logins.requireFew("a");
-      logins.add("a");
-    }
-    assertThat(catchThrowable(() -> logins.requireFew("a"))).isInstanceOf(OperationException.class);
-    logins.requireFew("b");
-    now[0] = FailedLogins.ONE_PER.toNanos() + 1;
-    logins.requireFew("a");
-    logins.add("a");
-    assertThat(catchThrowable(() -> logins.requireFew("a"))).isInstanceOf(OperationException.class);
   }
 
   @ParameterizedTest

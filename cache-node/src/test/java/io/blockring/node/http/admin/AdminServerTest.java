@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.ReadException;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.warmup.WarmSets;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,7 +63,7 @@ class AdminServerTest {
             0,
             Route.of("GET", "stuck", call -> awaitInterrupt()),
             Route.of("GET", "fails/{kind}", AdminServerTest::fail));
-    port = server.start();
+    port = server.start(new ReadHealth(Runnable::run));
   }
 
   @AfterEach
@@ -612,7 +613,7 @@ class AdminServerTest {
   void a_port_in_use_is_named() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       try (AdminServer blocked = node.server(taken.getLocalPort())) {
-        assertThatThrownBy(blocked::start)
+        assertThatThrownBy(() -> blocked.start(new ReadHealth(Runnable::run)))
             .isInstanceOf(IOException.class)
             .hasMessageStartingWith(
                 "admin port " + taken.getLocalPort() + " on 127.0.0.1 cannot be opened: ");

@@ -116,9 +116,13 @@ class BucketEventsTest {
 
   @Test
   void only_the_secret_itself_is_a_password(@TempDir Path folder) throws Exception {
-    Path file = Files.writeString(Files.createTempFile(folder, "secret", ""), "sixteen-characters");
+    Path file =
+        Files.writeString(
+            Files.createTempFile(folder, "secret", ""), "sixteen-characters-and-sixteen-more");
     EventSecret secret = EventSecret.open(file);
-    assertThat(secret.isSigned(new byte[0], EventSecret.PLAIN + "sixteen-characters")).isTrue();
+    assertThat(
+            secret.isSigned(new byte[0], EventSecret.PLAIN + "sixteen-characters-and-sixteen-more"))
+        .isTrue();
     assertThat(secret.isSigned(new byte[0], EventSecret.PLAIN + "sixteen")).isFalse();
     assertThat(EventSecret.NONE.isSigned(new byte[0], EventSecret.PLAIN)).isFalse();
   }

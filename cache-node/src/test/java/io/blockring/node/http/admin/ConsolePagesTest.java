@@ -2,6 +2,8 @@ package io.blockring.node.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.node.port.HostNames;
+import io.blockring.node.port.ReadHealth;
 import io.blockring.node.security.ApiKeys;
 import io.blockring.ui.ConsoleFiles;
 import java.io.IOException;
@@ -10,7 +12,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,10 +30,10 @@ class ConsolePagesTest {
             "127.0.0.1",
             0,
             null,
-            new AdminAccess(ApiKeys::none, false, Set.of()),
+            new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
             List.of(),
             () -> "");
-    port = server.start();
+    port = server.start(new ReadHealth(Runnable::run));
   }
 
   @AfterEach

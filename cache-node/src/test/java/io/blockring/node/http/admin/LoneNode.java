@@ -6,6 +6,7 @@ import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginLimits;
 import io.blockring.client.origin.file.FileOrigin;
+import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
@@ -29,6 +30,7 @@ import io.blockring.node.operate.RingApi;
 import io.blockring.node.operate.StatusApi;
 import io.blockring.node.operate.StoredWarmSets;
 import io.blockring.node.operate.Warmups;
+import io.blockring.node.port.HostNames;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.security.ApiKeys;
 import io.blockring.node.state.ClusterState;
@@ -42,7 +44,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
@@ -88,7 +89,12 @@ final class LoneNode implements AutoCloseable {
     Gatherer gatherer = Gatherer.of(cluster, control);
     StoredWarmSets sets = new StoredWarmSets(cluster, clusterState);
     warmups = new Warmups(cluster, control, sets, new EmptyCluster());
-    NodeSettings own = Settings.read(List.of("--mounts.own.origin.url=s3://own"), Map.of());
+    NodeSettings own =
+        Settings.read(
+            List.of(
+                "--mounts.own.origin.url=s3://own",
+                "--security.declaredOrigins=s3://,file://" + folder),
+            Map.of());
     Origin origin =
         new FileOrigin(folder, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
     MountTable mounts =
@@ -108,7 +114,9 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new NodesApi(cluster, gatherer, ring).routes(),
                 ring.routes(),
-                new MountsApi(cluster, mounts, name -> own.mounts().get("own")).routes(),
+                new MountsApi(
+                        cluster, mounts, name -> own.mounts().get("own"), new AllowedOrigins(own))
+                    .routes(),
                 List.of(
                     new Mirrors(cluster, clusterState).route(), AdminServer.readiness(() -> true)),
                 new DeclaredObjects(
@@ -134,7 +142,7 @@ final class LoneNode implements AutoCloseable {
         "127.0.0.1",
         port,
         null,
-        new AdminAccess(ApiKeys::none, false, Set.of()),
+        new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
         all,
         () -> "reads_total 42\n");
   }

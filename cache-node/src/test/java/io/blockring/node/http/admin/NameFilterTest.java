@@ -7,12 +7,12 @@ import io.blockring.node.http.admin.ListingApi.NameFilter;
 import org.junit.jupiter.api.Test;
 
 class NameFilterTest {
-  private static boolean finds(String glob, String key) {
-    return new NameFilter(glob, 0, 0).accepts(new ListPage.Entry(key, false, 100, "", 1000));
+  private static boolean finds(String glob, String key) throws OperationException {
+    return NameFilter.of(glob, 0, 0).accepts(new ListPage.Entry(key, false, 100, "", 1000));
   }
 
   @Test
-  void a_glob_is_about_the_last_part_of_a_key() {
+  void a_glob_is_about_the_last_part_of_a_key() throws OperationException {
     assertThat(finds("*.bin", "a/b/c.bin")).isTrue();
     assertThat(finds("a*", "a/b/c.bin")).isFalse();
     assertThat(finds("c?bin", "a/b/c.bin")).isTrue();
@@ -26,10 +26,10 @@ class NameFilterTest {
   }
 
   @Test
-  void sizes_and_times_count_too() {
+  void sizes_and_times_count_too() throws OperationException {
     ListPage.Entry entry = new ListPage.Entry("k", false, 100, "", 1000);
-    assertThat(new NameFilter("", 100, 999).accepts(entry)).isTrue();
-    assertThat(new NameFilter("", 101, 0).accepts(entry)).isFalse();
-    assertThat(new NameFilter("", 0, 1000).accepts(entry)).isFalse();
+    assertThat(NameFilter.of("", 100, 999).accepts(entry)).isTrue();
+    assertThat(NameFilter.of("", 101, 0).accepts(entry)).isFalse();
+    assertThat(NameFilter.of("", 0, 1000).accepts(entry)).isFalse();
   }
 }

@@ -7,6 +7,7 @@ import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
 import io.blockring.node.http.s3.FakeNamespace.Fault;
 import io.blockring.node.http.s3.S3Reply.ReaderGoneException;
+import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKeys;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,7 +47,9 @@ class S3FaultsTest {
     stop();
     endpoint =
         new S3Endpoint(
-            new S3Settings(ApiKeys::none, false, "", "us-east-1", limits), null, namespace);
+            new S3Settings(ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, limits),
+            null,
+            namespace);
     port = endpoint.listen("127.0.0.1", 0);
   }
 
@@ -269,7 +272,7 @@ class S3FaultsTest {
   }
 
   @Test
-  void connections_beyond_the_limit_are_closed_and_counted() throws IOException {
+  void connections_beyond_the_limit_are_refused_and_counted() throws IOException {
     restart(limits(8, 2, Duration.ofSeconds(30), Duration.ofSeconds(30)));
     namespace.put("models", "k", 10);
     try (RawHttp first = new RawHttp(port);
@@ -277,7 +280,7 @@ class S3FaultsTest {
       assertThat(first.get("/models/k").status()).isEqualTo(200);
       assertThat(second.get("/models/k").status()).isEqualTo(200);
       try (RawHttp third = new RawHttp(port)) {
-        assertThatThrownBy(() -> third.get("/models/k")).isInstanceOf(IOException.class);
+        assertThat(third.get("/models/k").text()).contains("SlowDown", "2 connections");
       }
       assertThat(endpoint.counters().shedConnections.sum()).isEqualTo(1);
       until("only two are open", () -> endpoint.counters().connections.get() == 2);
@@ -285,6 +288,24 @@ class S3FaultsTest {
     until("none are open", () -> endpoint.counters().connections.get() == 0);
     try (RawHttp fourth = new RawHttp(port)) {
       assertThat(fourth.get("/models/k").status()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void one_address_may_fill_the_port_until_another_needs_its_share() throws IOException {
+    restart(limits(8, 2, Duration.ofSeconds(30), Duration.ofSeconds(30)));
+    namespace.put("models", "k", 10);
+    InetAddress elsewhere = InetAddress.ofLiteral("127.0.0.2");
+    try (RawHttp first = new RawHttp(port);
+        RawHttp second = new RawHttp(port);
+        RawHttp other = new RawHttp(new Socket("127.0.0.1", port, elsewhere, 0));
+        RawHttp greedy = new RawHttp(new Socket("127.0.0.1", port, elsewhere, 0))) {
+      for (RawHttp http : List.of(first, second, other)) {
+        assertThat(http.get("/models/k").status()).isEqualTo(200);
+      }
+      assertThatThrownBy(second::read).hasMessageContaining("reset");
+      assertThat(greedy.get("/models/k").status()).isEqualTo(503);
+      assertThat(first.get("/models/k").status()).isEqualTo(200);
     }
   }
 

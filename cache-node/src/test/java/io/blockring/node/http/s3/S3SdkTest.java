@@ -2,10 +2,12 @@ package io.blockring.node.http.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
+import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.net.URI;
 import java.net.URL;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,12 +82,26 @@ class S3SdkTest {
                 false,
                 "",
                 "eu-central-1",
+                HostNames.PRIVATE_ONLY,
                 S3Settings.Limits.of(2)),
             tls(),
             namespace);
     String scheme = tls() == null ? "http" : "https";
     address = URI.create(scheme + "://127.0.0.1:" + endpoint.listen("127.0.0.1", 0));
     s3 = client(ALICE.secretAccessKey().reveal());
+  }
+
+  @Test
+  void a_guesser_soon_cannot_tell_key_ids_apart_and_locks_nobody_out() {
+    try (S3Client guesser = client("NOBODY", "guess")) {
+      assertThatThrownBy(guesser::listBuckets).hasMessageContaining("does not exist");
+      assertThat(
+              Stream.generate(() -> catchThrowable(guesser::listBuckets))
+                  .limit(200)
+                  .anyMatch(refusal -> refusal.toString().contains("too many requests")))
+          .isTrue();
+    }
+    assertThat(s3.listBuckets().buckets()).isNotEmpty();
   }
 
   private S3Client client(String secret) {

@@ -3,6 +3,7 @@ package io.blockring.node.http.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.read.TierName;
+import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
 import java.io.File;
@@ -47,7 +48,12 @@ class S3ToolsIT {
     endpoint =
         new S3Endpoint(
             new S3Settings(
-                () -> ApiKeys.of(ALICE), false, "", "us-east-1", S3Settings.Limits.of(2)),
+                () -> ApiKeys.of(ALICE),
+                false,
+                "",
+                "us-east-1",
+                HostNames.PRIVATE_ONLY,
+                S3Settings.Limits.of(2)),
             null,
             namespace);
     address = "http://127.0.0.1:" + endpoint.listen("127.0.0.1", 0);

@@ -1,0 +1,63 @@
+package io.blockring.node.config;
+
+import io.blockring.client.origin.OriginLocation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The places that an operator's key can make a node read, by a declared mount or a probe. Only the
+ * node's own settings widen them.
+ *
+ * @param own the settings without declared mounts
+ */
+public record AllowedOrigins(NodeSettings own) {
+  /** Returns why the node does not read this place, or null when it does. */
+  public @Nullable String refusal(MountOrigin place) {
+    List<String> origins = own.security().declaredOrigins();
+    if (origins.stream().noneMatch(allowed -> isBelow(place.location(), allowed))) {
+      return "%s is not below any of this node's security.declaredOrigins, which are %s"
+          .formatted(place.location(), origins);
+    }
+    String endpoint = place.canonicalEndpoint();
+    List<String> endpoints = own.security().declaredEndpoints();
+    boolean isAllowed =
+        endpoint.isEmpty()
+            || endpoints.contains(endpoint)
+            || endpoints.contains(endpoint + "/")
+            || isUsedByOwnMount(endpoint, place.credentials());
+    return isAllowed
+        ? null
+        : ("endpoint %s is not among this node's security.declaredEndpoints, which are %s,"
+                + " and no mount of its settings sends these credentials there")
+            .formatted(endpoint, endpoints);
+  }
+
+  /** A mount of somebody's public store must not lead the node's session token there. */
+  private boolean isUsedByOwnMount(String endpoint, CredentialSettings credentials) {
+    return own.mounts().values().stream()
+        .flatMap(mount -> mount.places().stream())
+        .filter(place -> place.canonicalEndpoint().equals(endpoint))
+        .anyMatch(place -> credentials.anonymous() || credentials.equals(place.credentials()));
+  }
+
+  private static boolean isBelow(OriginLocation location, String allowed) {
+    String place = location + "/";
+    // Some stores resolve "..", which would lead into another bucket.
+    if (!place.startsWith(allowed.endsWith("/") ? allowed : allowed + "/")
+        || place.contains("/../")) {
+      return false;
+    }
+    return !(location instanceof OriginLocation.Directory(Path path))
+        || !leavesByLink(path, Path.of("/", allowed.substring("file:".length())));
+  }
+
+  private static boolean leavesByLink(Path path, Path allowed) {
+    try {
+      return !path.toRealPath().startsWith(allowed.toRealPath());
+    } catch (IOException e) {
+      return false; // Nothing is there to read. The node checks again when it opens the mount.
+    }
+  }
+}

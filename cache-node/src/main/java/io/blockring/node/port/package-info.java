@@ -1,0 +1,8 @@
+/**
+ * What protects every port of a node: limits of connections, logins and log lines, the check of
+ * {@code Host}, and health. Nothing here knows Vert.x, gRPC or what a port serves.
+ */
+@NullMarked
+package io.blockring.node.port;
+
+import org.jspecify.annotations.NullMarked;
