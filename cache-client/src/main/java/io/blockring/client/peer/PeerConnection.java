@@ -341,7 +341,8 @@ final class PeerConnection implements Watchdog.Watched {
     pool.heard(now);
     waitedNanos += now - waitsSince;
     receivedBytes += (int) received;
-    if (usual.isTooSlow(waitedNanos, receivedBytes)) {
+    // Settings that allow a long silence also allow a pause of a busy host within a reply.
+    if (waitedNanos > patience / 4 && usual.isTooSlow(waitedNanos, receivedBytes)) {
       throw new PeerFault(
           PeerFault.Kind.SLOW,
           "%s sent %d bytes that it has in %d ms; usual is %s"
