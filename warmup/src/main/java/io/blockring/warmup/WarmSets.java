@@ -55,6 +55,7 @@ public final class WarmSets {
     requireAtMost("replicas", set.getReplicas(), MOST_REPLICAS);
     requireAtMost("maxOriginRequests", set.getMaxOriginRequests(), MOST_ORIGIN_REQUESTS);
     requireAtMost("ttlSeconds", set.getTtlSeconds(), MOST_TTL_SECONDS);
+    requireAtMost("bytesPerSecond", set.getBytesPerSecond(), Long.MAX_VALUE);
     requireAtMost("bytes of all fields", set.build().getSerializedSize(), MOST_BYTES);
     require(
         PRIORITIES.contains(set.getPriority()),

@@ -1,6 +1,8 @@
 package io.blockring.client.cluster;
 
 import io.blockring.client.read.Routes;
+import java.net.URI;
+import java.net.URISyntaxException;
 
 /** Where a node's control port is. */
 public record ControlAddress(String host, int port) {
@@ -10,6 +12,16 @@ public record ControlAddress(String host, int port) {
   public ControlAddress {
     if (host.isEmpty() || port < 1 || port > 65_535) {
       throw new IllegalArgumentException("not an address: '" + host + "' port " + port);
+    }
+  }
+
+  /** Whether this is a host name or an IP address that gRPC can dial. */
+  public static boolean isHost(String host) {
+    try {
+      String parsed = new URI(null, null, host, 1, null, null, null).getHost();
+      return host.equals(parsed) || ("[" + host + "]").equals(parsed);
+    } catch (URISyntaxException e) {
+      return false;
     }
   }
 

@@ -3,6 +3,7 @@ package io.blockring.node.config;
 import static io.blockring.node.config.Settings.check;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.units.ByteSize;
 import java.lang.management.ManagementFactory;
@@ -45,6 +46,11 @@ public record NodeSettings(
   public record Member(Path stateDir, String id, String host, String zone, String weight) {
 
     public Member {
+      check(
+          host.isEmpty() || ControlAddress.isHost(host),
+          "host",
+          "'" + host + "'",
+          "a host name or an IP address");
       boolean isWeight =
           weight.equals("auto")
               || (weight.matches("\\d{1,7}") && Integer.parseInt(weight) <= MOST_WEIGHT);

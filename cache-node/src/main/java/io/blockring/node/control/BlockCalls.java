@@ -13,6 +13,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.fill.Fills;
 import io.blockring.node.fill.Fills.FillEnd;
 import io.blockring.node.handoff.Takeover;
+import io.blockring.node.read.MountTable;
 import io.blockring.node.read.OwnResolver;
 import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.BlockStore.KeepAction;
@@ -53,6 +54,10 @@ import org.roaringbitmap.RoaringBitmap;
 public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   private static final int FILLS_AT_ONCE = 8;
   private static final long BUSY_PAUSE_MILLIS = 100;
+
+  /** Of one object: 16 TiB in blocks of 4 MiB. Calls loop over all blocks of a version. */
+  private static final int MAX_BLOCKS = 1 << 22;
+
   private static final FillResult UNRESOLVED = failed(0, "");
 
   private final OwnResolver keys;
@@ -107,7 +112,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     ControlCalls.answer(
         reply,
         () -> {
-          Version version = ControlWire.version(request.getVersion());
+          Version version = version(request.getVersion());
           RoaringBitmap blocks = residency(version);
           int[] pinned =
               blocks.stream().filter(block -> store.isPinned(version.block(block))).toArray();
@@ -116,6 +121,33 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
               .setPinned(ControlWire.wire(RoaringBitmap.bitmapOf(pinned)))
               .build();
         });
+  }
+
+  private List<Version> versions(ObjectList list) {
+    return list.getVersionsList().stream().map(this::version).toList();
+  }
+
+  private Version version(io.blockring.wire.v1.Version wire) {
+    Version version = ControlWire.version(wire);
+    MountTable.Bound bound = keys.mounts().byId(version.name().mount());
+    // A block's key does not contain its size, so another size would store other bytes under it.
+    if (bound != null && bound.mount().blockBytes() != version.blockBytes()) {
+      throw new IllegalArgumentException(
+          "%s has blocks of %d bytes, not %d"
+              .formatted(version, bound.mount().blockBytes(), version.blockBytes()));
+    }
+    if (version.blockCount() > MAX_BLOCKS) {
+      throw new IllegalArgumentException(
+          version + " has " + version.blockCount() + " blocks, limit " + MAX_BLOCKS);
+    }
+    return version;
+  }
+
+  private static void checkBlock(Version version, int block) {
+    if (block < 0 || block >= version.blockCount()) {
+      throw new IllegalArgumentException(
+          "block " + block + " of " + version + ", which has " + version.blockCount());
+    }
   }
 
   /** Local copies do not count: nobody looks for a block there. */
@@ -143,7 +175,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
     ControlCalls.answer(
         reply,
         () -> {
-          List<Version> versions = ControlWire.versions(request);
+          List<Version> versions = versions(request);
           RoaringBitmap held = new RoaringBitmap();
           for (int i = 0; i < versions.size(); i++) {
             Version version = versions.get(i);
@@ -175,14 +207,10 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   }
 
   private KeepCounts keep(KeepAction action, KeepBlocksRequest request) {
-    Version version = ControlWire.version(request.getVersion());
+    Version version = version(request.getVersion());
     KeepCounts sum = KeepCounts.NONE;
     for (int block : ControlWire.blocks(request.getBlocks())) {
-      if (block < 0 || block >= version.blockCount()) {
-        throw new IllegalArgumentException(
-            "block " + block + " of " + version + ", which has " + version.blockCount());
-      }
-
+      checkBlock(version, block);
       // Every member is asked to evict every block, so a missing one is no news.
       if (action != KeepAction.EVICT || store.contains(version.block(block))) {
         sum = sum.plus(store.keep(action, version.block(block), version.name().mount()));
@@ -207,7 +235,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
         reply,
         () -> {
           KeepCounts sum = KeepCounts.NONE;
-          for (Version version : ControlWire.versions(request)) {
+          for (Version version : versions(request)) {
             // First, so that no reader who comes meanwhile is sent for what is about to go.
             keys.resolver().versions().forget(version.name());
             for (int block = 0; block < version.blockCount(); block++) {
@@ -225,8 +253,9 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   @Override
   public void fill(FillRequest request, StreamObserver<FillResult> reply) {
     try {
-      Version version = ControlWire.version(request.getVersion());
+      Version version = version(request.getVersion());
       ReadScope scope = ControlCalls.scope(request.getTraceId(), request.getTrafficClass(), 0);
+      request.getBlocksList().forEach(block -> checkBlock(version, block));
       Semaphore free = new Semaphore(FILLS_AT_ONCE);
       for (int block : request.getBlocksList()) {
         free.acquireUninterruptibly();
@@ -261,7 +290,7 @@ public final class BlockCalls extends BlocksGrpc.BlocksImplBase {
   }
 
   private FilledObjects fillObjects(ObjectList request) {
-    List<Version> listed = ControlWire.versions(request);
+    List<Version> listed = versions(request);
     ReadScope scope = ControlCalls.scope(request.getTraceId(), request.getTrafficClass(), 0);
     FillResult[] filled = new FillResult[listed.size()];
     Arrays.fill(filled, UNRESOLVED);

@@ -252,7 +252,8 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
           MountPath path = new MountPath(mount, request.getPrefix());
           Predicate<ObjectName> isBelow =
               name -> name.mount().equals(mount.id()) && path.holds(name.key());
-          Duration age = Duration.ofMillis(request.getAgeMillis());
+          Duration age =
+              Duration.ofNanos(TimeUnit.MILLISECONDS.toNanos(Math.max(0, request.getAgeMillis())));
           var forgotten =
               keys.resolver().versions().forget(isBelow, mount.blockBytes(), age, KNOWN_IN_ANSWER);
           return ControlWire.wire(forgotten).build();

@@ -10,6 +10,8 @@ import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.EventLoops;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -82,6 +84,9 @@ public final class ControlServer implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .executor(executor)
             .maxInboundMessageSize(ControlClient.MAX_MESSAGE_BYTES)
+            .addStreamTracerFactory(new RequestSize())
+            .decompressorRegistry(
+                DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
             .maxInboundMetadataSize(MAX_HEADER_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
             // Clients ask every 10 s whether the connection still lives; gRPC's default forbids it.

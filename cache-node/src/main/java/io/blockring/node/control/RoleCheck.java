@@ -14,7 +14,7 @@ import javax.net.ssl.SSLSession;
 
 /** Lets members call every method, readers the listed methods, and strangers none. */
 final class RoleCheck implements ServerInterceptor {
-  private static final Set<String> FOR_READERS =
+  static final Set<String> FOR_READERS =
       Set.of(
           ControlGrpc.getGetTopologyMethod().getFullMethodName(),
           ControlGrpc.getOpenMethod().getFullMethodName(),

@@ -153,7 +153,15 @@ public final class StoredWarmSets implements WarmSetRecords {
       id = freeId();
       clusterState.put(new RecordKey(STATE, id), ByteString.EMPTY); // It is of another set.
     }
-    clusterState.edit(new RecordKey(SET, id), before -> asked(set(before).toBuilder().setSet(set)));
+    if (!clusterState.edit(
+        new RecordKey(SET, id), before -> asked(set(before).toBuilder().setSet(set)))) {
+      throw new OperationException(
+          OperationException.Kind.CONFLICT,
+          "the cluster state is full with "
+              + clusterState.bytes()
+              + " bytes: remove warm sets to make room for "
+              + id);
+    }
   }
 
   private String freeId() throws OperationException {

@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class KnownVersions {
   static final int MOST_REPLACED = 50_000;
   private static final int MOST_KEYS = 200_000;
+  private static final int MAX_OFFER_BYTES = 16 << 20;
 
   /** In an {@link Entry}: any key of the mount may have been replaced. */
   private static final String EVERY_KEY = "\0";
@@ -299,6 +300,10 @@ public final class KnownVersions {
     try (InputStream check = new InflaterInputStream(new ByteArrayInputStream(encoded));
         InputStream in =
             new BufferedInputStream(new InflaterInputStream(new ByteArrayInputStream(encoded)))) {
+      // A few bytes can inflate to gigabytes.
+      if (!isOwn && check.skip(MAX_OFFER_BYTES + 1) > MAX_OFFER_BYTES) {
+        throw new IOException("they inflate to more than " + MAX_OFFER_BYTES + " bytes");
+      }
       check.transferTo(OutputStream.nullOutputStream()); // The checksum stands at the end.
       Map<String, MountId> mounts = new HashMap<>();
       for (KnownVersion one; (one = KnownVersion.parseDelimitedFrom(in)) != null; ) {

@@ -2,6 +2,7 @@ package io.blockring.node.state;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.ring.RingMember;
 import io.blockring.warmup.WarmSets;
@@ -13,8 +14,6 @@ import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.MountRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
-import java.net.URI;
-import java.net.URISyntaxException;
 import org.roaringbitmap.RoaringBitmap;
 
 /** What a record must be before it is stored or passed on, wherever it comes from. */
@@ -68,18 +67,9 @@ final class RecordRules {
     between("cluster port", member.getClusterPort(), 0, MAX_PORT);
     between("weight", member.getWeight(), 0, RingMember.MAX_WEIGHT);
     between("drain rate", member.getDrainRateBytes(), 0, Long.MAX_VALUE);
-    if (!isHost(member.getHost())) {
+    if (!ControlAddress.isHost(member.getHost())) {
       throw new IllegalArgumentException(
           "host '" + member.getHost() + "' is neither a host name nor an IP address");
-    }
-  }
-
-  private static boolean isHost(String host) {
-    try {
-      String parsed = new URI(null, null, host, 1, null, null, null).getHost();
-      return host.equals(parsed) || ("[" + host + "]").equals(parsed);
-    } catch (URISyntaxException e) {
-      return false;
     }
   }
 

@@ -41,7 +41,8 @@ class ClusterIT {
   }
 
   @Test
-  void members_find_each_other_agree_notice_a_death_and_a_return() throws Exception {
+  void members_find_each_other_keep_strangers_out_agree_notice_a_death_and_a_return()
+      throws Exception {
     List<Integer> ports = freePorts(6);
     List<JoinEntry> join =
         ports.subList(3, 6).stream().map(p -> JoinEntry.parse("127.0.0.1:" + p)).toList();
@@ -54,6 +55,7 @@ class ClusterIT {
     System.out.printf("3 alive after %s, one ring %s later%n", found, agreed);
 
     await(() -> nodes.stream().allMatch(n -> n.group().size() == 3));
+    strangersStayOutside(new InetSocketAddress("127.0.0.1", ports.get(0)));
 
     nodes.get(2).cluster().setWeight("n0", 40);
     Duration weight =
@@ -97,14 +99,15 @@ class ClusterIT {
     System.out.printf("later seeds found after %s%n", found);
   }
 
-  @Test
-  void a_stranger_with_hazelcast_and_the_clusters_name_stays_outside() throws Exception {
-    List<Integer> ports = freePorts(5);
-    List<JoinEntry> join = List.of(JoinEntry.parse("127.0.0.1:" + ports.get(2)));
-    nodes.add(node("a", 1, ports.get(0), ports.get(2), join));
-    nodes.add(node("b", 1, ports.get(1), ports.get(3), join));
-    await(() -> nodes.stream().allMatch(n -> n.group().size() == 2));
-    InetSocketAddress target = new InetSocketAddress("127.0.0.1", ports.get(0));
+  private void strangersStayOutside(InetSocketAddress target) throws Exception {
+    List<Socket> silent = new ArrayList<>();
+    List<String> challenges = new ArrayList<>();
+    for (int i = 0; i < 4 * HazelcastGate.MAX_WAITING; i++) {
+      silent.add(new Socket(target.getAddress(), target.getPort()));
+      challenges.add(challenge(silent.getLast()));
+    }
+    assertThat(challenges).doesNotHaveDuplicates();
+    assertThat(nodes.getFirst().cluster().admit(challenges.getFirst())).as("pushed out").isFalse();
 
     // The stranger has our code and passes over the challenge, but has no member's credential.
     List<Socket> tries = new CopyOnWriteArrayList<>();
@@ -123,20 +126,12 @@ class ClusterIT {
           public void init(Properties properties) {}
         };
     Config config =
-        new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", ports.get(4))
+        new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", freePorts(1).getFirst())
             .config("evil", () -> List.of(target));
-    config.setProperty("hazelcast.max.join.seconds", "4");
+    config.setProperty("hazelcast.max.join.seconds", "1");
     assertThat(membersMetBy(config, unproved)).as("who would store the stranger's maps").isZero();
     assertThat(tries).isNotEmpty();
 
-    List<Socket> silent = new ArrayList<>();
-    List<String> challenges = new ArrayList<>();
-    for (int i = 0; i < 4 * HazelcastGate.MAX_WAITING; i++) {
-      silent.add(new Socket(target.getAddress(), target.getPort()));
-      challenges.add(challenge(silent.getLast()));
-    }
-    assertThat(challenges).doesNotHaveDuplicates();
-    assertThat(nodes.getFirst().cluster().admit(challenges.getFirst())).as("pushed out").isFalse();
     for (Socket socket : silent) {
       try (socket) {
         assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThanOrEqualTo("HZC".length());
@@ -173,7 +168,7 @@ class ClusterIT {
   private static String challenge(Socket socket) throws IOException {
     socket.setSoTimeout(60_000);
     DataInputStream in = new DataInputStream(socket.getInputStream());
-    assertThat(in.readUTF()).isEqualTo("a");
+    assertThat(in.readUTF()).isEqualTo("n0");
     return in.readUTF();
   }
 

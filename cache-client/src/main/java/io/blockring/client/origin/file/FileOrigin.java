@@ -77,7 +77,7 @@ public final class FileOrigin implements Origin {
     if (maxBytes < 1) {
       throw new IllegalArgumentException("maxBytes: " + maxBytes + " is less than 1");
     }
-    return open(key, deadlineNanos, null, 0, maxBytes);
+    return open(key, deadlineNanos, null, 0, 0, maxBytes);
   }
 
   @Override
@@ -89,7 +89,7 @@ public final class FileOrigin implements Origin {
           "bytes " + offset + "+" + length + " are not in " + key + " of " + size + " bytes");
     }
     retries.asked();
-    return open(key, deadlineNanos, identity, offset, length);
+    return open(key, deadlineNanos, identity, size, offset, length);
   }
 
   @Override
@@ -144,7 +144,12 @@ public final class FileOrigin implements Origin {
   }
 
   private Body open(
-      String key, long deadlineNanos, @Nullable Identity wanted, long offset, int mostBytes)
+      String key,
+      long deadlineNanos,
+      @Nullable Identity wanted,
+      long wantedSize,
+      long offset,
+      int mostBytes)
       throws OriginException {
     try {
       // The state is taken before the file is opened and compared after each read.
@@ -153,6 +158,12 @@ public final class FileOrigin implements Origin {
         throw new OriginException(
             Kind.CHANGED,
             "%s: '%s' was %s, is %s".formatted(root.path(), key, wanted, seen.state().identity()));
+      }
+      if (wanted != null && wantedSize != seen.state().size()) {
+        throw new OriginException(
+            Kind.CHANGED,
+            "%s: '%s' has %d bytes, not %d"
+                .formatted(root.path(), key, seen.state().size(), wantedSize));
       }
       int length = (int) Math.min(mostBytes, seen.state().size() - offset);
       if (length == 0) {

@@ -31,7 +31,12 @@ final class Netty {
 
   /** Reads what {@link #date} wrote, or HTTP's older forms; null when it is none of them. */
   static @Nullable Instant parseDate(@Nullable String header) {
-    Date date = header == null ? null : DateFormatter.parseHttpDate(header);
+    Date date =
+        header == null
+            ? null
+            : header.length() > 64
+                ? null
+                : DateFormatter.parseHttpDate(header); // Netty throws beyond 64.
     return date == null ? null : date.toInstant();
   }
 

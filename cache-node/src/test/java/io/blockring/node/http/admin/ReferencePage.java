@@ -57,6 +57,15 @@ public final class ReferencePage {
     }
   }
 
+  /**
+   * The example request of each endpoint, such as {@code GET /healthz}; empty where it has no body.
+   */
+  public static Map<String, String> requests() throws IOException {
+    Map<String, String> requests = new LinkedHashMap<>();
+    new ReferencePage().endpoints.forEach((name, example) -> requests.put(name, example.request));
+    return requests;
+  }
+
   /** The same for what a handler returns. */
   public static void assertLike(String endpoint, Object answer) throws IOException {
     assertLike(endpoint, new ObjectMapper().readTree(AdminExchange.encoded(answer)));

@@ -70,6 +70,7 @@ class PreconditionsTest {
   @Test
   void what_is_unknown_or_unreadable_is_ignored() {
     assertThat(check("If-Modified-Since", "yesterday")).isEqualTo(MET);
+    assertThat(check("If-Modified-Since", "9".repeat(65))).isEqualTo(MET);
     assertThat(Preconditions.check(headers("If-Unmodified-Since", BEFORE), "", /* unknown */ 0))
         .isEqualTo(MET);
     assertThat(Preconditions.check(headers("If-Match", "\"abc\""), "", MODIFIED)).isEqualTo(FAILED);

@@ -1,9 +1,17 @@
 package io.blockring.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.namespace.Identity;
+import io.blockring.client.namespace.MountId;
+import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.namespace.Version;
+import io.blockring.client.read.ReadScope;
 import io.blockring.node.membership.Eventually;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.StateRecord;
@@ -12,19 +20,24 @@ import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
 import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.WarmSet;
+import io.blockring.wire.v1.WarmSetRecord;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A running node among peers that send bad records, too many records, or nothing. */
-class HostileStateTest {
+/** A running node among peers that send bad records, too much, or nothing. */
+class HostilePeersTest {
   private static final MemberRecord MEMBER =
       MemberRecord.newBuilder().setHost("127.0.0.1").setBlockPort(1).setControlPort(1).build();
 
@@ -47,6 +60,15 @@ class HostileStateTest {
               record("member", "two\nlines", 1, MEMBER.toByteString()),
               record("held", "x/0", 1, ByteString.copyFromUtf8("no bitmap")),
               record("warm-up", "no-paths", 1, ByteString.EMPTY),
+              record(
+                  "warm-up",
+                  "rate",
+                  1,
+                  WarmSetRecord.newBuilder()
+                      .setSet(
+                          WarmSet.newBuilder().setName("rate").addPaths("/a").setBytesPerSecond(-1))
+                      .build()
+                      .toByteString()),
               record(
                   "listing-index",
                   "x",
@@ -89,6 +111,36 @@ class HostileStateTest {
           Duration.ofSeconds(60),
           () -> !status(node).contains("peers_unreachable"),
           () -> status(node));
+    }
+  }
+
+  @Test
+  void no_number_or_size_from_the_wire_decides_what_a_node_spends_or_stores() throws Exception {
+    Path bucket = Files.createDirectory(folder.resolve("bucket"));
+    Duration minute = Duration.ofMinutes(1);
+    try (RunningNode node = new RunningNode(folder, "--mounts.a.origin.url=" + bucket.toUri())) {
+      ControlAddress at = node.control();
+      MountId mount = MountId.parse(peer.topology(at, minute).getMounts(0).getId());
+      ObjectName name = new ObjectName(mount, "key");
+      Identity identity = new Identity(Identity.Kind.ETAG, "e");
+      ReadScope scope = ReadScope.forReader(120_000);
+
+      Version endless = new Version(name, identity, 1L << 52, 4 << 20);
+      assertThatThrownBy(() -> peer.residency(at, endless, minute)).hasMessageContaining("limit");
+      Version cutOtherwise = new Version(name, identity, 8 << 20, 4096);
+      assertThatThrownBy(() -> peer.fill(at, cutOtherwise, List.of(1), scope, _ -> {}))
+          .hasMessageContaining("blocks of 4194304 bytes, not 4096");
+
+      ByteArrayOutputStream bomb = new ByteArrayOutputStream();
+      try (OutputStream out = new DeflaterOutputStream(bomb)) {
+        out.write(new byte[17 << 20]);
+      }
+      assertThatThrownBy(() -> peer.offerVersions(at, "gpu-01", bomb.toByteArray(), minute))
+          .hasMessageContaining("inflate");
+
+      assertThatThrownBy(() -> peer.list(at, mount, "", "", "a".repeat(1 << 20), 1, scope))
+          .isInstanceOf(ControlException.class);
+      assertThat(peer.list(at, mount, "", "", "a".repeat(1024), 1, scope).entries()).isEmpty();
     }
   }
 

@@ -1,0 +1,187 @@
+package io.blockring.node.fuzz;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.BypassRecord;
+import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.DeclaredRecord;
+import io.blockring.wire.v1.IndexRecord;
+import io.blockring.wire.v1.KnownVersion;
+import io.blockring.wire.v1.ListingGrpc;
+import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.MountRecord;
+import io.blockring.wire.v1.Record;
+import io.blockring.wire.v1.Version;
+import io.blockring.wire.v1.WarmSetRecord;
+import io.blockring.wire.v1.WarmSetState;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.zip.DeflaterOutputStream;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * Calls of every method of the control port, made from the schema: most fields are plausible, some
+ * are odd. An internal error or a hang is a finding.
+ */
+record GrpcInputs(Channel channel, Version version) implements Function<Mutator, Input> {
+  private static final List<MethodDescriptor<?, ?>> METHODS =
+      Stream.of(
+              ControlGrpc.getServiceDescriptor(),
+              BlocksGrpc.getServiceDescriptor(),
+              ListingGrpc.getServiceDescriptor())
+          .flatMap(service -> service.getMethods().stream())
+          .toList();
+
+  private static final List<Map.Entry<String, Message>> RECORDS =
+      List.of(
+          Map.entry("member", MemberRecord.getDefaultInstance()),
+          Map.entry("bypass", BypassRecord.getDefaultInstance()),
+          Map.entry("mount", MountRecord.getDefaultInstance()),
+          Map.entry("declared", DeclaredRecord.getDefaultInstance()),
+          Map.entry("mirror", MirrorStatus.getDefaultInstance()),
+          Map.entry("listing-index", IndexRecord.getDefaultInstance()),
+          Map.entry("warm-up", WarmSetRecord.getDefaultInstance()),
+          Map.entry("warm-up-state", WarmSetState.getDefaultInstance()));
+
+  @Override
+  @SuppressWarnings("unchecked") // Every request is a protobuf message.
+  public Input apply(Mutator odd) {
+    var method = (MethodDescriptor<Message, ?>) odd.pick(METHODS);
+    var requests = (MethodDescriptor.PrototypeMarshaller<Message>) method.getRequestMarshaller();
+    Message request =
+        filled(Objects.requireNonNull(requests.getMessagePrototype()).toBuilder(), odd);
+    return new Input(method.getFullMethodName() + " " + request, () -> send(method, request));
+  }
+
+  private String send(MethodDescriptor<Message, ?> method, Message request) {
+    CallOptions options =
+        CallOptions.DEFAULT.withDeadlineAfter(Input.DEADLINE_MILLIS, TimeUnit.MILLISECONDS);
+    try {
+      ClientCalls.blockingServerStreamingCall(channel, method, options, request)
+          .forEachRemaining(_ -> {});
+      return "OK";
+    } catch (StatusRuntimeException e) {
+      return switch (e.getStatus().getCode()) {
+        case INTERNAL, UNKNOWN, DEADLINE_EXCEEDED -> throw e;
+        default -> e.getStatus().getCode().name();
+      };
+    }
+  }
+
+  private Message filled(Message.Builder message, Mutator odd) {
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      if (field.isRepeated()) {
+        for (int i = odd.random().nextInt(3); i > 0; i--) {
+          message.addRepeatedField(field, value(message, field, odd));
+        }
+      } else if (!odd.oneIn(20)) {
+        message.setField(field, value(message, field, odd));
+      }
+    }
+    if (message instanceof Record.Builder record) {
+      giveKind(record, odd);
+    }
+    return message.build();
+  }
+
+  private void giveKind(Record.Builder record, Mutator odd) {
+    var stamp = record.getStampBuilder().setKind("held").setId("gpu-02/0");
+    if (!odd.oneIn(RECORDS.size())) {
+      var kind = odd.pick(RECORDS);
+      stamp
+          .setKind(kind.getKey())
+          .setId(
+              odd.sometimes(
+                  8, odd.pick(List.of("gpu-02", "sd", "mount/sd", version.getMountId()))));
+      record.setBody(filled(kind.getValue().toBuilder(), odd).toByteString());
+    }
+    stamp.setVersion(odd.number());
+  }
+
+  private Object value(Message.Builder message, FieldDescriptor field, Mutator odd) {
+    String name = field.getName();
+    return switch (field.getJavaType()) {
+      case INT -> (int) number(name, odd);
+      case LONG -> number(name, odd);
+      case FLOAT -> (float) odd.number();
+      case DOUBLE -> (double) odd.number();
+      case BOOLEAN -> odd.oneIn(4);
+      // The node calls the hosts of members, and no call may leave this machine.
+      case STRING ->
+          name.equals("host")
+              ? (odd.oneIn(8) ? "no host" : "127.0.9.9")
+              : odd.sometimes(8, text(name));
+      case ENUM ->
+          field
+              .getEnumType()
+              .findValueByNumberCreatingIfUnknown(
+                  odd.random().nextInt(field.getEnumType().getValues().size() + 1));
+      case MESSAGE -> filled(message.newBuilderForField(field), odd);
+      case BYTE_STRING -> {
+        byte[] good =
+            name.equals("versions")
+                ? knownVersion(odd)
+                : ControlWire.wire(RoaringBitmap.bitmapOf(0, (int) number("block", odd)))
+                    .toByteArray();
+        yield ByteString.copyFrom(odd.oneIn(3) ? odd.bytes(good) : good);
+      }
+    };
+  }
+
+  private long number(String field, Mutator odd) {
+    if (field.endsWith("_port")) {
+      return odd.oneIn(20) ? 65_536 : 1;
+    }
+    return odd.oneIn(5)
+        ? odd.number()
+        : switch (field) {
+          case "size" -> version.getSize();
+          case "block_bytes" -> version.getBlockBytes();
+          case "block", "blocks", "index", "ttl_seconds", "deadline_millis" -> 0;
+          default -> 1;
+        };
+  }
+
+  private String text(String field) {
+    return switch (field) {
+      case "mount_id", "mount_ids" -> version.getMountId();
+      case "key" -> version.getKey();
+      case "identity" -> version.getIdentity();
+      case "cluster" -> "blockring";
+      case "from_member", "node" -> "gpu-02";
+      case "paths", "path" -> "/models/sd/";
+      case "sha256" -> "ab".repeat(32);
+      case "traffic_class", "priority", "schedule", "delimiter" -> "";
+      default -> "sd";
+    };
+  }
+
+  /** Of another key: a node believes what members say about versions. */
+  private byte[] knownVersion(Mutator odd) {
+    KnownVersion known = (KnownVersion) filled(KnownVersion.newBuilder(), odd);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (OutputStream out = new DeflaterOutputStream(bytes)) {
+      known.toBuilder().setKey("sd/none").build().writeDelimitedTo(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+}
