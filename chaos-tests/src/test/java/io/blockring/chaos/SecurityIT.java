@@ -12,8 +12,11 @@ import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.OpenObject;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.Role;
+import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.object.CacheClient;
 import io.blockring.client.object.CacheClientSettings;
 import io.blockring.client.read.ReadScope;
@@ -28,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -92,7 +96,7 @@ class SecurityIT {
 
   @Test
   void with_keys_tls_and_a_cluster_secret() throws Exception {
-    Path ours = secret("secret", SECRET);
+    Path ours = secret("member.token", SECRET);
     Path other = secret("other", "9876543210-9876543210-9876543210");
     String setting = "security.cluster.tokenFile";
     try (LocalCluster cluster =
@@ -101,7 +105,8 @@ class SecurityIT {
       awaitTwo(cluster);
       readersWithKeysRead(cluster);
       operatorsWithTokensOperate(cluster.node(1));
-      membersRead(cluster, PeerCredentials.ofToken(ours));
+      Path reader = new TokenAuthority(directory).issueReader("reader", inAnHour());
+      clientReads(cluster, PeerCredentials.ofToken(reader));
       for (PeerCredentials stranger :
           List.of(PeerCredentials.none(), PeerCredentials.ofToken(other))) {
         strangersGetNothing(cluster, stranger);
@@ -136,9 +141,12 @@ class SecurityIT {
     try (LocalCluster cluster = LocalCluster.start(directory.resolve("nodes"), plan)) {
       awaitTwo(cluster);
       readersWithKeysRead(cluster);
-      membersRead(
+      Path reader =
+          new CertificateAuthority(directory.resolve("ours"))
+              .issue(Role.READER, "reader", List.of(), inAnHour());
+      clientReads(
           cluster,
-          PeerCredentials.ofCertificate(certificate, certificates.key("node"), certificates.ca));
+          PeerCredentials.ofCertificate(reader, certificates.key("reader"), certificates.ca));
       for (PeerCredentials stranger :
           List.of(
               PeerCredentials.none(),
@@ -146,6 +154,10 @@ class SecurityIT {
         strangersGetNothing(cluster, stranger);
       }
     }
+  }
+
+  private static Instant inAnHour() {
+    return Instant.now().plusSeconds(3600);
   }
 
   private void awaitTwo(LocalCluster cluster) throws InterruptedException {
@@ -232,8 +244,8 @@ class SecurityIT {
         .withCredentials(shown);
   }
 
-  private void membersRead(LocalCluster cluster, PeerCredentials member) throws Exception {
-    try (CacheClient client = CacheClient.connect(settings(cluster, member))) {
+  private void clientReads(LocalCluster cluster, PeerCredentials reader) throws Exception {
+    try (CacheClient client = CacheClient.connect(settings(cluster, reader))) {
       ReadScope scope = ReadScope.forReader(60_000);
       OpenObject object = client.open("/models/model.bin", scope);
       ByteBuffer all = ByteBuffer.allocateDirect(content.length);
