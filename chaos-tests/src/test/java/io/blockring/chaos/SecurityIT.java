@@ -107,10 +107,6 @@ class SecurityIT {
       operatorsWithTokensOperate(cluster.node(1));
       Path reader = new TokenAuthority(directory).issueReader("reader", inAnHour());
       clientReads(cluster, PeerCredentials.ofToken(reader));
-      for (PeerCredentials stranger :
-          List.of(PeerCredentials.none(), PeerCredentials.ofToken(other))) {
-        strangersGetNothing(cluster, stranger);
-      }
       ClusterPlan intruder =
           plan(1)
               .withSetting(setting, other.toString())
@@ -119,6 +115,11 @@ class SecurityIT {
         Await.until("a call of the intruder is refused", SOON, () -> refusedOn(cluster));
         assertThat(status(outside.node(1)).number("nodes")).isEqualTo(1);
         assertThat(status(cluster.node(1)).number("nodes")).isEqualTo(2);
+      }
+      // After the intruder, because a node logs one refusal a minute.
+      for (PeerCredentials stranger :
+          List.of(PeerCredentials.none(), PeerCredentials.ofToken(other))) {
+        strangersGetNothing(cluster, stranger);
       }
       for (LocalNode node : cluster.nodes()) {
         assertThat(Files.readString(node.logFile()))
