@@ -60,6 +60,7 @@ public final class HitPathBenchmark {
           .with("fills", _ -> benchmark.besideFills())
           .with("many", _ -> benchmark.manyConnections())
           .with("secured", _ -> benchmark.secured())
+          .with("credentials", _ -> benchmark.credentials())
           .run(folder, List.of(arguments).subList(4, arguments.length));
     }
   }
@@ -180,8 +181,7 @@ public final class HitPathBenchmark {
   }
 
   private void secured() throws Exception {
-    ServingNode tls = servers.tlsNode();
-    ServingNode token = servers.tokenNode();
+    ServingNode tls = servers.tlsNode("tls");
     List<Side> s3 =
         List.of(
             nginx(NGINX, tuned),
@@ -194,13 +194,20 @@ public final class HitPathBenchmark {
                 "node, S3 port, TLS",
                 tls.pids(),
                 tls.overS3(Wire.tls(tls.node().ports().s3(), servers.trust()))));
+    for (Ranges each : List.of(blocks, cells)) {
+      Comparison.run("S3 with and without TLS", effort, List.of(new Load(each, READERS)), s3);
+    }
+  }
+
+  private void credentials() throws Exception {
+    ServingNode tls = servers.tlsNode("mtls");
+    ServingNode token = servers.tokenNode();
     List<Side> peers =
         List.of(
             side("block port, nothing", node.javaClient()),
             new Side("block port, token", token.pids(), token.javaClient()),
             new Side("block port, mutual TLS", tls.pids(), tls.javaClient()));
     for (Ranges each : List.of(blocks, cells)) {
-      Comparison.run("S3 with and without TLS", effort, List.of(new Load(each, READERS)), s3);
       Comparison.run("block port, Java client", effort, List.of(new Load(each, READERS)), peers);
     }
   }

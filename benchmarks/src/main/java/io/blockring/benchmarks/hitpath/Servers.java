@@ -92,10 +92,10 @@ final class Servers implements AutoCloseable {
         PeerCredentials.ofToken(secret));
   }
 
-  ServingNode tlsNode() throws IOException, InterruptedException, ReadException {
+  ServingNode tlsNode(String name) throws IOException, InterruptedException, ReadException {
     String key = certificates.key("node").toString();
     return node(
-        "tls",
+        name,
         plan()
             .withSetting("security.tls.certificate", certificate.toString())
             .withSetting("security.tls.key", key)

@@ -72,6 +72,7 @@ security:
 
   # Names under which callers reach the S3, block and admin ports. Only ports without credentials check them. Always
   # allowed: node.host, addresses, names without a dot, and names in .localhost, .internal, .svc and .cluster.local.
+  # With security.cluster.tokenFile, also list each proxy or load balancer that callers dial.
   hostNames: []
 
   # File with the secret that senders of bucket events sign with, at least 32 characters, permissions 0600 or 0640.
