@@ -111,7 +111,8 @@ class ListingIndexIT {
 
   private static void answersWithoutTheBucket(LocalNode node) throws Exception {
     assertThat(paths(CachectlRun.at(node, "ls", "-r", "/models")))
-        .containsExactlyInAnyOrderElementsOf(KEYS.stream().map(key -> "/models/" + key).toList());
+        .containsExactlyInAnyOrderElementsOf(
+            KEYS.stream().map(key -> "/models/" + key.replace("\1", "\\u0001")).toList());
     assertThat(CachectlRun.at(node, "du", "/models", "--depth", "1").out())
         .contains("200 B   2 objects  /models/a/\n")
         .endsWith("1.4 KiB  14 objects  /models/\n");

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalNode implements AutoCloseable {
   private static final String MAIN = "io.blockring.node.Node";
-  private static final Duration PROBE = Duration.ofSeconds(2);
+  private static final Duration PROBE = Duration.ofSeconds(15);
   private static final Duration DEATH = Duration.ofSeconds(10);
   private static final int LOG_LINES = 30;
 
