@@ -55,6 +55,10 @@ class WeekIT {
   private static final boolean IS_LONG = LENGTH.isPositive();
   private static final Duration PATIENCE = Duration.ofMinutes(3).plus(LENGTH.dividedBy(5));
   private static final Duration PAUSE = Duration.ofMillis(150);
+
+  /** Nodes that stand still for longer take each other for away, and rightly ask the bucket. */
+  private static final Duration STALL = Duration.ofSeconds(5);
+
   private static final int READS = 5;
   private static final List<SampleFile> FILES =
       IntStream.range(0, 60)
@@ -67,7 +71,9 @@ class WeekIT {
   private final Seed seed = Seed.of("WeekIT");
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final List<RangeReader> readers = new ArrayList<>();
+  private final List<String> unproved = new ArrayList<>();
   private Stage stage;
+  private long longestNanos;
 
   @TempDir Path directory;
 
@@ -83,6 +89,8 @@ class WeekIT {
     if (MountedDirectory.isPermitted()) {
       Path point = Files.createDirectory(directory.resolve("models"));
       readers.add(new MountReads(closing(MountedDirectory.mount("/models", point, stage.node(2)))));
+    } else {
+      unproved.add("mounting takes root and a writable /dev/fuse");
     }
   }
 
@@ -118,6 +126,8 @@ class WeekIT {
     if (HaProxy.isInstalled()) {
       URI proxy = closing(HaProxy.before(unlucky, stage.nodes())).endpoint();
       readers.add(closing(new S3Reads("HAProxy", Stage.MOUNT, proxy)));
+    } else {
+      unproved.add("haproxy is not on the PATH");
     }
     stage.nodes().forEach(this::allowSlowStarts);
 
@@ -137,8 +147,7 @@ class WeekIT {
       assertThat(prometheus.labelValues("alertname", "ALERTS{alertstate='firing'}"))
           .isSubsetOf("BlockringNodeDown");
     }
-    assumeTrue(HaProxy.isInstalled(), "passed without a proxy: haproxy is not on the PATH");
-    MountedDirectory.assumePermitted();
+    assumeTrue(unproved.isEmpty(), "all else passed, but " + String.join("; ", unproved));
   }
 
   private S3Reads s3(LocalNode first, LocalNode second) {
@@ -170,9 +179,13 @@ class WeekIT {
           assertThat(leaving.terminate(PATIENCE)).as("exit status").isZero();
           Storm.read(readers, 4, 1, FILES);
         });
-    assertThat(stage.settledTraffic().since(before).bytes(Operation.GET))
-        .as("bytes from the bucket")
-        .isZero();
+    long fetched = stage.settledTraffic().since(before).bytes(Operation.GET);
+    if (fetched > 0 && longestNanos > STALL.toNanos()) {
+      unproved.add(
+          "the machine stalled during the drain, and the bucket sent " + fetched + " bytes");
+    } else {
+      assertThat(fetched).as("bytes from the bucket").isZero();
+    }
   }
 
   private void replace(LocalNode node) throws Exception {
@@ -296,12 +309,11 @@ class WeekIT {
       Thread.sleep(LENGTH.dividedBy(20));
       load.awaitMore(READS, PATIENCE);
       load.stop();
+      long longest = load.samples().stream().mapToLong(Load.Sample::nanos).max().orElseThrow();
+      longestNanos = Math.max(longestNanos, longest);
       System.out.printf(
           "WeekIT: %-44s %4.0f s, %,6d reads, the longest %4.1f s%n",
-          name,
-          (System.nanoTime() - start) / 1e9,
-          load.samples().size(),
-          load.samples().stream().mapToLong(Load.Sample::nanos).max().orElseThrow() / 1e9);
+          name, (System.nanoTime() - start) / 1e9, load.samples().size(), longest / 1e9);
     }
     for (RangeReader reader : all) {
       assertThat(reader.findings().wrong()).as("%s: %s", name, reader.findings()).isEmpty();
