@@ -77,9 +77,9 @@
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
 
     <!-- Flags every Blockring JVM gets: FFM and Netty call native code, Netty and Hazelcast use Unsafe, warm-ups have carriers of their own. -->
-    <blockring.jvm.flags>--enable-native-access=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</blockring.jvm.flags>
+    <blockring.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</blockring.jvm.flags>
     <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler and threads of a collector would only cost. -->
-    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g -XX:MaxDirectMemorySize=1g ${blockring.jvm.flags}</test.jvm.flags>
+    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags}</test.jvm.flags>
   </properties>
 
   <dependencyManagement>

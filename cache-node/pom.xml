@@ -46,6 +46,8 @@
               <classpathPrefix>lib/</classpathPrefix>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
+            <!-- For the nice threads of ADR 0019. -->
+            <manifestEntries><Add-Opens>java.base/java.lang</Add-Opens></manifestEntries>
           </archive>
         </configuration>
       </plugin>

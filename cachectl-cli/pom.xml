@@ -33,6 +33,7 @@
           <archive>
             <manifest>
               <mainClass>io.blockring.cachectl.command.Cachectl</mainClass>
+              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
             </manifest>

@@ -2,13 +2,8 @@ package io.blockring.mount;
 
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
-import io.blockring.mount.kernel.MountPoint;
-import io.blockring.mount.kernel.SystemCallException;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -40,9 +35,6 @@ public final class Mount implements Runnable {
    */
   public static void main(String[] arguments) {
     System.setProperty("logback.configurationFile", "mount-logback.xml");
-    if (List.of(arguments).contains("--in-background")) {
-      leaveTerminal();
-    }
     System.exit(commandLine(arguments).execute(arguments));
   }
 
@@ -76,15 +68,6 @@ public final class Mount implements Runnable {
   @Override
   public void run() {
     throw new ParameterException(new CommandLine(this), "name a command: mount or umount");
-  }
-
-  private static void leaveTerminal() {
-    try {
-      MountPoint.leaveTerminal();
-    } catch (SystemCallException e) {
-      Logger log = LoggerFactory.getLogger(Mount.class);
-      log.warn("Ctrl-C in the terminal this was started from will end it: {}", e.getMessage());
-    }
   }
 
   private static int refuse(ParameterException failure) {

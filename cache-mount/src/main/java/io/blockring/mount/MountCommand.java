@@ -38,8 +38,6 @@ import picocli.CommandLine.Mixin;
       "  cachectl mount / /mnt/blockring --foreground"
     })
 final class MountCommand implements Callable<Integer> {
-  private static final Logger log = LoggerFactory.getLogger(MountCommand.class);
-
   /** The most that the kernel asks for at once: 256 pages. */
   private static final int LARGEST_READ = 1 << 20;
 
@@ -84,18 +82,36 @@ final class MountCommand implements Callable<Integer> {
 
   private void serve(Target target) throws MountFailure, InterruptedException {
     if (target.clear()) {
-      log.warn("a dead mount at {} was taken away", target);
+      log().warn("a dead mount at {} was taken away", target);
     }
+    // The first system call links all of them, which takes time: the client connects meanwhile.
+    Thread leaving = Thread.ofPlatform().name("leave-terminal").start(this::leaveTerminal);
     try (CacheClient cluster = connect()) {
       checkThatItIsThere(cluster);
       FileSystem files = new FileSystem(cluster, settings());
+      leaving.join();
       KernelSession session = mount(target, files);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(target, session), "unmount"));
       say("mounted " + options.source().substring("blockring:".length()) + " at " + target);
       session.awaitEnd();
       isUnmounted.set(true);
-      log.info("unmounted {}", target);
+      log().info("unmounted {}", target);
     }
+  }
+
+  private void leaveTerminal() {
+    try {
+      if (options.isInBackground) {
+        MountPoint.leaveTerminal();
+      }
+    } catch (SystemCallException e) {
+      log().warn("Ctrl-C in the terminal this was started from will end it: {}", e.getMessage());
+    }
+  }
+
+  /** Not a constant: the process that only starts the background process needs no logging. */
+  private static Logger log() {
+    return LoggerFactory.getLogger(MountCommand.class);
   }
 
   /** The page cache is this reader's memory, so the client keeps nothing itself. */
@@ -147,7 +163,7 @@ final class MountCommand implements Callable<Integer> {
       if (e.kind() == ReadException.Kind.DENIED) {
         throw new MountFailure(MountFailure.UNAVAILABLE, String.valueOf(e.getMessage()), e);
       }
-      log.warn("mounting without a listing; cached files may still be read: {}", e.getMessage());
+      log().warn("mounting without a listing; cached files may still be read: {}", e.getMessage());
     }
   }
 
@@ -180,7 +196,7 @@ final class MountCommand implements Callable<Integer> {
     try {
       target.point().setReadAhead((int) options.kernelReadAhead.bytes());
     } catch (IOException e) {
-      log.warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
+      log().warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
     }
     return session;
   }
@@ -206,7 +222,7 @@ final class MountCommand implements Callable<Integer> {
   }
 
   private void say(String line) {
-    log.info("{}, pid {}", line, ProcessHandle.current().pid());
+    log().info("{}, pid {}", line, ProcessHandle.current().pid());
     if (options.isInBackground) {
       System.out.println(Daemon.READY);
       // The parent process exits after this line, and nobody reads the pipe any more.
@@ -223,7 +239,7 @@ final class MountCommand implements Callable<Integer> {
       free(target, session);
       Runtime.getRuntime().halt(0);
     } catch (SystemCallException e) {
-      log.error("{} stays mounted and dead", target, e);
+      log().error("{} stays mounted and dead", target, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -234,12 +250,13 @@ final class MountCommand implements Callable<Integer> {
     try {
       target.point().unmount();
       session.awaitEnd();
-      log.info("unmounted {}", target);
+      log().info("unmounted {}", target);
     } catch (SystemCallException e) {
       switch (e.errno()) {
         case Errno.EBUSY -> {
-          log.warn(
-              "{} is busy: detached; files that are open there get errors from now on", target);
+          log()
+              .warn(
+                  "{} is busy: detached; files that are open there get errors from now on", target);
           target.point().detach();
         }
         // Not mounted: somebody was faster.

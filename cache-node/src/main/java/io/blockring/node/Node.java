@@ -26,7 +26,11 @@ public final class Node {
       """
       Starts a node of a Blockring cluster.
 
-        cachectl serve [--config FILE] [--SECTION.KEY=VALUE]...
+        cachectl serve [FILE] [--SECTION.KEY=VALUE]...
+        cachectl serve --help | --version
+
+      FILE holds the settings in YAML; --config FILE and BLOCKRING_CONFIG name it too.
+      Flags override variables, and variables override the file.
 
       Without settings it listens on this host only, on ports 7070 to 7073, and has no mount.
       This node serves a bucket as /models:
@@ -39,11 +43,11 @@ public final class Node {
   private Node() {}
 
   /**
-   * @param arguments {@code --config FILE} and {@code --section.key=value}, see
+   * @param arguments the settings file and {@code --section.key=value}, see
    *     docs/reference/settings.md
    */
   public static void main(String[] arguments) throws InterruptedException {
-    if (List.of(arguments).contains("--help")) {
+    if (List.of(arguments).contains("--help") || List.of(arguments).contains("-h")) {
       System.out.print(HELP);
       return;
     }

@@ -157,6 +157,12 @@ final class NodeParts implements AutoCloseable {
     operating.imports.start();
 
     closing(reading.handoff).start();
+    if (base.declared.withDeclared().mounts().isEmpty()) {
+      log.warn(
+          "this node has no mount yet, so it serves no files: start it with"
+              + " --mounts.NAME.origin.url=s3://BUCKET, or declare a mount for the whole cluster"
+              + " with `cachectl apply -f FILE`");
+    }
     greeting = greeting(base, address);
     isReady.set(true);
   }

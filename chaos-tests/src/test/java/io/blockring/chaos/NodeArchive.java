@@ -1,13 +1,8 @@
 package io.blockring.chaos;
 
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
-import io.blockring.demo.ClusterStatus;
-import io.blockring.demo.GeneratedBucket;
-import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
-import io.blockring.demo.SampleFile;
 import java.io.File;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -16,28 +11,27 @@ import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * For tests, which start many nodes that end soon: the classes of a node, loaded and linked, as a
- * trial run leaves them. Every later node starts with less than half of the processor time (JEP
+ * training run leaves them. Every later node starts with less than half of the processor time (JEP
  * 514). Lies where the build puts what it makes, for all tests until a jar changes.
  */
 final class NodeArchive {
-  private static final Duration READY = Duration.ofMinutes(1);
-  private static final Duration WRITTEN = Duration.ofMinutes(2);
   private static final Path HOME = Path.of("target", "node-archive");
-  private static final String BUCKET = "trial";
-  private static final List<SampleFile> FILES =
-      IntStream.range(0, 16)
-          .mapToObj(i -> SampleFile.ofBytes("file-" + i, 100_000 * i + 1, i))
-          .toList();
+  private static final String LAUNCHER =
+      """
+      #!/bin/sh
+      shift
+      unset BLOCKRING_JAVA_OPTIONS
+      exec '%s' ${CACHECTL_AOT_OUTPUT:+-XX:AOTCacheOutput=$CACHECTL_AOT_OUTPUT} io.blockring.node.Node "$@"
+      """;
 
   private static String @Nullable [] flags;
 
@@ -68,23 +62,16 @@ final class NodeArchive {
 
   private static List<String> make() throws IOException {
     Path home = Files.createDirectories(HOME);
-    Path archive = home.resolve("node.aot").toAbsolutePath();
+    Path archive = home.resolve("cache-node.aot").toAbsolutePath();
     try (FileChannel lock =
             FileChannel.open(
                 home.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         FileLock _ = lock.lock()) {
       if (!isNewerThanItsJars(archive)) {
         Files.deleteIfExists(archive);
-        Path directory = Files.createTempDirectory(home, "trial");
-        try {
-          trial(directory, archive);
-        } finally {
-          Programs.run("rm", "-rf", directory.toString());
-        }
+        train(home);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (IllegalStateException e) {
+    } catch (IOException e) {
       System.getLogger("node-archive").log(Level.WARNING, "nodes start without an archive", e);
     }
     // A JVM that cannot use it starts without, and is not to say so in a program's output.
@@ -100,35 +87,14 @@ final class NodeArchive {
     return Arrays.stream(LocalNode.classPath().split(File.pathSeparator, -1));
   }
 
-  /**
-   * Two members, read from as tests do it: over S3, by the Java client, from the bucket and from
-   * each other. The second writes the archive as it ends.
-   */
-  private static void trial(Path directory, Path archive) throws IOException, InterruptedException {
-    try (GeneratedBucket bucket = GeneratedBucket.start(BUCKET, FILES);
-        LocalCluster cluster =
-            LocalCluster.start(
-                directory,
-                ClusterPlan.ofWeights(1, 1)
-                    .withMount(BUCKET, MountPlan.bucket("s3://" + BUCKET, bucket.endpoint()))
-                    .withEnvironment(bucket.environment())
-                    .shortLived(),
-                1)) {
-      LocalNode written = cluster.node(2);
-      written.start(LocalNode.classPath(), "-XX:AOTCacheOutput=" + archive.getFileName());
-      cluster.awaitReady(READY);
-      ClusterStatus.awaitOneRing(cluster, READY);
-      List<RangeReader> readers = new ArrayList<>();
-      readers.add(new JavaReads(cluster.nodes(), BUCKET));
-      for (LocalNode node : cluster.nodes()) {
-        readers.add(new S3Reads(node.name(), BUCKET, node.s3Endpoint()));
-      }
-      for (RangeReader reader : readers) {
-        FILES.forEach(file -> reader.read(file, 0, (int) file.size()));
-        reader.close();
-      }
-      written.terminate(WRITTEN);
-      Files.move(written.directory().resolve(archive.getFileName()), archive);
-    }
+  /** The training run of a release, with a launcher that starts nodes as the tests do. */
+  private static void train(Path home) throws IOException {
+    List<String> java = new ArrayList<>(List.of(Programs.ofJdk("java")));
+    java.addAll(ClusterPlan.ofWeights(1).shortLived().jvmFlags());
+    java.addAll(List.of("-cp", LocalNode.classPath()));
+    Path launcher = home.resolve("launcher");
+    Files.writeString(launcher, LAUNCHER.formatted(String.join("' '", java)));
+    Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+    Programs.run("../docker/bin/train", launcher.toString(), home.toString(), "cache-node");
   }
 }

@@ -111,14 +111,20 @@ public final class LocalNode implements AutoCloseable {
 
   /** The same with other libraries, as after an upgrade, or with more flags. */
   public void start(String classPath, String... jvmFlags) throws IOException {
-    if (isRunning()) {
-      throw new IllegalStateException(name() + " runs already");
-    }
     List<String> command = new ArrayList<>();
     command.add(Programs.ofJdk("java"));
     command.addAll(plan.jvmFlags());
     command.addAll(List.of(jvmFlags));
     command.addAll(List.of("-cp", classPath, MAIN));
+    start(command);
+  }
+
+  /** The same by this command, such as {@code cachectl serve}; the settings file is appended. */
+  public void start(List<String> launcher) throws IOException {
+    if (isRunning()) {
+      throw new IllegalStateException(name() + " runs already");
+    }
+    List<String> command = new ArrayList<>(launcher);
     command.add("--config=" + configFile());
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
     Map<String, String> environment = builder.environment();

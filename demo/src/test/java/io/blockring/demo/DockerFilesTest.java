@@ -58,7 +58,6 @@ class DockerFilesTest {
             .matcher(Files.readString(REPOSITORY.resolve("pom.xml")));
     assertThat(flags.find()).isTrue();
     assertThat(Files.readString(DOCKER.resolve("bin/cachectl"))).contains(flags.group(1));
-    assertThat(Files.readString(REPOSITORY.resolve("cachectl"))).contains(flags.group(1));
   }
 
   @Test

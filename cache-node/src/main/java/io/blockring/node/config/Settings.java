@@ -95,14 +95,18 @@ public final class Settings {
   /**
    * The settings of a node.
    *
-   * @param arguments flags; {@code --config=FILE} (or {@code --config FILE}, or the variable {@code
-   *     BLOCKRING_CONFIG}) names the YAML file, without it there is none
+   * @param arguments flags; {@code --config=FILE} (or {@code --config FILE}, a first argument
+   *     {@code FILE}, or the variable {@code BLOCKRING_CONFIG}) names the YAML file, without it
+   *     there is none
    * @throws SettingsException naming every mistake
    */
   public static NodeSettings read(List<String> arguments, Map<String, String> environment)
       throws SettingsException {
     GivenSettings given = nothing(NodeSettings.class);
     List<String> flags = new ArrayList<>(arguments);
+    if (!flags.isEmpty() && !flags.getFirst().startsWith("-") && !flags.getFirst().contains("=")) {
+      flags.addFirst("--config");
+    }
     int config = flags.indexOf("--config");
     if (config >= 0 && config + 1 < flags.size()) {
       flags.set(config, CONFIG_FLAG + flags.remove(config + 1));

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * host. Threads that one of them starts run there too, calls to the bucket included.
  *
  * <p>The JDK has no public way to choose a scheduler. Where it refuses ours, for want of {@code
- * --add-opens java.base/java.lang=ALL-UNNAMED}, these are virtual threads like all others.
+ * --add-opens java.base/java.lang=ALL-UNNAMED} or of that entry in the manifest of the node's jar,
+ * these are virtual threads like all others.
  */
 public final class Background {
   private static final Logger LOG = LoggerFactory.getLogger(Background.class);

@@ -113,6 +113,14 @@ class SettingsTest {
   }
 
   @Test
+  void the_first_argument_may_name_the_file() throws Exception {
+    String file = yaml("ports: {s3: 1, blocks: 2}").toString();
+
+    assertThat(Settings.read(List.of(file, "--ports.blocks=3"), Map.of()).ports())
+        .isEqualTo(new PortSettings("127.0.0.1", 1, 3, 7072, 7073));
+  }
+
+  @Test
   void numbered_entries_make_lists_without_a_file() throws Exception {
     NodeSettings settings =
         Settings.read(

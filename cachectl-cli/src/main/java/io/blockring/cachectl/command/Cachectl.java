@@ -18,6 +18,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -78,6 +79,11 @@ public final class Cachectl {
 
   @Mixin private final Invocation invocation;
 
+  // Read by picocli, which prints the version.
+  @SuppressWarnings("UnusedVariable")
+  @Option(names = "--version", versionHelp = true, description = "Show the version.")
+  private boolean isVersionWanted;
+
   private Cachectl(Environment environment) {
     this.environment = environment;
     this.invocation = new Invocation(environment);
@@ -109,6 +115,8 @@ public final class Cachectl {
   static CommandLine commandLine(Environment environment, String... arguments) {
     Cachectl root = new Cachectl(environment);
     CommandLine line = new CommandLine(root);
+    String version = Cachectl.class.getPackage().getImplementationVersion();
+    line.getCommandSpec().version("blockring " + (version == null ? "development" : version));
     List<String> given = Arrays.asList(arguments);
     boolean isAll =
         given.contains("completion") || COMMANDS.keySet().stream().noneMatch(given::contains);
