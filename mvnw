@@ -29,6 +29,11 @@
 #   MVNW_VERBOSE - true: enable verbose log; debug: trace the mvnw script; others: silence the output
 # ----------------------------------------------------------------------------
 
+# Blockring's addition to the wrapper: Maven runs on a JDK 25.
+. "$(dirname "$0")/.mvn/jdk.sh"
+find_jdk
+export JAVA_HOME="$jdk" MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS-}"
+
 set -euf
 [ "${MVNW_VERBOSE-}" != debug ] || set -x
 

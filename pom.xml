@@ -38,9 +38,6 @@
     <project.build.outputTimestamp>2026-11-20T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <format>check</format>
-    <!-- When Maven itself runs on a JDK 25, it compiles with that in its own, warm process. -->
-    <build.toolchain>IfMatch</build.toolchain>
-    <build.java>${java.home}/bin/java</build.java>
 
     <!-- Run-time libraries -->
     <aws-sdk.version>2.56.0</aws-sdk.version>
@@ -188,28 +185,7 @@
           <configuration>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
-            <compilerArgs>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-            </compilerArgs>
-            <annotationProcessorPaths>
-              <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-              <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <!-- Tests are checked by Error Prone as well, but may pass null where a promise about null is tested. -->
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs combine.children="append">
-                  <arg>-Xlint:-options</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -260,147 +236,131 @@
         </plugin>
       </plugins>
     </pluginManagement>
-
-    <plugins>
-      <plugin>
-        <!-- Maven may run on any JDK from 17; everything of ours is compiled and run by a JDK 25 it finds. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.3.0</version>
-        <executions>
-          <execution>
-            <!-- The id is the message: it stands in the one line that a build without a JDK 25 ends with. -->
-            <id>JDK-25-is-needed--see-README</id>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration><version>[25,26)</version><useJdk>${build.toolchain}</useJdk></configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
-        <executions>
-          <execution>
-            <id>pinned-and-allowed</id>
-            <goals><goal>enforce</goal></goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <excludes>
-                    <exclude>org.lz4:*</exclude>
-                    <exclude>io.grpc:grpc-netty-shaded</exclude>
-                    <exclude>net.jqwik:*</exclude>
-                  </excludes>
-                  <message>org.lz4 is discontinued (use at.yawk.lz4); shaded Netty hides its version from the one BOM.</message>
-                </bannedDependencies>
-                <!-- Advisories that we have met. This list needs no network and finds nothing new: .ci/vulnerabilities does. -->
-                <bannedDependencies>
-                  <excludes>
-                    <!-- GHSA-72hv-8253-57qq, GHSA-r7wm-3cxj-wff9 -->
-                    <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.4),[2.22.0]</exclude>
-                    <!-- CVE-2026-54512 to CVE-2026-54515 -->
-                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.5),[2.22.0]</exclude>
-                    <!-- CVE-2026-107725, CVE-2026-107726 -->
-                    <exclude>com.hazelcast:hazelcast:(,5.7.0)</exclude>
-                  </excludes>
-                  <message>This version has a known vulnerability. The root pom.xml names the advisory.</message>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>formatter</id>
-            <phase>validate</phase>
-            <inherited>false</inherited>
-            <goals><goal>copy</goal></goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.google.googlejavaformat</groupId>
-                  <artifactId>google-java-format</artifactId>
-                  <version>${google-java-format.version}</version>
-                  <classifier>all-deps</classifier>
-                  <destFileName>google-java-format.jar</destFileName>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- `./mvnw -N validate -Dformat=apply` rewrites; every other build only checks. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>check-format</id>
-            <phase>validate</phase>
-            <inherited>false</inherited>
-            <goals><goal>exec</goal></goals>
-            <configuration>
-              <executable>${build.java}</executable>
-              <arguments>
-                <argument>-XX:TieredStopAtLevel=1</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                <argument>-cp</argument>
-                <argument>${project.build.directory}/google-java-format.jar</argument>
-                <argument>${project.basedir}/.mvn/Format.java</argument>
-                <argument>${format}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Maven runs on another JDK: the compiler, the tests and the programs of the build are those of the JDK 25 it finds. -->
-      <id>found-jdk</id>
-      <activation><jdk>!25</jdk></activation>
-      <properties>
-        <build.toolchain>Never</build.toolchain>
-        <build.java>java</build.java>
-      </properties>
+      <!-- -Dquick builds the programs only, as ./cachectl does: no tests and no checks. -->
+      <id>quick</id>
+      <activation><property><name>quick</name></property></activation>
+      <properties><maven.test.skip>true</maven.test.skip></properties>
+    </profile>
+    <profile>
+      <id>checks</id>
+      <activation><property><name>!quick</name></property></activation>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <fork>true</fork>
-              <!-- As in .mvn/jvm.config. -->
-              <compilerArgs combine.children="append">
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+              <compilerArgs>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
               </compilerArgs>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+              </annotationProcessorPaths>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.6.2</version>
+            <executions>
+              <execution>
+                <id>pinned-and-allowed</id>
+                <goals><goal>enforce</goal></goals>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[25,26)</version>
+                      <message>Blockring needs a JDK 25. ./mvnw finds or downloads one.</message>
+                    </requireJavaVersion>
+                    <bannedDependencies>
+                      <excludes>
+                        <exclude>org.lz4:*</exclude>
+                        <exclude>io.grpc:grpc-netty-shaded</exclude>
+                        <exclude>net.jqwik:*</exclude>
+                      </excludes>
+                      <message>org.lz4 is discontinued (use at.yawk.lz4); shaded Netty hides its version from the one BOM.</message>
+                    </bannedDependencies>
+                    <!-- Advisories that we have met. This list needs no network and finds nothing new: .ci/vulnerabilities does. -->
+                    <bannedDependencies>
+                      <excludes>
+                        <!-- GHSA-72hv-8253-57qq, GHSA-r7wm-3cxj-wff9 -->
+                        <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.4),[2.22.0]</exclude>
+                        <!-- CVE-2026-54512 to CVE-2026-54515 -->
+                        <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.5),[2.22.0]</exclude>
+                        <!-- CVE-2026-107725, CVE-2026-107726 -->
+                        <exclude>com.hazelcast:hazelcast:(,5.7.0)</exclude>
+                      </excludes>
+                      <message>This version has a known vulnerability. The root pom.xml names the advisory.</message>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>formatter</id>
+                <phase>validate</phase>
+                <inherited>false</inherited>
+                <goals><goal>copy</goal></goals>
+                <configuration>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>com.google.googlejavaformat</groupId>
+                      <artifactId>google-java-format</artifactId>
+                      <version>${google-java-format.version}</version>
+                      <classifier>all-deps</classifier>
+                      <destFileName>google-java-format.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- `./mvnw -N validate -Dformat=apply` rewrites; every other build only checks. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check-format</id>
+                <phase>validate</phase>
+                <inherited>false</inherited>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <arguments>
+                    <argument>-XX:TieredStopAtLevel=1</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
+                    <argument>-cp</argument>
+                    <argument>${project.build.directory}/google-java-format.jar</argument>
+                    <argument>${project.basedir}/.mvn/Format.java</argument>
+                    <argument>${format}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>
