@@ -15,7 +15,7 @@
     <dependency><groupId>io.blockring</groupId><artifactId>cache-node</artifactId></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>cachectl</artifactId></dependency>
     <dependency><groupId>org.gaul</groupId><artifactId>s3proxy</artifactId></dependency>
-    <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
+    <dependency><groupId>io.blockring</groupId><artifactId>cache-mount</artifactId><scope>runtime</scope></dependency>
   </dependencies>
 
   <build>

@@ -8,22 +8,19 @@ import io.blockring.client.object.CacheClientSettings;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.demo.DemoFiles.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /** Reads through the Java client, as a process with its own local memory does. Many threads. */
-final class ClientReader implements TierReads.Reader, AutoCloseable {
+final class ClientReader implements CheckedReads.Reader, AutoCloseable {
   private static final long DEADLINE_MILLIS = 60_000;
-  private static final long MEMORY_BYTES = 64L << 20;
+  private static final long MEMORY_BYTES = 256L << 20;
   private static final int SEGMENT_BYTES = 256 * 1024;
   private static final int PARALLEL_BLOCKS = 4;
 
   private final CacheClient client;
-  private final String mount;
 
-  ClientReader(LocalCluster cluster, String mount) throws IOException {
-    this.mount = mount;
+  ClientReader(LocalCluster cluster) throws IOException {
     this.client =
         CacheClient.connect(
             new CacheClientSettings(
@@ -38,13 +35,13 @@ final class ClientReader implements TierReads.Reader, AutoCloseable {
   }
 
   @Override
-  public S3Reader.Read read(Entry entry, long offset, int length) throws IOException {
+  public S3Reader.Read read(String key, long offset, int length) throws IOException {
     ReadScope scope = ReadScope.forReader(DEADLINE_MILLIS);
     ByteBuffer bytes = ByteBuffer.allocate(length);
     BufferSink sink = new BufferSink(bytes);
     long start = System.nanoTime();
     try {
-      OpenObject object = client.open("/" + mount + "/" + entry.key(), scope);
+      OpenObject object = client.open("/" + Demo.MOUNT + "/" + key, scope);
       TierName tier = client.read(object, offset, length, sink, scope);
       return new S3Reader.Read(tier, bytes.flip(), System.nanoTime() - start, sink.firstNanos());
     } catch (ReadException e) {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,10 +19,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the demo reads, and how it proves each byte. Safe for many threads.
  *
- * @param entries in the order of reading
+ * @param entries the largest first
  */
 record DemoFiles(List<Entry> entries, Proof proof) {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
+  private static final int MOST_FILES = 1_000;
+
+  DemoFiles {
+    entries = entries.stream().sorted(Comparator.comparingLong(Entry::size).reversed()).toList();
+  }
 
   /**
    * @param key below the mount, without a leading slash
@@ -39,9 +45,9 @@ record DemoFiles(List<Entry> entries, Proof proof) {
   private record Range(String key, long offset, int length) {}
 
   /** Samples are proved by what they say of themselves. */
-  static DemoFiles of(SampleFiles samples) {
+  static DemoFiles of(SampleFiles samples, List<SampleFile> stored) {
     return new DemoFiles(
-        samples.all().stream().map(file -> new Entry(file.path(), file.size())).toList(),
+        stored.stream().map(file -> new Entry(file.path(), file.size())).toList(),
         (entry, offset, bytes) -> samples.verify(samples.file(entry.key()), offset, bytes));
   }
 
@@ -49,10 +55,10 @@ record DemoFiles(List<Entry> entries, Proof proof) {
    * The first files by name of the user's own bucket or directory that fit the limits. It is asked
    * itself, past the cache, once for each range; of what it said the checksum is remembered.
    */
-  static DemoFiles of(Origin origin, DemoLimits limits, String where) throws IOException {
+  static DemoFiles of(Origin origin, long limitBytes, String where) throws IOException {
     Map<Range, Long> proofs = new ConcurrentHashMap<>();
     return new DemoFiles(
-        limits.cut(list(origin), where),
+        cut(list(origin), limitBytes, where),
         (entry, offset, bytes) -> {
           Range range = new Range(entry.key(), offset, bytes.remaining());
           Long expected = proofs.get(range);
@@ -64,15 +70,32 @@ record DemoFiles(List<Entry> entries, Proof proof) {
         });
   }
 
+  /** Leaves out empty files, and each file that would take the total over the limit. */
+  static List<Entry> cut(List<Entry> all, long bytes, String where) throws IOException {
+    List<Entry> taken = new ArrayList<>();
+    long left = bytes;
+    for (Entry entry : all) {
+      if (taken.size() < MOST_FILES && entry.size() > 0 && entry.size() <= left) {
+        taken.add(entry);
+        left -= entry.size();
+      }
+    }
+    if (taken.isEmpty()) {
+      throw new IOException(
+          where + " has " + all.size() + " files, none between 1 and " + bytes + " bytes to read");
+    }
+    return taken;
+  }
+
   private static List<Entry> list(Origin origin) throws IOException {
     List<Entry> all = new ArrayList<>();
     try {
       String after = "";
       do {
-        ListPage page = origin.list("", "", after, DemoLimits.FILES, deadlineNanos());
+        ListPage page = origin.list("", "", after, MOST_FILES, deadlineNanos());
         page.entries().forEach(entry -> all.add(new Entry(entry.name(), entry.size())));
         after = page.nextStartAfter();
-      } while (!after.isEmpty() && all.size() < DemoLimits.FILES);
+      } while (!after.isEmpty() && all.size() < MOST_FILES);
       return all;
     } catch (OriginException e) {
       throw new IOException("the files cannot be listed: " + e.getMessage(), e);
@@ -109,8 +132,7 @@ record DemoFiles(List<Entry> entries, Proof proof) {
     return checksum.getValue();
   }
 
-  /** Of all entries together. */
-  long bytes() {
+  static long bytes(List<Entry> entries) {
     return entries.stream().mapToLong(Entry::size).sum();
   }
 }

@@ -12,9 +12,9 @@ import picocli.CommandLine.ParameterException;
 @CommandLine.Command(
     name = "cachectl demo",
     description =
-        "Starts a bucket with sample files and three cache nodes with weights 1:2:3, reads every"
-            + " file through every tier of the read path, checks every byte and stays up until"
-            + " Ctrl-C.",
+        "Starts a bucket and three nodes, and reads one file cold, from peers, from the SSD and"
+            + " through a mount. Then kills a node and breaks the bucket. Checks every byte, and stays"
+            + " up until Ctrl-C.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  cachectl demo --once --size small",
@@ -34,8 +34,11 @@ final class DemoOptions {
     }
   }
 
-  @Option(names = "--once", description = "End after the table; status 0 only if all was right.")
+  @Option(names = "--once", description = "Exit at the end; status 0 only if all was right.")
   boolean isOnce;
+
+  @Option(names = "--full", description = "Read all files at every node. This takes minutes.")
+  boolean isFull;
 
   @Option(
       names = "--size",
@@ -106,12 +109,12 @@ final class DemoOptions {
     return bucket != null ? "the bucket " + bucket : "a bucket with sample files";
   }
 
-  /** Of blocks on each node: room for both mounts even where one node owned everything. */
+  /** Each node has room for all files, as its own blocks or as local copies. */
   long storeMib() {
     return 512 + 2 * dataMib();
   }
 
-  /** Samples in the bucket, and two mounts on the nodes' disks, with as much again to spare. */
+  /** The files lie in the bucket and on each of three nodes. */
   long diskBytes() {
     return (512 + 4 * dataMib()) << 20;
   }

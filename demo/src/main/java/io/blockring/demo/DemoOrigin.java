@@ -5,8 +5,8 @@ import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginSettings;
 import io.blockring.demo.ClusterPlan.MountPlan;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,24 +14,18 @@ import org.jspecify.annotations.Nullable;
  * Where the demo's bytes are, and how to check them.
  *
  * @param mount for the nodes
- * @param warmPrefix what the warm-up brings in: keys that begin so; empty for all
  * @param bucket the embedded one, whose requests can be counted; null with the user's own data
  * @param direct the way to the user's own data past the cache; null without
  */
 record DemoOrigin(
-    DemoFiles files,
-    MountPlan mount,
-    String warmPrefix,
-    @Nullable EmbeddedBucket bucket,
-    @Nullable Origin direct)
+    DemoFiles files, MountPlan mount, @Nullable EmbeddedBucket bucket, @Nullable Origin direct)
     implements AutoCloseable {
   private static final String NAME = "acme-models";
   private static final String PREFIX = "prod/";
   private static final long SEED = 1;
 
   /** What the options ask for; starts and fills the embedded bucket unless there is other data. */
-  static DemoOrigin of(DemoOptions options, Path work, PrintStream out)
-      throws IOException, InterruptedException {
+  static DemoOrigin of(DemoOptions options, Path work) throws IOException, InterruptedException {
     if (options.directory != null) {
       return ofOwn(options, "file://" + options.directory.toAbsolutePath().normalize());
     }
@@ -40,11 +34,10 @@ record DemoOrigin(
     }
     SampleFiles samples = new SampleFiles(SEED, options.size.scale);
     EmbeddedBucket bucket = EmbeddedBucket.start(work.resolve("bucket"), NAME);
-    try (Progress progress = new Progress(out, "stored", samples.bytes())) {
-      bucket.putAll(PREFIX, samples.all(), progress::add);
-    }
+    List<SampleFile> stored = samples.under(options.isFull ? "" : "sd/");
+    bucket.putAll(PREFIX, stored, _ -> {});
     MountPlan mount = MountPlan.bucket("s3://" + NAME + "/" + PREFIX, bucket.endpoint());
-    return new DemoOrigin(DemoFiles.of(samples), mount, "sd/", bucket, null);
+    return new DemoOrigin(DemoFiles.of(samples, stored), mount, bucket, null);
   }
 
   private static DemoOrigin ofOwn(DemoOptions options, String location) throws IOException {
@@ -55,8 +48,13 @@ record DemoOrigin(
       settings = settings.withEndpoint(options.endpoint.toString(), "", true);
     }
     Origin direct = Origins.open(settings);
-    DemoFiles files = DemoFiles.of(direct, new DemoLimits(options.limitMib << 20), location);
-    return new DemoOrigin(files, mount, "", null, direct);
+    DemoFiles files = DemoFiles.of(direct, options.limitMib << 20, location);
+    return new DemoOrigin(files, mount, null, direct);
+  }
+
+  /** Bytes of objects that the embedded bucket has sent; 0 with the user's own data. */
+  long sentBytes() {
+    return bucket == null ? 0 : bucket.traffic().objectBytes();
   }
 
   /** Of the nodes: credentials. */

@@ -73,7 +73,9 @@ class JdkScriptTest {
     String url = "JAVA25_URL=http://127.0.0.1:" + server.getAddress().getPort();
     String path = "PATH=" + System.getenv("PATH");
     String script = ". ../.mvn/jdk.sh; installed_jdk() { false; }; (find_jdk; echo $jdk); echo $?";
-    return Programs.run("env", "-i", "HOME=" + home, path, url, "sh", "-uc", script).lines().toList();
+    return Programs.run("env", "-i", "HOME=" + home, path, url, "sh", "-uc", script)
+        .lines()
+        .toList();
   }
 
   private byte[] archive(String version) throws IOException {
