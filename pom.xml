@@ -207,7 +207,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <forkCount>2</forkCount>
+            <forkCount>3</forkCount>
             <runOrder>alphabetical</runOrder>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>

@@ -23,7 +23,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- One process has the shared stage; junit-platform.properties gives it two threads. -->
+          <!-- One process has the shared stage; junit-platform.properties gives it three threads. -->
           <forkCount>1</forkCount>
           <argLine>${test.jvm.flags} -Xmx2g -XX:MaxDirectMemorySize=2g -XX:ReservedCodeCacheSize=128m</argLine>
           <environmentVariables>

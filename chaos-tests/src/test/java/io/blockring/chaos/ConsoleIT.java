@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The console of any node shows the whole cluster and changes it, in a real browser. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(2)
 class ConsoleIT {
   private static final Duration WITHIN = Duration.ofMinutes(3);
   private static final Path PICTURES = Path.of("target/console");

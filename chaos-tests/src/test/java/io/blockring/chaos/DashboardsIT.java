@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Of the shipped files the copies differ in targets, in the intervals (1 s instead of 15) and in
  * how long alerts wait (1 s). That they wait is shown by {@code promtool test rules}.
  */
+@Order(2)
 class DashboardsIT {
   private static final double SCALE = 0.05;
   private static final Duration WITHIN = Duration.ofMinutes(3);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,9 +33,11 @@ import org.junit.jupiter.api.io.TempDir;
  * asked is called missing.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Order(2)
 class MirrorIT {
   private static final Duration WITHIN = Duration.ofMinutes(3);
   private static final Duration LONG = Duration.ofHours(1);
+  private static final Duration PAUSE = Duration.ofMillis(250);
 
   /** Four blocks, the last one short. */
   private static final SampleFile LIVE = SampleFile.ofBytes("live.bin", (3 << 20) + 12_345, 1);
@@ -136,6 +139,10 @@ class MirrorIT {
                   () -> {
                     while (!isStopped.get()) {
                       readOnce(node, history, reads);
+                      if (!history.hasSeen(2)) {
+                        // The mirror takes seconds to notice that the link is back.
+                        LockSupport.parkNanos(PAUSE.toNanos());
+                      }
                     }
                   }));
     }

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Files of a cluster as a directory: programs that know nothing of it read right bytes, change
  * nothing, and read on when the node they came by dies.
  */
+@Order(2)
 class MountIT {
   private static final SampleFiles SAMPLES = new SampleFiles(5, 0.02);
   private static final SampleFile BIG = SampleFile.ofBytes("big.bin", (72L << 20) + 4_321, 6);

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Gives the tests of a class the {@link SharedStage}. Such classes run one after the other, while a
- * second thread runs the classes that start nodes of their own.
+ * Gives the tests of a class the {@link SharedStage}. Such classes run one after the other, while
+ * other threads run the classes that start nodes of their own.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -38,6 +38,7 @@ import java.util.Random;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +51,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Nobody gets a byte or changes a thing without credentials, and everybody else does as before. */
 @Timeout(240)
+@Order(2)
 class SecurityIT {
   private static final Duration SOON = Duration.ofSeconds(90);
   private static final String OPERATOR = "operators-token-operators-token";

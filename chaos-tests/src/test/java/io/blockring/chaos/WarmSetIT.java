@@ -24,6 +24,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A kept warm set is complete in the end, with no human step, although the node that runs it and an
  * owner are killed midway and one of them comes back empty. What others have is not fetched again.
  */
+@Order(2)
 class WarmSetIT {
   private static final Duration SOON = Duration.ofMinutes(3);
   private static final long BYTES_PER_SECOND = 12_000_000;
