@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads files in a directory that a {@code cachectl mount} process serves. For one thread. */
 final class MountReader implements CheckedReads.Reader, AutoCloseable {
@@ -15,6 +16,7 @@ final class MountReader implements CheckedReads.Reader, AutoCloseable {
   private final Path directory;
   private final Path log;
   private final Process process;
+  private @Nullable FileChannel file;
 
   /** Starts the process and returns at once. */
   MountReader(Path work, LocalNode node, List<String> jvmFlags) throws IOException {
@@ -43,20 +45,29 @@ final class MountReader implements CheckedReads.Reader, AutoCloseable {
     return Files.readString(log).lines().reduce("", (_, last) -> last);
   }
 
-  /** A file system does not name the tier. Every node is a peer of the mount. */
+  /** Offset 0 opens the file. The tier is always "peer", because a file system names none. */
   @Override
   public S3Reader.Read read(String key, long offset, int length) throws IOException {
     long start = System.nanoTime();
-    try (FileChannel file = FileChannel.open(directory.resolve(key))) {
-      bytes.clear().limit(length);
-      while (bytes.hasRemaining() && file.read(bytes, offset + bytes.position()) >= 0) {}
+    if (file == null || offset == 0) {
+      closeFile();
+      file = FileChannel.open(directory.resolve(key));
     }
+    bytes.clear().limit(length);
+    while (bytes.hasRemaining() && file.read(bytes, offset + bytes.position()) >= 0) {}
     long end = System.nanoTime();
     return new S3Reader.Read(TierName.PEER, bytes.flip(), end - start, end);
   }
 
+  private void closeFile() throws IOException {
+    if (file != null) {
+      file.close();
+    }
+  }
+
   @Override
-  public void close() throws InterruptedException {
+  public void close() throws IOException, InterruptedException {
+    closeFile();
     process.destroy(); // SIGTERM unmounts.
     if (process.waitFor(Demo.PATIENCE)) {
       guard.close();

@@ -20,7 +20,7 @@ import java.util.StringJoiner;
 
 /** The chapters of the demo. A chapter throws when what it would claim is not true. */
 final class Story {
-  private static final String ROW = "   %-30s %8s %12s %7s %12s  %s";
+  private static final String ROW = "   %-27s %7s %12s %7s %12s  %s";
 
   private final PrintStream out;
   private final DemoOrigin origin;
@@ -100,7 +100,7 @@ final class Story {
     row("from its own SSD, at node-1", requireCached(read(s3(1))), cold, true);
     if (isMounted) {
       row("through a mount", requireCached(read(mount)), cold, false);
-      row("through the mount again", requireCached(read(mount)), cold, false);
+      row("again, from the page cache", requireCached(read(mount)), cold, false);
     } else {
       say("The mount is left out. %s".formatted(mount.lastMessage()));
     }
