@@ -28,11 +28,13 @@ public final class LibraryLogs extends TurboFilter {
 
   private LibraryLogs() {}
 
-  /** Applies the limit to the whole process; calling it again is harmless. */
+  /** Applies the limit to the whole process; calling it again begins a new minute. */
   public static synchronized void limit() {
-    if (GRPC.getUseParentHandlers()
-        && LoggerFactory.getILoggerFactory() instanceof LoggerContext logback) {
+    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext logback) {
+      logback.getTurboFilterList().removeIf(LibraryLogs.class::isInstance);
       logback.addTurboFilter(new LibraryLogs());
+    }
+    if (GRPC.getUseParentHandlers()) {
       GRPC.setUseParentHandlers(false);
       GRPC.addHandler(new OneLine());
     }
