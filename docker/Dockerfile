@@ -7,7 +7,11 @@ FROM eclipse-temurin:25.0.3_9-jdk-noble AS build
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 ./mvnw -B -ntp -pl cache-node,cachectl-cli,cache-mount,demo -am package -Dmaven.test.skip=true -Dexec.skip=true
-RUN docker/dist.sh /out/blockring
+RUN --mount=type=cache,target=/root/.m2 docker/release.sh --no-deb "$(uname -m)"
+
+# ---- release: the tarball. `--build-context release=target/release` takes one that exists, and skips the build.
+FROM scratch AS release
+COPY --from=build /src/target/release/ /
 
 # ---- demo: sample files for a bucket. Only for docker/compose.yaml.
 FROM eclipse-temurin:25.0.3_9-jre-noble AS demo
@@ -16,8 +20,8 @@ COPY --from=build /src/demo/target/lib /opt/blockring-demo/lib
 USER 10001:10001
 ENTRYPOINT ["java", "-XX:MaxRAMPercentage=50", "-cp", "/opt/blockring-demo/demo.jar", "io.blockring.demo.SampleUpload"]
 
-# ---- node: a run-time Java, the jars and two scripts.
-FROM eclipse-temurin:25.0.3_9-jre-noble AS node
+# ---- node: the release's tarball, which has its own Java runtime.
+FROM debian:12.11-slim AS node
 ARG VERSION=development
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Blockring" \
@@ -28,7 +32,7 @@ LABEL org.opencontainers.image.title="Blockring" \
 # A fixed uid, so that volumes keep their owner from image to image. No shell, no home but its state.
 RUN groupadd --gid 10001 blockring && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/blockring --shell /usr/sbin/nologin blockring
 RUN install -d -o 10001 -g 10001 -m 0750 /var/lib/blockring /var/cache/blockring
-COPY --from=build /out/blockring /opt/blockring
+RUN --mount=type=bind,from=release,target=/release tar -C /opt -xzf /release/blockring-*-linux-"$(uname -m)".tar.gz
 # A quarter of the container's memory is heap; direct memory holds memory.size and limits.bytesInFlight (256 and 512 MiB by
 # default) with room for the network. So 2 GiB is the least; the rest is page cache, which is where hits come from.
 ENV PATH="/opt/blockring/bin:${PATH}" \

@@ -257,7 +257,7 @@ final class MountBindings implements AutoCloseable {
   }
 
   /** How this node signs requests to a place. */
-  private CredentialSettings credentials(MountOrigin place) {
+  private static CredentialSettings credentials(NodeSettings settings, MountOrigin place) {
     CredentialSettings given = place.credentials();
     if (given.entry().isEmpty()) {
       return given;
@@ -278,7 +278,7 @@ final class MountBindings implements AutoCloseable {
    */
   void requireCredentials(MountSettings set) {
     for (MountOrigin place : set.places()) {
-      String file = credentials(place).file();
+      String file = credentials(settings, place).file();
       if (!file.isEmpty() && !Files.isReadable(Path.of(file))) {
         throw new IllegalArgumentException(
             "credentials.entry '%s' names file %s, which cannot be read"
@@ -288,7 +288,13 @@ final class MountBindings implements AutoCloseable {
   }
 
   private OriginSettings settings(MountOrigin place, MountSettings set) {
-    CredentialSettings credentials = credentials(place);
+    return originSettings(settings, place, set);
+  }
+
+  /** How a node with these settings reaches one place of a mount. */
+  static OriginSettings originSettings(
+      NodeSettings settings, MountOrigin place, MountSettings set) {
+    CredentialSettings credentials = credentials(settings, place);
     return new OriginSettings(
         place.location(),
         place.access(),

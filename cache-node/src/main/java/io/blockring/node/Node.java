@@ -7,6 +7,8 @@ import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.StartException;
 import io.blockring.node.operate.StatusApi;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
@@ -37,6 +39,7 @@ public final class Node {
 
         cachectl serve --mounts.models.origin.url=s3://acme-models
 
+      --check starts nothing: it checks the settings, and lists and reads each mount's bucket.
       docs/reference/settings.md describes every setting, with its default and its variable.
       """;
 
@@ -62,13 +65,19 @@ public final class Node {
     CountDownLatch stop = new CountDownLatch(1);
     CountDownLatch stopped = new CountDownLatch(1);
     try {
-      NodeSettings settings = Settings.read(List.of(arguments), System.getenv());
+      List<String> given = new ArrayList<>(List.of(arguments));
+      boolean isCheck = given.remove("--check");
+      NodeSettings settings = Settings.read(given, System.getenv());
+      if (isCheck) {
+        System.exit(MountCheck.passes(settings, System.out::println) ? STOPPED : CANNOT_START);
+      }
       boundSharedPools(settings.limits());
       settings.checkOpenFiles();
       try (NodeParts parts = NodeParts.start(settings)) {
         Runtime.getRuntime()
             .addShutdownHook(new Thread(() -> stopAndWait(stop, stopped), "shutdown"));
         log.info("{}", parts.greeting());
+        notifySystemd(log);
         stop.await();
         log.info("stopping; slots and blocks stay this node's");
       }
@@ -79,6 +88,18 @@ public final class Node {
     } catch (StartException e) {
       log.debug("start failed", e);
       fail(String.valueOf(e.getMessage()), CANNOT_START);
+    }
+  }
+
+  /** Ends {@code systemctl start}. Java has no Unix datagram sockets, so a program sends it. */
+  private static void notifySystemd(Logger log) {
+    if (System.getenv("NOTIFY_SOCKET") == null) {
+      return;
+    }
+    try {
+      new ProcessBuilder("systemd-notify", "--ready").inheritIO().start();
+    } catch (IOException e) {
+      log.warn("systemd does not know that the node is ready: {}", e.getMessage());
     }
   }
 

@@ -40,7 +40,9 @@ class DockerFilesTest {
             .results()
             .map(MatchResult::group)
             .toList();
-    assertThat(stages).isNotEmpty().allMatch(stage -> stage.matches("FROM .*:[0-9.]+_[0-9]+-.*"));
+    assertThat(stages)
+        .isNotEmpty()
+        .allMatch(stage -> stage.matches("FROM (scratch |.*:[0-9]+\\.[0-9._]+-).*"));
     assertThat(stages.getLast()).as("the default target").endsWith(" AS node");
     assertThat(dockerfile.substring(dockerfile.indexOf(stages.getLast())).lines())
         .contains(

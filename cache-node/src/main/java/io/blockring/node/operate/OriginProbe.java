@@ -24,7 +24,7 @@ import java.util.Set;
  * Lists a page of a location and reads a range of one object there, as a mount does, with this
  * node's own credentials.
  */
-final class OriginProbe {
+public final class OriginProbe {
   private static final int NAMES = 1000;
   private static final int RANGE_BYTES = 64 * 1024;
 
@@ -37,27 +37,37 @@ final class OriginProbe {
       throw OperationException.badInput("url", url, "s3://BUCKET/PREFIX or file:///DIRECTORY");
     }
     requireAllowed(url, fields.text("endpoint", ""), allowed);
+    try {
+      return probe(url, settings(url, fields), call.deadlineNanos());
+    } catch (IllegalArgumentException e) {
+      throw new OperationException(
+          OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Returns a finding for each step, up to the first that fails.
+   *
+   * @throws IllegalArgumentException when the location cannot be opened with these settings
+   */
+  public static OriginFindings probe(String url, OriginSettings settings, long deadlineNanos) {
     OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
-    try (Origin origin = Origins.open(settings(url, fields), new OriginCounters())) {
+    try (Origin origin = Origins.open(settings, new OriginCounters())) {
       String check = "list";
       try {
-        ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, call.deadlineNanos());
+        ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, deadlineNanos);
         findings.addFindings(
             finding(check, Verdict.PASS, page.entries().size() + " names on the first page"));
         check = "read";
         for (ListPage.Entry entry : page.entries()) {
           if (entry.size() > 0) {
-            findings.addFindings(
-                finding(check, Verdict.PASS, read(origin, entry, call.deadlineNanos())));
+            findings.addFindings(finding(check, Verdict.PASS, read(origin, entry, deadlineNanos)));
             break;
           }
         }
       } catch (OriginException e) {
         findings.addFindings(finding(check, Verdict.FAIL, String.valueOf(e.getMessage())));
       }
-    } catch (IllegalArgumentException e) {
-      throw new OperationException(
-          OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
     }
     return findings.build();
   }

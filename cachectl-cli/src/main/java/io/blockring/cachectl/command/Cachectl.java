@@ -69,6 +69,7 @@ public final class Cachectl {
     COMMANDS.put("diff", ApplyCommand.Diff::new);
     COMMANDS.put("export", ApplyCommand.Exporter::new);
     COMMANDS.put("origin", MountsCommand.Origin::new);
+    COMMANDS.put("init", InitCommand::new);
     COMMANDS.put("ca", CredentialsCommand.Ca::new);
     COMMANDS.put("token", CredentialsCommand.Token::new);
     COMMANDS.put("context", ContextCommand::new);

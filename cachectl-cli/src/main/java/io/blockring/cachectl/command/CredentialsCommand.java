@@ -168,7 +168,7 @@ abstract class CredentialsCommand {
     }
   }
 
-  private static Instant expiryAfter(Duration validity) throws CommandFailure {
+  static Instant expiryAfter(Duration validity) throws CommandFailure {
     if (validity.toSeconds() < 1 || validity.compareTo(LONGEST) > 0) {
       throw new CommandFailure(
           ExitCode.USAGE,

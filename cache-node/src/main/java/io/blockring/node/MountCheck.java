@@ -1,0 +1,42 @@
+package io.blockring.node;
+
+import io.blockring.client.origin.OriginSettings;
+import io.blockring.node.config.MountOrigin;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.operate.OriginProbe;
+import io.blockring.wire.v1.OriginFindings.Finding;
+import io.blockring.wire.v1.OriginFindings.Verdict;
+import java.util.function.Consumer;
+
+/** {@code serve --check}: tries the mounts of a node's settings, and opens no port and no disk. */
+final class MountCheck {
+  private MountCheck() {}
+
+  /** Reports a line for each step. Each bucket has {@code timeouts.read} to answer. */
+  static boolean passes(NodeSettings settings, Consumer<String> report) {
+    boolean passes = true;
+    for (var mount : settings.mounts().entrySet()) {
+      for (MountOrigin place : mount.getValue().places()) {
+        String subject = "/%s (%s): ".formatted(mount.getKey(), place.url());
+        long deadlineNanos = System.nanoTime() + settings.timeouts().read().toNanos();
+        try {
+          OriginSettings origin = MountBindings.originSettings(settings, place, mount.getValue());
+          for (Finding found :
+              OriginProbe.probe(place.url(), origin, deadlineNanos).getFindingsList()) {
+            boolean works = found.getVerdict() != Verdict.FAIL;
+            report.accept(
+                subject
+                    + found.getCheck()
+                    + (works ? " works: " : " fails: ")
+                    + found.getMessage());
+            passes &= works;
+          }
+        } catch (IllegalArgumentException e) {
+          report.accept(subject + e.getMessage());
+          passes = false;
+        }
+      }
+    }
+    return passes;
+  }
+}

@@ -1,0 +1,29 @@
+package io.blockring.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.node.config.Settings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MountCheckTest {
+  @Test
+  void one_unreadable_mount_fails_the_check_and_all_are_reported(@TempDir Path files)
+      throws Exception {
+    Files.writeString(files.resolve("weights"), "12345");
+    String good = "--mounts.good.origin.url=file://" + files;
+    String bad = "--mounts.bad.origin.url=file://" + files.resolve("absent");
+    List<String> lines = new ArrayList<>();
+    assertThat(MountCheck.passes(Settings.read(List.of(good), Map.of()), _ -> {})).isTrue();
+    assertThat(MountCheck.passes(Settings.read(List.of(good, bad), Map.of()), lines::add))
+        .isFalse();
+    assertThat(lines)
+        .anyMatch(line -> line.matches("/good .*read works: 5 of 5 bytes.*"))
+        .anyMatch(line -> line.matches("/bad .*list fails.*"));
+  }
+}

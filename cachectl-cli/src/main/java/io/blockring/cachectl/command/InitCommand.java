@@ -1,0 +1,237 @@
+package io.blockring.cachectl.command;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.ExitCode;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.init.BucketCheck;
+import io.blockring.cachectl.init.InitDirectory;
+import io.blockring.cachectl.init.Installation;
+import io.blockring.client.credentials.SecretFile;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "init",
+    description = {
+      "Writes the settings and credentials of a new cluster.",
+      "Tries the bucket first, and prints what to copy where. Without --bucket it asks questions. A second run with more --members adds their folders and changes no other file."
+    },
+    footer = {
+      "  cachectl init",
+      "  cachectl init --bucket s3://acme-models --disks /nvme --members gpu-01,gpu-02,gpu-03"
+    })
+final class InitCommand implements Callable<Integer> {
+  private final Invocation invocation;
+
+  @Option(
+      names = "--bucket",
+      paramLabel = "URL",
+      description = "s3://BUCKET[/PREFIX] or file:///DIRECTORY.")
+  private String bucket = "";
+
+  @Option(
+      names = "--bucket-key",
+      paramLabel = "FILE",
+      description = "Access key id and secret on two lines. Default: each server's instance role.")
+  private String keyFile = "";
+
+  @Option(names = "--endpoint", paramLabel = "URL", description = "Of a store that is not AWS.")
+  private String endpoint = "";
+
+  @Option(names = "--region", paramLabel = "NAME", description = "The bucket's region.")
+  private String region = "";
+
+  @Option(names = "--path-style", description = "Bucket in the path, not in the host name.")
+  private boolean isPathStyle;
+
+  @Option(
+      names = "--mount",
+      paramLabel = "NAME",
+      description = "Readers see the bucket as /NAME. Default: models.")
+  private String mount = "models";
+
+  @Option(
+      names = "--disks",
+      paramLabel = "DIR[:BUDGET],...",
+      description =
+          "Each server's SSDs. Blocks go to DIR/blockring, up to BUDGET (80%%). Default: 10GiB in /var/lib/blockring.")
+  private String disks = "";
+
+  @Option(
+      names = "--members",
+      paramLabel = "HOST,...",
+      description = "The servers, as they reach each other. Default: one machine, on loopback.")
+  private String members = "";
+
+  @Option(
+      names = "--trusted-network",
+      description = "Use tokens without TLS. Reads cost less CPU, and nothing is encrypted.")
+  private boolean isNetworkTrusted;
+
+  @Option(
+      names = "--valid-for",
+      paramLabel = "TIME",
+      description = "Of certificates and mounts' tokens. Default: 365d.")
+  private Duration validity = Duration.ofDays(365);
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description = "Where to write. Default: blockring-config.")
+  private Path root = Path.of("blockring-config");
+
+  @Option(names = "--no-check", description = "Do not try the bucket from this machine.")
+  private boolean isCheckSkipped;
+
+  InitCommand(Invocation invocation) {
+    this.invocation = invocation;
+  }
+
+  @Override
+  public Integer call() throws CommandFailure, InterruptedException {
+    try {
+      if (bucket.isEmpty()) {
+        askQuestions();
+      }
+      Installation installation =
+          new Installation(
+              new Installation.Bucket(mount, bucket, endpoint, region, isPathStyle, readKey()),
+              split(disks).stream().map(Installation.Disk::parse).toList(),
+              split(members),
+              isNetworkTrusted);
+      write(new InitDirectory(root, installation), CredentialsCommand.expiryAfter(validity));
+      return ExitCode.OK.code();
+    } catch (IllegalArgumentException e) {
+      throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      throw new CommandFailure(ExitCode.CANNOT_WRITE, "cannot write " + root + ": " + e);
+    }
+  }
+
+  private void askQuestions() throws IOException {
+    bucket = ask(bucket, "Bucket, as s3://NAME:");
+    if (bucket.startsWith("s3://")) {
+      endpoint = ask(endpoint, "Endpoint URL [Amazon S3]:");
+      if (!endpoint.isEmpty() && !isPathStyle) {
+        isPathStyle = !ask("", "Path-style requests? [Y/n]").matches("[nN].*");
+      }
+      region = ask(region, "Region [from the AWS environment]:");
+      keyFile = ask(keyFile, "File with access key id and secret on two lines [instance role]:");
+    }
+    disks = ask(disks, "Directories of the SSDs, with commas [10GiB in /var/lib/blockring]:");
+    members = ask(members, "Servers, with commas [only this machine]:");
+  }
+
+  private String ask(String given, String question) throws IOException {
+    return given.isEmpty()
+        ? Objects.requireNonNullElse(invocation.environment().ask(question), "")
+        : given;
+  }
+
+  private static List<String> split(String list) {
+    return Arrays.stream(list.split("[,\\s]+")).filter(item -> !item.isEmpty()).toList();
+  }
+
+  private String readKey() throws CommandFailure {
+    if (keyFile.isEmpty()) {
+      return "";
+    }
+    try {
+      String key = SecretFile.read(Path.of(keyFile));
+      if (key.strip().lines().count() != 2) {
+        throw new IOException(keyFile + " must have two lines: access key id and secret");
+      }
+      return key;
+    } catch (IOException e) {
+      throw new CommandFailure(ExitCode.CONFIG, "--bucket-key: " + e.getMessage());
+    }
+  }
+
+  private void write(InitDirectory directory, Instant expiry)
+      throws CommandFailure, IOException, InterruptedException {
+    List<String> servers = directory.newServers();
+    if (directory.hasOtherAuthority()) {
+      throw new CommandFailure(
+          ExitCode.CONFLICT,
+          root
+              + " has the other kind of credentials, and a cluster cannot mix tokens and TLS. Add or remove --trusted-network, or choose another --dir");
+    }
+    if (servers.isEmpty()) {
+      throw new CommandFailure(
+          ExitCode.CONFLICT,
+          root.resolve("servers")
+              + " has every server already. Delete a server's folder to write it again");
+    }
+    if (!isCheckSkipped) {
+      BucketCheck.run(directory.installation().bucket(), invocation.environment());
+    }
+    if (keyFile.isEmpty() && bucket.startsWith("s3://")) {
+      invocation
+          .environment()
+          .err()
+          .println("No --bucket-key: each server needs its own access, such as an instance role.");
+    }
+    for (String server : servers) {
+      directory.write(server, expiry);
+    }
+    if (invocation.isJson()) {
+      invocation
+          .out()
+          .println(
+              Json.object(
+                  "directory", root.toString(), "servers", servers, "expires", expiry.toString()));
+    } else {
+      printNextSteps(directory, servers, expiry);
+    }
+  }
+
+  private void printNextSteps(InitDirectory directory, List<String> servers, Instant expiry) {
+    Installation installation = directory.installation();
+    PrintStream out = invocation.out();
+    out.printf("Wrote %s. Keep it secret, and renew its credentials before %s.%n", root, expiry);
+    out.println("\nStart the nodes, where the package is installed:");
+    for (String server : servers) {
+      String folder = forShell(directory.folder(server));
+      if (installation.members().isEmpty()) {
+        out.printf("  sudo sh %s/install.sh%n", folder);
+      } else {
+        out.printf(
+            "  scp -rp %s %2$s: && ssh %2$s 'sudo sh %2$s/install.sh && rm -r %2$s'%n",
+            folder, server);
+      }
+    }
+    out.println("\nLook at the cluster:");
+    String target = "127.0.0.1";
+    if (installation.isEncrypted()) {
+      target =
+          "https://"
+              + String.join(" https://", installation.members())
+              + " --ca-file "
+              + forShell(root.resolve("ca.pem").toAbsolutePath());
+    } else if (!installation.members().isEmpty()) {
+      out.printf("  ssh -fNL 17073:127.0.0.1:7073 %s  # protects the token%n", servers.getFirst());
+      target = "127.0.0.1:17073";
+    }
+    out.printf(
+        "  cachectl context set blockring %s --token-file %s%n",
+        target, forShell(root.resolve("operator.token").toAbsolutePath()));
+    out.println("  cachectl --context blockring status");
+    out.printf(
+        "%nRead on a server, with the S3 key in %s or from a mount:%n", root.resolve("s3.env"));
+    out.printf("  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n", mount);
+  }
+
+  private static String forShell(Path path) {
+    String text = path.toString();
+    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+}

@@ -1,0 +1,51 @@
+package io.blockring.cachectl.init;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.Environment;
+import io.blockring.cachectl.ExitCode;
+import io.blockring.client.credentials.SecretFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** Tries a bucket with {@code cachectl serve --check}, and so with a node's own S3 client. */
+public final class BucketCheck {
+  /** The check has a shorter deadline of its own, but a source tree may build the node first. */
+  private static final Duration LONGEST = Duration.ofMinutes(10);
+
+  private BucketCheck() {}
+
+  /** Prints the findings to standard error, and fails unless the bucket can be listed and read. */
+  public static void run(Installation.Bucket bucket, Environment environment)
+      throws IOException, InterruptedException, CommandFailure {
+    environment.err().println("Trying " + bucket.url() + " ...");
+    String launcher = environment.variables().getOrDefault("CACHECTL_LAUNCHER", "cachectl");
+    Path directory = Files.createTempDirectory("cachectl-init");
+    Path key = directory.resolve("bucket.key");
+    Path settings = directory.resolve("node.yaml");
+    Path findings = directory.resolve("findings");
+    // These run in reverse order, and after Ctrl-C too.
+    List.of(directory, key, settings, findings).forEach(path -> path.toFile().deleteOnExit());
+    SecretFile.create(key, bucket.key());
+    SecretFile.create(settings, bucket.settings(directory.toString()));
+    Process check =
+        new ProcessBuilder(launcher, "serve", "--check", "--config=" + settings)
+            .redirectErrorStream(true)
+            .redirectOutput(findings.toFile())
+            .start();
+    try {
+      boolean isReadable = check.waitFor(LONGEST) && check.exitValue() == 0;
+      environment.err().print(Files.readString(findings));
+      if (!isReadable) {
+        throw new CommandFailure(
+            ExitCode.UNAVAILABLE,
+            bucket.url()
+                + " cannot be read, so nothing was written. Check --bucket-key, --endpoint, --region and --path-style, or add --no-check if only the servers reach the bucket");
+      }
+    } finally {
+      check.destroyForcibly();
+    }
+  }
+}

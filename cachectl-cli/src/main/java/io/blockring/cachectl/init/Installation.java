@@ -1,0 +1,131 @@
+package io.blockring.cachectl.init;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What an operator wants installed. Values go into YAML, shell and unit files, so the constructors
+ * throw {@link IllegalArgumentException} for characters that mean something there.
+ *
+ * @param members DNS names or IPv4 addresses; empty for one machine that listens on loopback
+ * @param disks the same on every server; empty for a node's default
+ */
+public record Installation(
+    Bucket bucket, List<Disk> disks, List<String> members, boolean isNetworkTrusted) {
+  static final String ETC = "/etc/blockring";
+
+  public Installation {
+    for (String member : members) {
+      require(
+          "--members",
+          member,
+          "(?=.{1,63}$)[a-z0-9]+((\\.|-+)[a-z0-9]+)*",
+          "a lower-case DNS name or an IPv4 address, without a port, of at most 63 characters");
+    }
+    requireDistinct("--members", members.stream().map(Installation::nodeId).toList());
+    requireDistinct("--disks", disks.stream().map(Disk::path).toList());
+  }
+
+  /**
+   * The first mount. Its text never shows the key.
+   *
+   * @param key access key id and secret on two lines; empty for the AWS SDK's default chain
+   */
+  public record Bucket(
+      String mount, String url, String endpoint, String region, boolean isPathStyle, String key) {
+    public Bucket {
+      require("--bucket", url, "(s3://|file:///).+", "s3://BUCKET[/PREFIX] or file:///DIRECTORY");
+      require("--mount", mount, "[a-z0-9][a-z0-9.-]{0,62}", "1 to 63 of a-z, 0-9, dot and dash");
+      require("--endpoint", endpoint, "(https?://.+)?", "a URL such as https://minio:9000");
+    }
+
+    /** Section {@code mounts} for a node that finds {@code bucket.key} in this directory. */
+    String settings(String directory) {
+      return "mounts:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(mount), quoted(url))
+          + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")
+          + (region.isEmpty() ? "" : "      region: " + quoted(region) + "\n")
+          + (isPathStyle ? "      pathStyle: true\n" : "")
+          + (key.isEmpty()
+              ? ""
+              : "      credentials: {file: " + quoted(directory + "/bucket.key") + "}\n");
+    }
+
+    @Override
+    public String toString() {
+      return url;
+    }
+  }
+
+  /** The node's own directory on a disk, and its budget as a size or a percentage. */
+  public record Disk(String path, String budget) {
+    /** Reads {@code /DIRECTORY[:BUDGET]}. The node gets a folder there: others may use the rest. */
+    public static Disk parse(String text) {
+      require(
+          "--disks",
+          text,
+          "(?!/dev/)/[\\w./-]*(:(([1-9][0-9]?|100)%|[1-9][0-9]{0,5}[MGT]i?B))?",
+          "a mounted directory with an optional budget, such as /nvme, /nvme:50% or /nvme:2TiB");
+      String[] parts = text.split(":", 2);
+      return new Disk(
+          Path.of(parts[0], "blockring").normalize().toString(),
+          parts.length == 2 ? parts[1] : "80%");
+    }
+  }
+
+  /** The members, or {@code localhost} for one machine. */
+  public List<String> servers() {
+    return members.isEmpty() ? List.of("localhost") : members;
+  }
+
+  /** Whether all ports speak TLS. Otherwise nodes and mounts have tokens. */
+  public boolean isEncrypted() {
+    return !members.isEmpty() && !isNetworkTrusted;
+  }
+
+  /** The text of a server's {@code node.yaml}. */
+  String settings(String server) {
+    StringBuilder yaml =
+        new StringBuilder("# Written by cachectl init. All keys: docs/reference/settings.md.\n");
+    yaml.append("node:\n  id: " + quoted(nodeId(server)) + "\n");
+    if (!members.isEmpty()) {
+      yaml.append("  host: " + quoted(server) + "\nports:\n  host: 0.0.0.0\n");
+      yaml.append(
+          "cluster:\n  join: " + members.stream().map(Installation::quoted).toList() + "\n");
+    }
+    yaml.append("security:\n  keysFile: " + ETC + "/keys.yaml\n");
+    if (isEncrypted()) {
+      String identity =
+          "    certificate: %1$s/node.pem\n    key: %1$s/node-key.pem\n".formatted(ETC);
+      yaml.append("  tls:\n" + identity + "  mtls:\n" + identity + "    ca: " + ETC + "/ca.pem\n");
+    } else {
+      yaml.append("  cluster:\n    tokenFile: " + ETC + "/member.token\n");
+      yaml.append(isNetworkTrusted ? "  trustedNetwork: true\n" : "");
+    }
+    yaml.append(disks.isEmpty() ? "" : "store:\n  disks:\n");
+    disks.forEach(
+        disk -> yaml.append("    - {path: %s, budget: %s}\n".formatted(disk.path, disk.budget)));
+    return yaml.append(bucket.settings(ETC)).toString();
+  }
+
+  private static String nodeId(String server) {
+    return server.replace('.', '-');
+  }
+
+  private static String quoted(String text) {
+    return "'" + text.replace("'", "''") + "'";
+  }
+
+  private static void require(String option, String value, String pattern, String form) {
+    if (!value.matches(pattern)) {
+      throw new IllegalArgumentException(
+          "%s is '%s', but must be %s".formatted(option, value, form));
+    }
+  }
+
+  private static void requireDistinct(String option, List<String> values) {
+    if (Set.copyOf(values).size() < values.size()) {
+      throw new IllegalArgumentException(option + " has an entry twice: " + values);
+    }
+  }
+}

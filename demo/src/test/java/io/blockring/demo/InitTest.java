@@ -1,0 +1,119 @@
+package io.blockring.demo;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.cachectl.Environment;
+import io.blockring.cachectl.command.Cachectl;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.Settings;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node accepts what {@code cachectl init} writes. docker/install-test.sh starts such nodes. */
+class InitTest {
+  @TempDir Path work;
+  private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+  private String typed = "";
+
+  /** The program that stands in for {@code cachectl serve --check}. */
+  private String check = "true";
+
+  private int init(String arguments) {
+    PrintStream out = new PrintStream(printed, true, UTF_8);
+    var keyboard = new ByteArrayInputStream(typed.getBytes(UTF_8));
+    return Cachectl.run(
+        new Environment(
+            Map.of("CACHECTL_LAUNCHER", check), out, out, out, false, keyboard, _ -> {}),
+        ("init --dir " + work + " " + arguments).split(" "));
+  }
+
+  private Path file(String server, String name) {
+    return work.resolve("servers", server, "etc", name);
+  }
+
+  private NodeSettings settings(String server) throws Exception {
+    Settings.readKeys("keys.yaml", SecretFile.read(file(server, "keys.yaml")));
+    return Settings.read(List.of("--config=" + file(server, "node.yaml")), Map.of());
+  }
+
+  @Test
+  void servers_get_tls_on_all_ports_and_never_the_key_of_the_authority() throws Exception {
+    assertThat(init("--bucket s3://acme --members gpu-01,10.0.0.2 --disks /a:1GiB,/b:2GiB"))
+        .isZero();
+    NodeSettings second = settings("10.0.0.2");
+    assertThat(second.advertisedHost()).isEqualTo("10.0.0.2");
+    assertThat(second.cluster().join()).hasSize(2);
+    assertThat(second.store().budgetBytes(second.node())).isEqualTo(3L << 30);
+    assertThat(second.security().tls().isOn() && second.security().mtls().isOn()).isTrue();
+    assertThat(second.security().isNetworkTrusted()).isFalse();
+    assertThat(file("gpu-01", "").toFile().list())
+        .containsExactlyInAnyOrder(
+            "node.yaml",
+            "keys.yaml",
+            "mount.env",
+            "ca.pem",
+            "node.pem",
+            "node-key.pem",
+            "reader.pem",
+            "reader-key.pem");
+    assertThat(printed.toString(UTF_8))
+        .contains("ssh gpu-01", "ssh 10.0.0.2")
+        .doesNotContain(SecretFile.read(work.resolve("operator.token")).strip());
+  }
+
+  @Test
+  void answers_replace_flags_and_one_machine_has_keys_on_loopback() throws Exception {
+    Path key = SecretFile.create(work.resolve("key"), "id\nsecret\n");
+    typed = "s3://acme/it's\nhttp://minio:9000\n\neu-1\n" + key + "\n\n\n";
+    assertThat(init("")).isZero();
+    NodeSettings node = settings("localhost");
+    assertThat(node.ports().host()).isEqualTo("127.0.0.1");
+    assertThat(node.security().keysFile()).isNotEmpty();
+    assertThat(node.mounts().values())
+        .singleElement()
+        .extracting("origin.url", "origin.region", "origin.pathStyle", "origin.credentials.file")
+        .containsExactly("s3://acme/it's", "eu-1", true, "/etc/blockring/bucket.key");
+    assertThat(SecretFile.read(file("localhost", "bucket.key"))).isEqualTo("id\nsecret\n");
+  }
+
+  @Test
+  void a_second_run_adds_a_server_to_the_same_cluster_and_replaces_nothing() throws Exception {
+    assertThat(init("--bucket s3://acme --trusted-network --members a")).isZero();
+    Files.writeString(file("a", "node.yaml"), "edited");
+    assertThat(init("--bucket s3://acme --trusted-network --members a")).isEqualTo(65);
+    assertThat(init("--bucket s3://acme --members a,b")).isEqualTo(65);
+    assertThat(init("--bucket s3://acme --trusted-network --members a,b")).isZero();
+    assertThat(settings("b").security().cluster().isOn()).isTrue();
+    assertThat(file("a", "node.yaml")).hasContent("edited");
+    assertThat(file("b", "member.token")).hasSameTextualContentAs(file("a", "member.token"));
+    assertThat(file("b", "keys.yaml")).hasSameTextualContentAs(file("a", "keys.yaml"));
+  }
+
+  @Test
+  void wrong_values_and_an_unreadable_bucket_leave_no_file() {
+    for (String wrong :
+        List.of(
+            "--members ../a",
+            "--members a,a",
+            "--disks /dev/sda",
+            "--disks /a';x",
+            "--disks /a:101%",
+            "--mount A")) {
+      assertThat(init("--bucket s3://acme " + wrong)).as(wrong).isEqualTo(64);
+    }
+    assertThat(init("")).isEqualTo(64);
+    check = "false";
+    assertThat(init("--bucket s3://acme")).isEqualTo(69);
+    assertThat(work).isEmptyDirectory();
+    assertThat(init("--bucket s3://acme --no-check")).isZero();
+  }
+}
