@@ -36,7 +36,7 @@ public record PersistentSource(BlockSource origin, RetryBudget retries) implemen
       }
       long jitterNanos = Backoff.DEFAULT.pauseNanos(attempt + 1, ThreadLocalRandom.current());
       long pause = Math.max(trouble.retryAfter().toMillis(), jitterNanos / 1_000_000);
-      if (pause >= scope.remainingMillis() || !slept(pause)) {
+      if (!scope.pause(pause)) {
         return answer;
       }
     }
@@ -47,15 +47,5 @@ public record PersistentSource(BlockSource origin, RetryBudget retries) implemen
       case THROTTLED, UNAVAILABLE, BROKEN -> true;
       case NOT_FOUND, NO_BUCKET, CHANGED, DENIED, ARCHIVED -> false;
     };
-  }
-
-  private static boolean slept(long millis) {
-    try {
-      Thread.sleep(millis);
-      return true;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
   }
 }

@@ -70,21 +70,11 @@ final class ErrnoException extends Exception {
               case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
             };
         long wait = Math.max(pause, Math.min(e.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS));
-        if (!mayHelp || wait >= scope.remainingMillis() || !slept(wait)) {
+        if (!mayHelp || !scope.pause(wait)) {
           throw of(e);
         }
         pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
       }
-    }
-  }
-
-  private static boolean slept(long millis) {
-    try {
-      Thread.sleep(millis);
-      return true;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
     }
   }
 }

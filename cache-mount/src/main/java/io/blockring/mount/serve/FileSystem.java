@@ -44,7 +44,7 @@ public final class FileSystem {
     this.cluster = cluster;
     this.settings = settings;
     this.answers = new Answers(settings.userId(), settings.groupId());
-    this.inodes = new InodeTable(settings.mount(), settings.prefix());
+    this.inodes = new InodeTable(settings.mount(), settings.prefix(), null);
     this.directories = new Directories(cluster, settings.freshness());
     this.reads =
         new FileReads(cluster, new Windows(cluster, settings.memoryBytes()), settings.aheadBytes());
@@ -139,7 +139,7 @@ public final class FileSystem {
       throw new ErrnoException(
           Errno.EOPNOTSUPP, "/" + file.mount() + "/" + file.key() + " has no strong identity");
     }
-    if (!file.binds(current)) {
+    if (!inodes.bind(file, current)) {
       throw stale(file);
     }
     long handle = lastHandle.incrementAndGet();

@@ -1,11 +1,7 @@
 package io.blockring.mount.tree;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Version;
 import io.blockring.mount.kernel.Attributes;
 import java.nio.charset.StandardCharsets;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What the kernel knows by an id. A directory is a prefix. A file is one version of a key: another
@@ -49,49 +45,11 @@ public sealed interface Inode {
   }
 
   /** One version of one key. */
-  final class File implements Inode {
-    private final long id;
-    private final String mount;
-    private final String key;
-    private final Stamp stamp;
-    // Guarded by this.
-    private @Nullable Version version;
-
-    File(long id, String mount, String key, Stamp stamp) {
-      this.id = id;
-      this.mount = mount;
-      this.key = key;
-      this.stamp = stamp;
-    }
-
-    @Override
-    public long id() {
-      return id;
-    }
-
-    public String mount() {
-      return mount;
-    }
-
-    public String key() {
-      return key;
-    }
+  record File(long id, String mount, String key, Stamp stamp) implements Inode {
 
     @Override
     public Attributes attributes() {
       return attributes(mount, key, stamp);
-    }
-
-    /**
-     * Binds this inode to the version that an open found, for good; the first open decides.
-     *
-     * @return false when it is another version than this inode's
-     */
-    public synchronized boolean binds(OpenObject object) {
-      if (version == null && stamp.matches(Stamp.of(object))) {
-        version = object.version();
-      }
-      return version != null && Objects.equals(version, object.version());
     }
 
     private static Attributes attributes(String mount, String key, Stamp stamp) {

@@ -1,105 +1,273 @@
 package io.blockring.mount.tree;
 
-import java.util.HashMap;
-import java.util.Map;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.namespace.Identity;
+import io.blockring.client.namespace.Version;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All inodes that the kernel knows, each with the number of look-ups it counts on. What it forgets
- * is gone here. Safe for many threads.
+ * All inodes that the kernel knows, each with its number of look-ups. The table is a mapped file:
+ * an inode costs about 100 bytes plus its path, and the next daemon finds the inode again. An id is
+ * a serial number in the upper half and the record's address in the lower half. Safe for many
+ * threads.
  */
 public final class InodeTable {
   public static final long ROOT = 1;
 
-  private static final class Known {
-    final Inode inode;
-    final Object name;
-    long lookups;
+  /** The address of the first record, which holds the last serial number. */
+  private static final int COUNTER = 1;
 
-    Known(Inode inode, Object name) {
-      this.inode = inode;
-      this.name = name;
-    }
-  }
+  // Offsets in an inode's record. Other records have 0 at SERIAL.
+  private static final int SERIAL = 0;
+  private static final int NEXT_IN_CHAIN = 4;
+  private static final int LOOKUPS = 8;
+  private static final int MODIFIED_MILLIS = 16;
+  private static final int BACKING_ID = 24;
+  private static final int IDENTITY = 28;
+  private static final int IS_RETIRED = 32;
+  // The rest is the inode's name: size (-1 for a directory), seconds, "mount/key\0etag".
+  private static final int SIZE = 33;
+  private static final int SECONDS = 41;
+  private static final int TEXT = 49;
 
-  private record DirectoryName(String mount, String prefix) {}
+  // Values at IDENTITY. Any other value is the address of a record with the identity's text.
+  private static final int UNBOUND = 0;
+  private static final int BOUND_TO_ETAG = -1;
 
-  private record FileName(String mount, String key, String etag, long size, long seconds) {}
+  private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
+
+  private final Inode.Directory root;
 
   // All guarded by this.
-  private final Map<Long, Known> byId = new HashMap<>();
-  private final Map<Object, Known> byName = new HashMap<>();
-  private long nextId = ROOT + 1;
+  private final RecordFile records;
+  private int[] chainsByName = new int[1024];
+  private int size;
 
-  /** A table with a root that is never forgotten. */
-  public InodeTable(String mount, String prefix) {
-    Inode.Directory root = new Inode.Directory(ROOT, mount, prefix);
-    byId.put(ROOT, new Known(root, new DirectoryName(mount, prefix)));
+  /**
+   * A table with a root that is never forgotten.
+   *
+   * @param file is loaded if it exists; null for a table that ends with this process
+   * @throws java.io.UncheckedIOException when the file cannot be read or written
+   */
+  public InodeTable(String mount, String prefix, @Nullable Path file) {
+    this.root = new Inode.Directory(ROOT, mount, prefix);
+    this.records = new RecordFile(file);
+    if (!records.isUsed(COUNTER)) {
+      records.add(new byte[2 * Integer.BYTES]);
+    }
+    records.forEachSlot(address -> size += isInode(address) ? 1 : 0);
+    rehash();
   }
 
   /** Null when the kernel never knew the inode or has forgotten it. */
   public synchronized @Nullable Inode get(long id) {
-    Known known = byId.get(id);
-    return known == null ? null : known.inode;
+    ByteBuffer record = record(id);
+    if (record == null) {
+      return id == ROOT ? root : null;
+    }
+    String text = text(record, TEXT);
+    int slash = text.indexOf('/');
+    int end = text.indexOf('\0');
+    Stamp stamp =
+        new Stamp(
+            text.substring(end + 1),
+            record.getLong(SIZE),
+            record.getLong(SECONDS),
+            record.getLong(MODIFIED_MILLIS));
+    return inode(id, text.substring(0, slash), text.substring(slash + 1, end), stamp);
   }
 
   /** The inode of a name in a directory, with one look-up more. */
-  public synchronized Inode lookUp(Inode.Directory parent, Children.Child child) {
+  public Inode lookUp(Inode.Directory parent, Children.Child child) {
     Stamp stamp = child.stamp();
-    Known known;
     if (parent.isListOfMounts()) {
-      known = directory(child.name(), "");
-    } else if (stamp == null) {
-      known = directory(parent.mount(), parent.prefix() + child.name() + "/");
-    } else {
-      known = file(parent.mount(), parent.prefix() + child.name(), stamp);
+      return lookUp(child.name(), "", OF_DIRECTORY);
     }
-    known.lookups++;
-    return known.inode;
+    return stamp == null
+        ? lookUp(parent.mount(), parent.prefix() + child.name() + "/", OF_DIRECTORY)
+        : lookUp(parent.mount(), parent.prefix() + child.name(), stamp);
   }
 
-  /** The kernel has dropped this number of look-ups. */
-  public synchronized void forget(long id, long lookups) {
-    Known known = byId.get(id);
-    if (known == null || id == ROOT) {
-      return;
+  private synchronized Inode lookUp(String mount, String key, Stamp stamp) {
+    byte[] text = (mount + "/" + key + "\0" + stamp.etag()).getBytes(UTF_8);
+    ByteBuffer wanted =
+        ByteBuffer.allocate(TEXT + text.length)
+            .putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis())
+            .putLong(SIZE, stamp.size())
+            .putLong(SECONDS, stamp.modifiedEpochSeconds())
+            .put(TEXT, text);
+    int address = findOrAdd(wanted);
+    ByteBuffer record = records.get(address);
+    record.putLong(LOOKUPS, record.getLong(LOOKUPS) + 1);
+    // The first time stays: tar and git take another time for a change of the file.
+    long millis = record.getLong(MODIFIED_MILLIS);
+    Stamp first = new Stamp(stamp.etag(), stamp.size(), stamp.modifiedEpochSeconds(), millis);
+    return inode((long) record.getInt(SERIAL) << 32 | address, mount, key, first);
+  }
+
+  /**
+   * The kernel has dropped this number of look-ups.
+   *
+   * @return whether these were the inode's last look-ups
+   */
+  public synchronized boolean forget(long id, long lookups) {
+    ByteBuffer record = record(id);
+    if (record == null) {
+      return false;
     }
-    known.lookups -= lookups;
-    if (known.lookups <= 0) {
-      byId.remove(id);
-      byName.remove(known.name, known);
+    record.putLong(LOOKUPS, record.getLong(LOOKUPS) - lookups);
+    if (record.getLong(LOOKUPS) > 0) {
+      return false;
     }
+    unlink((int) id);
+    records.remove((int) id);
+    if (record.getInt(IDENTITY) > 0) {
+      records.remove(record.getInt(IDENTITY));
+    }
+    size--;
+    return true;
   }
 
   /** The next look-up of this file's name makes a new inode, even if all that is known is alike. */
   public synchronized void retire(Inode.File file) {
-    Known known = byId.get(file.id());
-    if (known != null) {
-      byName.remove(known.name, known);
+    ByteBuffer record = record(file.id());
+    if (record != null) {
+      record.put(IS_RETIRED, (byte) 1);
     }
   }
 
+  /**
+   * Binds an inode to the version that an open found. The first open decides.
+   *
+   * @return false when the object is another version than the inode's
+   */
+  public synchronized boolean bind(Inode.File file, OpenObject object) {
+    ByteBuffer record = record(file.id());
+    Version version = object.version();
+    if (record == null || version == null || !file.stamp().matches(Stamp.of(object))) {
+      return false;
+    }
+    Identity identity = version.identity();
+    if (record.getInt(IDENTITY) == UNBOUND) {
+      record.putInt(
+          IDENTITY,
+          identity.equals(file.stamp().etagIdentity())
+              ? BOUND_TO_ETAG
+              : records.add(("\0".repeat(Integer.BYTES) + identity).getBytes(UTF_8)));
+    }
+    return identity.equals(identity(file));
+  }
+
+  /** The version that an inode is bound to; null before the inode's first open. */
+  public @Nullable OpenObject bound(Inode.File file, Namespace.Mount mount) {
+    Identity identity = identity(file);
+    return identity == null ? null : file.stamp().object(mount, file.key(), identity);
+  }
+
+  /** The kernel's id of the file that serves this inode by passthrough; 0 when there is none. */
+  public synchronized int backingId(long id) {
+    ByteBuffer record = record(id);
+    return record == null ? 0 : record.getInt(BACKING_ID);
+  }
+
+  public synchronized void setBackingId(long id, int backingId) {
+    ByteBuffer record = record(id);
+    if (record != null) {
+      record.putInt(BACKING_ID, backingId);
+    }
+  }
+
+  /** The number of inodes, with the root. */
   public synchronized int size() {
-    return byId.size();
+    return size + 1;
   }
 
-  private Known directory(String mount, String prefix) {
-    DirectoryName name = new DirectoryName(mount, prefix);
-    Known known = byName.get(name);
-    return known != null ? known : add(new Inode.Directory(nextId++, mount, prefix), name);
+  private synchronized @Nullable Identity identity(Inode.File file) {
+    ByteBuffer record = record(file.id());
+    int identity = record == null ? UNBOUND : record.getInt(IDENTITY);
+    return switch (identity) {
+      case UNBOUND -> null;
+      case BOUND_TO_ETAG -> file.stamp().etagIdentity();
+      default -> Identity.parse(text(records.get(identity), Integer.BYTES));
+    };
   }
 
-  private Known file(String mount, String key, Stamp stamp) {
-    FileName name =
-        new FileName(mount, key, stamp.etag(), stamp.size(), stamp.modifiedEpochSeconds());
-    Known known = byName.get(name);
-    return known != null ? known : add(new Inode.File(nextId++, mount, key, stamp), name);
+  private int findOrAdd(ByteBuffer wanted) {
+    int chain = chain(wanted);
+    for (int address = chainsByName[chain]; address != 0; ) {
+      ByteBuffer record = records.get(address);
+      if (record.get(IS_RETIRED) == 0 && record.position(SIZE).equals(wanted.position(SIZE))) {
+        return address;
+      }
+      address = record.getInt(NEXT_IN_CHAIN);
+    }
+    ByteBuffer counter = records.get(COUNTER);
+    int serial = counter.getInt(Integer.BYTES) % Integer.MAX_VALUE + 1;
+    counter.putInt(Integer.BYTES, serial);
+    int address = records.add(wanted.putInt(SERIAL, serial).array());
+    link(address, chain);
+    if (++size > chainsByName.length) {
+      rehash();
+    }
+    return address;
   }
 
-  private Known add(Inode inode, Object name) {
-    Known known = new Known(inode, name);
-    byId.put(inode.id(), known);
-    byName.put(name, known);
-    return known;
+  private void rehash() {
+    chainsByName = new int[Math.max(chainsByName.length, 4 * size) | 1];
+    records.forEachSlot(
+        address -> {
+          if (isInode(address)) {
+            link(address, chain(records.get(address)));
+          }
+        });
+  }
+
+  private void link(int address, int chain) {
+    records.get(address).putInt(NEXT_IN_CHAIN, chainsByName[chain]);
+    chainsByName[chain] = address;
+  }
+
+  private void unlink(int address) {
+    int chain = chain(records.get(address));
+    int next = records.get(address).getInt(NEXT_IN_CHAIN);
+    if (chainsByName[chain] == address) {
+      chainsByName[chain] = next;
+      return;
+    }
+    ByteBuffer before = records.get(chainsByName[chain]);
+    while (before.getInt(NEXT_IN_CHAIN) != address) {
+      before = records.get(before.getInt(NEXT_IN_CHAIN));
+    }
+    before.putInt(NEXT_IN_CHAIN, next);
+  }
+
+  private int chain(ByteBuffer record) {
+    return Math.floorMod(record.position(TEXT).hashCode(), chainsByName.length);
+  }
+
+  private @Nullable ByteBuffer record(long id) {
+    ByteBuffer record = id >>> 32 != 0 && records.isUsed((int) id) ? records.get((int) id) : null;
+    return record != null && record.getInt(SERIAL) == id >>> 32 ? record : null;
+  }
+
+  private boolean isInode(int address) {
+    return records.isUsed(address) && records.get(address).getInt(SERIAL) != 0;
+  }
+
+  private static Inode inode(long id, String mount, String key, Stamp stamp) {
+    return stamp.size() == OF_DIRECTORY.size()
+        ? new Inode.Directory(id, mount, key)
+        : new Inode.File(id, mount, key, stamp);
+  }
+
+  private static String text(ByteBuffer record, int from) {
+    byte[] bytes = new byte[record.limit() - from];
+    record.get(from, bytes);
+    return new String(bytes, UTF_8);
   }
 }

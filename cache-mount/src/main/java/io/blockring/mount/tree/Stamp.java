@@ -1,12 +1,17 @@
 package io.blockring.mount.tree;
 
+import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
+import io.blockring.client.namespace.Identity;
+import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.ListPage;
+import io.blockring.client.origin.ObjectMetadata;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What is known of a version before it is opened, the same from a listing and from a metadata
  * request: enough to distinguish two versions whenever the bucket gives ETags, and else as good as
- * size and seconds are. The exact version is bound at the first open, see {@link Inode.File}.
+ * size and seconds are. The exact version is bound at the first open, see {@link InodeTable#bind}.
  *
  * @param etag with quotes; empty when there is none
  * @param size in bytes
@@ -27,6 +32,19 @@ public record Stamp(String etag, long size, long modifiedEpochSeconds, long modi
   private static Stamp of(String etag, long size, long millis) {
     return new Stamp(
         etag, size, etag.isEmpty() || etag.startsWith("W/") ? millis / 1_000 : 0, millis);
+  }
+
+  /** The identity that this version has where ETags are identities; null without a strong ETag. */
+  public @Nullable Identity etagIdentity() {
+    return etag.startsWith("\"") ? new Identity(Identity.Kind.ETAG, etag) : null;
+  }
+
+  /** This version of a key, ready to be read. */
+  public OpenObject object(Namespace.Mount mount, String key, Identity identity) {
+    return OpenObject.of(
+        mount,
+        new ObjectName(mount.id(), key),
+        new ObjectMetadata(identity, size, modifiedEpochMillis, etag, ""));
   }
 
   /** Whether both may be the same version. */

@@ -2,22 +2,30 @@ package io.blockring.mount.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.namespace.Identity;
+import io.blockring.client.namespace.MountId;
 import io.blockring.mount.tree.Children.Child;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class InodeTableTest {
   private static final Stamp FIRST = new Stamp("\"1\"", 10, 0, 5_000);
   private static final Stamp SECOND = new Stamp("\"2\"", 10, 0, 6_000);
 
-  private final InodeTable table = new InodeTable("models", "");
+  private final InodeTable table = new InodeTable("models", "", null);
   private final Inode.Directory root =
       (Inode.Directory) Objects.requireNonNull(table.get(InodeTable.ROOT));
 
   @Test
   void one_version_has_one_inode_and_another_version_another() {
     Inode first = table.lookUp(root, new Child("a", FIRST));
-    assertThat(table.lookUp(root, new Child("a", FIRST))).isSameAs(first);
+    assertThat(table.lookUp(root, new Child("a", FIRST))).isEqualTo(first);
     Inode second = table.lookUp(root, new Child("a", SECOND));
     assertThat(second.id()).isNotEqualTo(first.id());
     assertThat(second.attributes().inode()).isNotEqualTo(first.attributes().inode());
@@ -26,7 +34,7 @@ class InodeTableTest {
   @Test
   void the_shown_number_is_the_same_after_a_remount_and_in_a_listing() {
     Inode inode = table.lookUp(root, new Child("a", FIRST));
-    InodeTable other = new InodeTable("models", "");
+    InodeTable other = new InodeTable("models", "", null);
     other.lookUp(root, new Child("b", FIRST));
     assertThat(other.lookUp(root, new Child("a", FIRST)).attributes())
         .isEqualTo(inode.attributes());
@@ -38,16 +46,47 @@ class InodeTableTest {
     Inode inode = table.lookUp(root, new Child("d", null));
     table.lookUp(root, new Child("d", null));
     table.forget(inode.id(), 1);
-    assertThat(table.get(inode.id())).isSameAs(inode);
+    assertThat(table.get(inode.id())).isEqualTo(inode);
     table.forget(inode.id(), 1);
     assertThat(table.get(inode.id())).isNull();
     assertThat(table.lookUp(root, new Child("d", null)).id()).isNotEqualTo(inode.id());
   }
 
   @Test
+  void the_next_daemon_finds_ids_counts_and_versions(@TempDir Path folder) {
+    InodeTable dead = new InodeTable("models", "", folder.resolve("inodes"));
+    List<Inode> inodes =
+        IntStream.range(0, 20_000).mapToObj(i -> dead.lookUp(root, child(i))).toList();
+    for (int i = 1; i < inodes.size(); i += 2) {
+      assertThat(dead.forget(inodes.get(i).id(), 1)).isTrue();
+    }
+    Namespace.Mount mount = new Namespace.Mount("models", MountId.parse("0".repeat(32)), 4096);
+    Inode.File file = (Inode.File) inodes.getFirst();
+    OpenObject opened = FIRST.object(mount, file.key(), Identity.parse("v:7"));
+    assertThat(dead.bind(file, opened)).isTrue();
+    dead.setBackingId(file.id(), 9);
+
+    InodeTable next = new InodeTable("models", "", folder.resolve("inodes"));
+    assertThat(next.bound(file, mount)).isEqualTo(opened);
+    assertThat(next.bind(file, FIRST.object(mount, file.key(), Identity.parse("v:8")))).isFalse();
+    assertThat(next.backingId(file.id())).isEqualTo(9);
+    for (int i = 0; i < inodes.size(); i++) {
+      boolean isKept = i % 2 == 0;
+      Inode again = next.lookUp(root, child(i));
+      assertThat(again.equals(inodes.get(i))).isEqualTo(isKept);
+      assertThat(next.get(inodes.get(i).id())).isEqualTo(isKept ? again : null);
+      assertThat(next.forget(again.id(), 1)).isEqualTo(!isKept);
+    }
+  }
+
+  private static Child child(int number) {
+    return new Child("é".repeat(number % 40) + number, FIRST);
+  }
+
+  @Test
   void the_root_is_never_forgotten() {
     table.forget(InodeTable.ROOT, 1_000);
-    assertThat(table.get(InodeTable.ROOT)).isSameAs(root);
+    assertThat(table.get(InodeTable.ROOT)).isEqualTo(root);
     assertThat(table.size()).isEqualTo(1);
   }
 
@@ -55,10 +94,10 @@ class InodeTableTest {
   void a_retired_inode_stays_for_who_has_it_open_and_is_not_found_again() {
     Inode.File old = (Inode.File) table.lookUp(root, new Child("a", FIRST));
     table.retire(old);
-    assertThat(table.get(old.id())).isSameAs(old);
+    assertThat(table.get(old.id())).isEqualTo(old);
     Inode next = table.lookUp(root, new Child("a", FIRST));
     assertThat(next.id()).isNotEqualTo(old.id());
     table.forget(old.id(), 1);
-    assertThat(table.lookUp(root, new Child("a", FIRST))).isSameAs(next);
+    assertThat(table.lookUp(root, new Child("a", FIRST))).isEqualTo(next);
   }
 }
