@@ -29,8 +29,9 @@ final class NodeArchive {
       """
       #!/bin/sh
       shift
+      options="$BLOCKRING_JAVA_OPTIONS ${CACHECTL_AOT_OUTPUT:+-XX:AOTCacheOutput=$CACHECTL_AOT_OUTPUT}"
       unset BLOCKRING_JAVA_OPTIONS
-      exec '%s' ${CACHECTL_AOT_OUTPUT:+-XX:AOTCacheOutput=$CACHECTL_AOT_OUTPUT} io.blockring.node.Node "$@"
+      exec '%s' $options io.blockring.node.Node "$@"
       """;
 
   private static String @Nullable [] flags;
