@@ -164,6 +164,7 @@ public final class StartBenchmark {
 
   private void add(Measure measure, long nanos) {
     figures.computeIfAbsent(measure, _ -> new ArrayList<>()).add(nanos / 1e9);
+    System.out.printf("  %s%s: %.2f%n", measure.text, hasCaches ? "" : ", no cache", nanos / 1e9);
   }
 
   private String spread(Measure measure) {
