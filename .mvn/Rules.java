@@ -76,6 +76,7 @@ final class Rules {
                   "io.blockring.node.control.ControlServer"),
           "io.micrometer", List.of("io.blockring.node.metrics"),
           "net.jpountz", List.of("io.blockring.client.compression"),
+          "org.bouncycastle", List.of("io.blockring.client.credentials.CertificateAuthority"),
           "org.h2", List.of("io.blockring.warmup.listing"),
           "java.lang.foreign",
               List.of(

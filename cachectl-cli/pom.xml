@@ -15,11 +15,13 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId></dependency>
-    <!-- For creating credentials, which needs only the JDK. Optional, so that the exclusions do not reach other modules. -->
+    <!-- For creating credentials. Optional, so that the exclusions do not reach other modules. -->
     <dependency>
       <groupId>io.blockring</groupId><artifactId>cache-client</artifactId><optional>true</optional>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <!-- Only cachectl ca loads it. It is last, so that other commands find their classes before these signed jars. -->
+    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><scope>runtime</scope></dependency>
   </dependencies>
 
   <build>

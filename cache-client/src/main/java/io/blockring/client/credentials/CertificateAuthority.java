@@ -1,9 +1,5 @@
 package io.blockring.client.credentials;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import io.blockring.client.namespace.Digest;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -16,55 +12,36 @@ import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HexFormat;
+import java.util.Date;
 import java.util.List;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
  * A cluster's certificate authority: {@code ca.pem} and {@code ca-key.pem} in one directory. It
- * writes X.509 certificates (RFC 5280) with P-256 keys beside them, and never replaces a file.
+ * writes X.509 certificates (RFC 5280) with P-256 keys beside them, and never replaces a file. It
+ * needs the optional library {@code org.bouncycastle:bcpkix-jdk18on}.
  */
 public record CertificateAuthority(Path directory) {
   private static final String CA = "ca";
   private static final Duration CLOCK_SKEW = Duration.ofHours(1);
-
-  // Tags of DER.
-  private static final int INTEGER = 0x02;
-  private static final int BITS = 0x03;
-  private static final int OCTETS = 0x04;
-  private static final int OID = 0x06;
-  private static final int UTC_TIME = 0x17;
-  private static final int GENERALIZED_TIME = 0x18;
-  private static final int SEQUENCE = 0x30;
-  private static final int KEY_ID = 0x80;
-  private static final int DNS_NAME = 0x82;
-  private static final int IP_ADDRESS = 0x87;
-  private static final int EXTENSIONS = 0xa3;
-
-  // Identifiers of extensions.
-  private static final String SUBJECT_KEY_ID = "551d0e";
-  private static final String KEY_USAGE = "551d0f";
-  private static final String ALTERNATIVE_NAMES = "551d11";
-  private static final String BASIC_CONSTRAINTS = "551d13";
-  private static final String AUTHORITY_KEY_ID = "551d23";
-  private static final String EXTENDED_KEY_USAGE = "551d25";
-
-  private static final byte[] TRUE = hex("0101ff");
-  private static final byte[] VERSION_3 = hex("a003020102");
-  private static final byte[] ECDSA_SHA256 = der(SEQUENCE, der(OID, hex("2a8648ce3d040302")));
-  private static final byte[] SERVER_AUTH = der(OID, hex("2b06010505070301"));
-  private static final byte[] CLIENT_AUTH = der(OID, hex("2b06010505070302"));
-  private static final byte[] SIGNS_CERTIFICATES = der(BITS, hex("0204"));
-  private static final byte[] SIGNS_HANDSHAKES = der(BITS, hex("0780"));
 
   private record Holder(X500Principal name, PublicKey publicKey, PrivateKey privateKey) {
     static Holder generate(String name) {
@@ -76,10 +53,6 @@ public record CertificateAuthority(Path directory) {
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("every Java platform has P-256", e);
       }
-    }
-
-    byte[] keyId() {
-      return Digest.algorithm("SHA-1").digest(publicKey.getEncoded());
     }
   }
 
@@ -97,11 +70,11 @@ public record CertificateAuthority(Path directory) {
   public Path init(Instant expiry) throws IOException {
     // Two authorities are trusted at once while one replaces the other, so their names differ.
     Holder self = Holder.generate("CN=Blockring CA " + PeerToken.random().substring(0, 8));
-    List<byte[]> extensions =
-        List.of(
-            critical(BASIC_CONSTRAINTS, der(SEQUENCE, TRUE)),
-            critical(KEY_USAGE, SIGNS_CERTIFICATES));
-    return write(CA, self, sign(self, self, expiry, extensions));
+    X509v3CertificateBuilder draft =
+        draft(self, self, expiry)
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign));
+    return write(CA, self, sign(draft, self));
   }
 
   /**
@@ -118,21 +91,22 @@ public record CertificateAuthority(Path directory) {
       throw new IllegalArgumentException("a reader is no server, so it cannot have hosts " + hosts);
     }
     Holder issuer = readIssuer(expiry);
-    List<byte[]> extensions = new ArrayList<>();
-    extensions.add(critical(BASIC_CONSTRAINTS, der(SEQUENCE)));
-    extensions.add(critical(KEY_USAGE, SIGNS_HANDSHAKES));
+    Holder subject = Holder.generate("CN=" + name + ",OU=" + role.label());
+    X509v3CertificateBuilder draft =
+        draft(issuer, subject, expiry)
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
+    KeyPurposeId[] purposes = {KeyPurposeId.id_kp_clientAuth};
     if (role == Role.MEMBER) {
       List<String> all = new ArrayList<>(hosts);
       all.addAll(List.of(name.replace('_', '-'), "localhost", "127.0.0.1", "::1"));
-      byte[][] names =
-          all.stream().distinct().map(CertificateAuthority::host).toArray(byte[][]::new);
-      extensions.add(extension(ALTERNATIVE_NAMES, der(SEQUENCE, names)));
-      extensions.add(extension(EXTENDED_KEY_USAGE, der(SEQUENCE, CLIENT_AUTH, SERVER_AUTH)));
-    } else {
-      extensions.add(extension(EXTENDED_KEY_USAGE, der(SEQUENCE, CLIENT_AUTH)));
+      GeneralName[] names =
+          all.stream().distinct().map(CertificateAuthority::host).toArray(GeneralName[]::new);
+      draft.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
+      purposes = new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth, KeyPurposeId.id_kp_serverAuth};
     }
-    Holder subject = Holder.generate("CN=" + name + ",OU=" + role.label());
-    return write(name, subject, sign(issuer, subject, expiry, extensions));
+    draft.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+    return write(name, subject, sign(draft, issuer));
   }
 
   private Holder readIssuer(Instant expiry) throws IOException {
@@ -160,74 +134,48 @@ public record CertificateAuthority(Path directory) {
     return Files.writeString(certificate(name), pem("CERTIFICATE", signed));
   }
 
-  private static byte[] sign(Holder issuer, Holder subject, Instant expiry, List<byte[]> more) {
-    List<byte[]> extensions = new ArrayList<>(more);
-    extensions.add(extension(SUBJECT_KEY_ID, der(OCTETS, subject.keyId())));
-    extensions.add(extension(AUTHORITY_KEY_ID, der(SEQUENCE, der(KEY_ID, issuer.keyId()))));
-    byte[] body =
-        der(
-            SEQUENCE,
-            VERSION_3,
-            der(INTEGER, new BigInteger(127, new SecureRandom()).toByteArray()),
-            ECDSA_SHA256,
-            issuer.name.getEncoded(),
-            der(SEQUENCE, time(Instant.now().minus(CLOCK_SKEW)), time(expiry)),
-            subject.name.getEncoded(),
-            subject.publicKey.getEncoded(),
-            der(EXTENSIONS, der(SEQUENCE, extensions.toArray(byte[][]::new))));
+  private static X509v3CertificateBuilder draft(Holder issuer, Holder subject, Instant expiry)
+      throws IOException {
     try {
-      Signature signature = Signature.getInstance("SHA256withECDSA");
-      signature.initSign(issuer.privateKey);
-      signature.update(body);
-      return der(SEQUENCE, body, ECDSA_SHA256, der(BITS, new byte[1], signature.sign()));
+      JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
+      return new JcaX509v3CertificateBuilder(
+              issuer.name,
+              new BigInteger(127, new SecureRandom()),
+              Date.from(Instant.now().minus(CLOCK_SKEW)),
+              Date.from(expiry),
+              subject.name,
+              subject.publicKey)
+          .addExtension(
+              Extension.subjectKeyIdentifier,
+              false,
+              ids.createSubjectKeyIdentifier(subject.publicKey))
+          .addExtension(
+              Extension.authorityKeyIdentifier,
+              false,
+              ids.createAuthorityKeyIdentifier(issuer.publicKey));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has ECDSA", e);
+      throw new IllegalStateException("every Java platform has SHA-1", e);
     }
   }
 
-  private static byte[] host(String host) {
+  private static byte[] sign(X509v3CertificateBuilder draft, Holder issuer) throws IOException {
+    try {
+      return draft
+          .build(new JcaContentSignerBuilder("SHA256withECDSA").build(issuer.privateKey))
+          .getEncoded();
+    } catch (OperatorCreationException e) {
+      throw new IOException("the key of " + issuer.name + " cannot sign: " + e.getMessage(), e);
+    }
+  }
+
+  private static GeneralName host(String host) {
     if (host.contains(":") || host.matches("\\d+(\\.\\d+){3}")) {
-      return der(IP_ADDRESS, InetAddress.ofLiteral(host).getAddress());
+      return new GeneralName(GeneralName.iPAddress, InetAddress.ofLiteral(host).getHostAddress());
     }
     if (!host.matches("(\\*\\.)?[A-Za-z0-9.-]{1,253}")) {
       throw new IllegalArgumentException("'" + host + "' is neither a DNS name nor an IP address");
     }
-    return der(DNS_NAME, host.getBytes(US_ASCII));
-  }
-
-  private static byte[] time(Instant instant) {
-    boolean isShort = instant.atZone(ZoneOffset.UTC).getYear() < 2050;
-    var format = DateTimeFormatter.ofPattern((isShort ? "yy" : "yyyy") + "MMddHHmmss'Z'");
-    String text = format.format(instant.atZone(ZoneOffset.UTC));
-    return der(isShort ? UTC_TIME : GENERALIZED_TIME, text.getBytes(US_ASCII));
-  }
-
-  private static byte[] extension(String id, byte[] value) {
-    return der(SEQUENCE, der(OID, hex(id)), der(OCTETS, value));
-  }
-
-  private static byte[] critical(String id, byte[] value) {
-    return der(SEQUENCE, der(OID, hex(id)), TRUE, der(OCTETS, value));
-  }
-
-  /** Tag, length, content. */
-  private static byte[] der(int tag, byte[]... parts) {
-    int length = List.of(parts).stream().mapToInt(part -> part.length).sum();
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.write(tag);
-    int lengthBytes = Math.max(1, Integer.BYTES - Integer.numberOfLeadingZeros(length) / 8);
-    if (length >= 0x80) {
-      out.write(0x80 | lengthBytes);
-    }
-    for (int i = lengthBytes - 1; i >= 0; i--) {
-      out.write(length >> (8 * i));
-    }
-    List.of(parts).forEach(out::writeBytes);
-    return out.toByteArray();
-  }
-
-  private static byte[] hex(String digits) {
-    return HexFormat.of().parseHex(digits);
+    return new GeneralName(GeneralName.dNSName, host);
   }
 
   private static String pem(String label, byte[] bytes) {
