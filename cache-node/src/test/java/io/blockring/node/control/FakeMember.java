@@ -50,13 +50,12 @@ public class FakeMember {
 
   /** A control port of a node of a cluster; not yet started. */
   public ControlServer server(Cluster cluster, int port) {
+    return server(cluster, port, PeerAdmission.everyone());
+  }
+
+  public ControlServer server(Cluster cluster, int port, PeerAdmission admission) {
     return new ControlServer(
-        "127.0.0.1",
-        port,
-        PeerAdmission.everyone(),
-        ControlServer.Limits.of(100),
-        names(cluster),
-        blocks());
+        "127.0.0.1", port, admission, ControlServer.Limits.of(100), names(cluster), blocks());
   }
 
   /** Takes what another member knew of keys. */

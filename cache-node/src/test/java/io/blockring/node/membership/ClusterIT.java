@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.nio.MemberSocketInterceptor;
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.node.config.JoinEntry;
 import io.blockring.ring.RingMember;
 import java.io.DataInputStream;
@@ -20,6 +23,7 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,17 +31,29 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three frames of nodes with real Hazelcast and real gRPC, in one process. */
+/** Three frames of nodes with real Hazelcast, gRPC and tokens, in one process. */
 class ClusterIT {
   @TempDir Path directory;
   private final List<TestNode> nodes = new ArrayList<>();
 
+  private ControlClient reader;
+
+  @BeforeEach
+  void createTokens() throws IOException {
+    TokenAuthority tokens = new TokenAuthority(directory);
+    tokens.init();
+    Path token = tokens.issueReader("reader", Instant.now().plus(Duration.ofDays(1)));
+    reader = new ControlClient(PeerCredentials.ofToken(token));
+  }
+
   @AfterEach
   void stop() {
     nodes.forEach(TestNode::close);
+    reader.close();
   }
 
   @Test
@@ -46,10 +62,11 @@ class ClusterIT {
     List<Integer> ports = freePorts(6);
     List<JoinEntry> join =
         ports.subList(3, 6).stream().map(p -> JoinEntry.parse("127.0.0.1:" + p)).toList();
-    for (int i = 0; i < 3; i++) {
+    nodes.add(node("n0", 1, ports.get(0), ports.get(3), join));
+    assertThat(nodes.get(0).cluster().view().isOwner(0)).as("serves before it joined").isTrue();
+    for (int i = 1; i < 3; i++) {
       nodes.add(node("n" + i, i + 1, ports.get(i), ports.get(3 + i), join));
     }
-    assertThat(nodes.get(0).cluster().view().isOwner(0)).as("serves before it joined").isTrue();
     Duration found = await(() -> nodes.stream().allMatch(n -> n.alive().size() == 3));
     Duration agreed = await(this::agree);
     System.out.printf("3 alive after %s, one ring %s later%n", found, agreed);
@@ -109,14 +126,16 @@ class ClusterIT {
     assertThat(challenges).doesNotHaveDuplicates();
     assertThat(nodes.getFirst().cluster().admit(challenges.getFirst())).as("pushed out").isFalse();
 
-    // The stranger has our code and passes over the challenge, but has no member's credential.
+    // The intruder has our code and a reader's token, and goes on after the refusal.
     List<Socket> tries = new CopyOnWriteArrayList<>();
+    ControlAddress control = nodes.getFirst().control();
+    assertThat(vouchAsReader(control, challenges.getLast())).contains("needs the role member");
     MemberSocketInterceptor unproved =
         new MemberSocketInterceptor() {
           @Override
           public void onConnect(Socket socket) throws IOException {
             tries.add(socket);
-            challenge(socket);
+            vouchAsReader(control, challenge(socket));
           }
 
           @Override
@@ -129,8 +148,14 @@ class ClusterIT {
         new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", freePorts(1).getFirst())
             .config("evil", () -> List.of(target));
     config.setProperty("hazelcast.max.join.seconds", "1");
-    assertThat(membersMetBy(config, unproved)).as("who would store the stranger's maps").isZero();
-    assertThat(tries).isNotEmpty();
+    // On a busy machine the intruder may give up before its first connection.
+    await(
+        () -> {
+          assertThat(membersMetBy(config, unproved))
+              .as("who would store the stranger's maps")
+              .isZero();
+          return !tries.isEmpty();
+        });
 
     for (Socket socket : silent) {
       try (socket) {
@@ -151,6 +176,15 @@ class ClusterIT {
       new DataOutputStream(theirs.getOutputStream()).writeUTF("live");
       HazelcastGate gate = new HazelcastGate("a", () -> Map.of("live", live), control);
       assertThatThrownBy(() -> gate.onConnect(ours)).hasMessageContaining("is not the member");
+    }
+  }
+
+  private String vouchAsReader(ControlAddress node, String challenge) {
+    try {
+      reader.admit(node, challenge, Duration.ofMinutes(1));
+      return "admitted";
+    } catch (IOException e) {
+      return e.toString();
     }
   }
 

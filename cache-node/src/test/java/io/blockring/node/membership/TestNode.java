@@ -2,6 +2,8 @@ package io.blockring.node.membership;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.JoinEntry;
 import io.blockring.node.control.ControlServer;
@@ -14,10 +16,11 @@ import java.util.Set;
 
 /**
  * The frame of a node without blocks: cluster state, cluster, control port, Hazelcast, all real.
+ * Its directory must have a {@code member.token}.
  */
 public final class TestNode implements AutoCloseable {
   private final String id;
-  private final ControlClient client = new ControlClient();
+  private final ControlClient client;
   private final JoinList joinList;
   private final HazelcastMembership membership;
   private final Cluster cluster;
@@ -34,6 +37,8 @@ public final class TestNode implements AutoCloseable {
       String bindHost)
       throws Exception {
     this.id = id;
+    PeerCredentials token = PeerCredentials.ofToken(directory.resolve("member.token"));
+    client = new ControlClient(token);
     ClusterSettings settings =
         new ClusterSettings("test", join, hazelcastPort, Duration.ofMinutes(10), 12, 20_000, 0);
     joinList = new JoinList(join, controlPort);
@@ -52,7 +57,7 @@ public final class TestNode implements AutoCloseable {
             () -> true,
             System::nanoTime,
             System::currentTimeMillis);
-    server = new FakeMember().server(cluster, controlPort);
+    server = new FakeMember().server(cluster, controlPort, PeerAdmission.of(token));
     this.controlPort = server.start();
     cluster.start(
         () -> weight, "", new MemberAddress("127.0.0.1", 1, this.controlPort, 2, 3, hazelcastPort));
