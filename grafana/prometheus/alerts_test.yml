@@ -164,6 +164,19 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringMembersHeld"}'
             value: 1
+  - name: BlockringPeersUnreachable
+    interval: 1m
+    input_series:
+      - series: 'blockring_peers_unreachable{cluster="c",instance="n1"}'
+        values: '3x200'
+      - series: 'blockring_state_exchanges_total{cluster="c",instance="n1",outcome="failed"}'
+        values: '0+90x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringPeersUnreachable"}'
+            value: 1
   - name: BlockringViewsDiffer
     interval: 1m
     input_series:

@@ -53,6 +53,16 @@ groups:
           summary: '{{ $value }} members of {{ $labels.cluster }} vanished together'
           description: 'Several nodes with more than a tenth of the weight vanished within a minute; nothing is moved until a person decides.'
           runbook_url: docs/operate/runbook.md#blockringmembersheld
+      - alert: BlockringPeersUnreachable
+        expr: >-
+          max by (cluster, instance) (blockring_peers_unreachable) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.instance }} has never reached {{ $value }} of its peers'
+          description: 'Addresses of cluster.join do not answer, so the servers may run as separate clusters.'
+          runbook_url: docs/operate/runbook.md#blockringpeersunreachable
       - alert: BlockringViewsDiffer
         expr: >-
           max by (cluster) (blockring_members{state="alive"}) - min by (cluster) (blockring_members{state="alive"}) > 0
@@ -274,7 +284,7 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringstatesavesfail
       - alert: BlockringStateExchangesFail
         expr: >-
-          sum by (cluster, instance) (rate(blockring_state_exchanges_total{outcome="failed"}[5m])) / (sum by (cluster, instance) (rate(blockring_state_exchanges_total[5m])) > 0) > 0.5
+          sum by (cluster, instance) (rate(blockring_state_exchanges_total{outcome="failed"}[5m])) / (sum by (cluster, instance) (rate(blockring_state_exchanges_total[5m])) > 0) > 0.5 unless on (cluster, instance) blockring_peers_unreachable > 0
         for: 10m
         labels:
           severity: warning

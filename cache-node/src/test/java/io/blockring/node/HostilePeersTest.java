@@ -105,6 +105,9 @@ class HostilePeersTest {
     try (RunningNode node = new RunningNode(folder, "--cluster.join=127.0.0.1:1,127.0.0.2:1")) {
       assertThat(node.admin("status"))
           .contains("degraded", "peers_unreachable", "do not answer: 127.0.0.1:1, 127.0.0.2:1");
+      assertThat(node.get(node.address.adminPort(), "/metrics"))
+          .asString()
+          .containsPattern("blockring_peers_unreachable\\S* 2");
 
       send(node, List.of(record("member", "first-seed", 1, MEMBER.toByteString())));
       Eventually.within(

@@ -26,6 +26,7 @@ public final class ClusterMeters {
     metrics.gauge(
         NodeMeter.MEMBERS_HELD,
         () -> cluster.view().members().stream().filter(Member::isHeld).count());
+    metrics.gauge(NodeMeter.PEERS_UNREACHABLE, () -> cluster.unreachableSeeds().size());
     metrics.gauge(
         NodeMeter.WEIGHT,
         () -> cluster.view().member(cluster.view().selfId()).map(Member::weight).orElse(0));

@@ -280,6 +280,10 @@ public enum NodeMeter {
       "blockring_members_held",
       "Members that vanished with more than a tenth of the weight within a minute: nothing is done"
           + " about them by itself. Above 1: a person must look."),
+  PEERS_UNREACHABLE(
+      Type.GAUGE,
+      "blockring_peers_unreachable",
+      "Addresses of cluster.join that have never answered; 0 while the known members outnumber them."),
   WEIGHT(Type.GAUGE, "blockring_weight", "This node's own weight."),
 
   PEER_REQUESTS(
