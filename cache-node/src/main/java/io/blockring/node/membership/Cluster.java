@@ -276,6 +276,35 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
+   * Takes back a member's new weight or drain when no member has weight any more. Two nodes may
+   * each have counted on the member that the other one changed. Both write first and ask all
+   * members here, so at least one of them sees both changes.
+   *
+   * @param before the member before the change
+   * @return whether the change was taken back
+   */
+  public boolean undoIfNoOwnerIsLeft(Member before) {
+    if (before.ringWeight() == 0
+        || view.member(before.id()).map(Member::ringWeight).orElse(0) > 0) {
+      return false;
+    }
+    exchanger.exchangeWith(
+        view.members().stream()
+            .filter(member -> member.isAlive() && !member.isSelf())
+            .map(Member::control)
+            .toList());
+    return ringMembers(records.living()).stream().allMatch(member -> member.weight() == 0)
+        && edit(
+            before.id(),
+            member ->
+                member
+                    .setWeight(before.weight())
+                    .setWeightIsPinned(before.isWeightPinned())
+                    .clearDraining()
+                    .clearDrainRateBytes());
+  }
+
+  /**
    * Lets nobody read from a member, which keeps its slots and blocks, or lets them again.
    *
    * @param because the operator's reason; may be empty

@@ -96,7 +96,20 @@ public final class NodesApi {
       ring.requireRoom(members -> members.put(member.id(), RingApi.weighing(member, weight)));
     }
     cluster.setWeight(member.id(), weight);
+    if (!isForced) {
+      requireOwnerLeft(member);
+    }
     return node(member.id());
+  }
+
+  private void requireOwnerLeft(Member before) throws OperationException {
+    if (cluster.undoIfNoOwnerIsLeft(before)) {
+      throw new OperationException(
+          OperationException.Kind.CONFLICT,
+          "no member would have weight after a change at another node, so "
+              + before.id()
+              + " keeps its weight; force does it nevertheless");
+    }
   }
 
   private NodeStatus setMaintenance(Call call) throws OperationException, InterruptedException {
@@ -117,6 +130,9 @@ public final class NodesApi {
       ring.requireRoom(members -> members.put(member.id(), RingApi.weighing(member, 0)));
     }
     cluster.setDraining(member.id(), true, rate);
+    if (!isForced) {
+      requireOwnerLeft(member);
+    }
     return handoff(member.id());
   }
 

@@ -8,6 +8,8 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -131,6 +133,14 @@ public final class StateExchanger implements AutoCloseable {
    */
   public void exchangeNow() {
     peers.get().forEach(this::talkOnce);
+  }
+
+  /** Talks with these peers at the same time, and returns when each talk has ended or failed. */
+  public void exchangeWith(Collection<ControlAddress> chosen) {
+    try (ExecutorService threads =
+        Executors.newFixedThreadPool(MAX_TALKS, Thread.ofVirtual().factory())) {
+      chosen.forEach(peer -> threads.execute(() -> talkOnce(peer)));
+    }
   }
 
   /** Starts a round now, because peers or records changed. */

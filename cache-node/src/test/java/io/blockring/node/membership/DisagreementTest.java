@@ -21,6 +21,26 @@ class DisagreementTest {
   @TempDir Path directory;
 
   @Test
+  void two_changes_at_different_nodes_leave_an_owner(@TempDir Path folder) {
+    SimulatedCluster two = new SimulatedCluster(folder, 1);
+    var a = two.add("a", 5);
+    var b = two.add("b", 7);
+    two.pass(Duration.ofSeconds(5));
+    Member oldA = a.sees("a");
+    Member oldB = b.sees("b");
+
+    a.cluster.setWeight("a", 0);
+    b.cluster.setDraining("b", true, 0);
+    assertThat(a.cluster.undoIfNoOwnerIsLeft(oldA)).isTrue();
+    assertThat(b.cluster.undoIfNoOwnerIsLeft(oldB)).isFalse();
+
+    two.pass(Duration.ofSeconds(5));
+    assertThat(two.agrees()).isTrue();
+    assertThat(a.sees("a")).isEqualTo(oldA);
+    assertThat(a.sees("b").isDraining()).isTrue();
+  }
+
+  @Test
   void fifty_changes_a_minute_through_partitions_and_a_split_end_in_one_ring() throws Exception {
     long first = Long.getLong("blockring.seed", 1);
     for (long seed = first; seed < first + 2; seed++) {
