@@ -58,7 +58,8 @@ class NodeConfigFileTest {
     NodePorts ports = new NodePorts(1, 2, 3, 4, 5);
     ClusterPlan plan = ClusterPlan.ofWeights(1);
     String text = NodeConfigFile.text(plan, 0, directory, ports, List.of(ports));
-    assertThat(read(directory, text).openFilesNeeded()).isLessThanOrEqualTo(1024);
+    // The JVM raises its soft limit to the hard limit, which Linux sets to 4096 by default.
+    assertThat(read(directory, text).openFilesNeeded()).isLessThanOrEqualTo(4096);
   }
 
   private static NodeSettings read(Path directory, String text) throws Exception {

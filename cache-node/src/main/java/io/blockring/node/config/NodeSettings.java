@@ -6,6 +6,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.units.ByteSize;
+import io.blockring.node.port.ConnectionLimit;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -149,7 +150,11 @@ public record NodeSettings(
             .sum();
     long disks = store.disksOr(node).size();
     long segments = store.budgetBytes(node) / SEGMENT_BYTES;
-    return OWN_FILES + 2L * limits.connections() + requests + FILES_PER_DISK * disks + 2 * segments;
+    long connections =
+        2 * ConnectionLimit.descriptors(limits.connections())
+            + ConnectionLimit.descriptors(ConnectionLimit.OF_S3)
+            + ConnectionLimit.descriptors(ConnectionLimit.OF_ADMIN);
+    return OWN_FILES + connections + requests + FILES_PER_DISK * disks + 2 * segments;
   }
 
   /** Refuses to start when this process may open fewer files than it may need. */

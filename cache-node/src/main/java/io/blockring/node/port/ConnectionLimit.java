@@ -39,6 +39,12 @@ public final class ConnectionLimit {
   /** The port pauses accepting while this many displaced connections still hold a descriptor. */
   private static final int MOST_CLOSING = 32;
 
+  /** The limit of the S3 port. No setting changes it. */
+  public static final int OF_S3 = 1024;
+
+  /** The limit of the admin port. No setting changes it. */
+  public static final int OF_ADMIN = 256;
+
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
 
   private record Ends(@Nullable SocketAddress remote, @Nullable SocketAddress local) {}
@@ -63,6 +69,11 @@ public final class ConnectionLimit {
     this.port = port;
     this.limit = limit;
     this.shed = shed;
+  }
+
+  /** How many file descriptors a port with this limit holds under a flood. */
+  public static long descriptors(int limit) {
+    return (long) limit + RESERVE + MOST_CLOSING;
   }
 
   /** Returns a factory of listening sockets whose connections count against this limit. */

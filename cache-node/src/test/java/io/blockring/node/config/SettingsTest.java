@@ -438,7 +438,11 @@ class SettingsTest {
 
   @Test
   void refuses_fewer_open_files_than_may_be_needed() throws Exception {
-    Settings.read(List.of("--limits.connections=1"), Map.of()).checkOpenFiles();
+    NodeSettings few = Settings.read(List.of("--limits.connections=1"), Map.of());
+    few.checkOpenFiles();
+    assertThat(few.openFilesNeeded())
+        .as("own files, S3, admin, four reserves")
+        .isGreaterThan(512 + 1024 + 256 + 4 * 64);
     NodeSettings many = Settings.read(List.of("--limits.connections=2000000000"), Map.of());
     assertThatThrownBy(many::checkOpenFiles)
         .isInstanceOf(StartException.class)

@@ -1,5 +1,6 @@
 package io.blockring.node.http.admin;
 
+import io.blockring.node.port.ConnectionLimit;
 import java.time.Duration;
 
 /** What the admin API takes at most. In {@code docs/reference/admin-api.md}, checked by a test. */
@@ -9,7 +10,7 @@ public final class AdminLimits {
   /** Request line and headers, each. */
   public static final int MAX_HEADER_BYTES = 16 * 1024;
 
-  public static final int MAX_CONNECTIONS = 256;
+  public static final int MAX_CONNECTIONS = ConnectionLimit.OF_ADMIN;
 
   /** Requests of the API under way at once. */
   public static final int MAX_REQUESTS = 64;

@@ -1,5 +1,6 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKeys;
 import java.time.Duration;
@@ -45,7 +46,7 @@ public record S3Settings(
   /**
    * What the endpoint may use at most.
    *
-   * @param maxConnections see {@link io.blockring.node.port.ConnectionLimit}
+   * @param maxConnections see {@link ConnectionLimit}
    * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
    * @param queueTimeout how long a request waits for a permit before it is answered 503
    * @param maxHeaderBytes of the request line, and again of all headers together
@@ -67,7 +68,7 @@ public record S3Settings(
     /** The limits of a node. No setting changes them. */
     public static Limits of(int eventLoops) {
       return new Limits(
-          1024,
+          ConnectionLimit.OF_S3,
           256,
           Duration.ofMillis(100),
           16 * 1024,
