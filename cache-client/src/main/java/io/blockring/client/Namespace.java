@@ -6,6 +6,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,10 +21,16 @@ public interface Namespace {
    *
    * @param name without slashes: the first part of every path and the S3 endpoint's bucket
    * @param replicas how many members keep each of its blocks
+   * @param freshness how long an answer of the bucket counts; zero when every open must ask
    */
-  record Mount(String name, MountId id, int blockBytes, int replicas) {
+  record Mount(String name, MountId id, int blockBytes, int replicas, Duration freshness) {
 
-    /** One of whose blocks one member keeps each. */
+    /** A mount whose versions nobody may cache. */
+    public Mount(String name, MountId id, int blockBytes, int replicas) {
+      this(name, id, blockBytes, replicas, Duration.ZERO);
+    }
+
+    /** A mount with one replica. */
     public Mount(String name, MountId id, int blockBytes) {
       this(name, id, blockBytes, 1);
     }
@@ -59,6 +66,14 @@ public interface Namespace {
   default OpenObject openAnew(Mount mount, String key, ReadScope scope) throws ReadException {
     return open(mount, key, Intent.STAT, scope);
   }
+
+  /**
+   * Notes a version that the caller learnt from a listing. In an outage, a resolver that knows no
+   * better version answers the next open with this one.
+   *
+   * @param asOfNanos when the version was current, by {@link System#nanoTime}
+   */
+  default void noteLastKnown(OpenObject object, long asOfNanos) {}
 
   /**
    * Delivers {@code length} bytes from {@code offset} to the sink, in order, verified. Each commit

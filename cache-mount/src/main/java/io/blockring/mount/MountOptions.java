@@ -100,12 +100,11 @@ final class MountOptions {
   @Option(
       names = "--freshness",
       paramLabel = "TIME",
-      defaultValue = "5s",
       description = {
-        "How long names and sizes may be taken for granted; opening a file always asks.",
-        "Default: 5s."
+        "How long names, sizes and the versions of small files are cached.",
+        "Default: the mount's freshness, but from 5s to 1m."
       })
-  Duration freshness = Duration.ZERO;
+  @Nullable Duration freshness;
 
   @Option(
       names = "--memory",
@@ -198,7 +197,7 @@ final class MountOptions {
     if (timeout.compareTo(Duration.ofSeconds(1)) < 0 || timeout.toMinutes() > 10) {
       throw wrong("--timeout is " + timeout.toMillis() + " ms, but must be from 1s to 10m");
     }
-    if (freshness.toMinutes() > 60) {
+    if (freshness != null && freshness.toMinutes() > 60) {
       throw wrong("--freshness is " + freshness.toSeconds() + " s, but must be at most 60m");
     }
     if (memory.bytes() < LEAST_MEMORY || memory.bytes() > MOST) {

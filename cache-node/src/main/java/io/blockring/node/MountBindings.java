@@ -170,7 +170,8 @@ final class MountBindings implements AutoCloseable {
   }
 
   private static Namespace.Mount mount(String name, MountSettings set) {
-    return new Namespace.Mount(name, set.id(), (int) set.blockBytes().bytes(), set.replicas());
+    return new Namespace.Mount(
+        name, set.id(), (int) set.blockBytes().bytes(), set.replicas(), set.freshness().longest());
   }
 
   private MountTable.Bound bind(String name, MountSettings set, Deque<Runnable> closings) {

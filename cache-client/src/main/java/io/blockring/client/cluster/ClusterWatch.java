@@ -221,7 +221,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     topology.getMembersList().forEach(member -> byId.put(member.getId(), member));
     List<Namespace.Mount> mounts =
         topology.getMountsList().stream()
-            .map(ClusterWatch::mount)
+            .map(mount -> mount(mount, topology))
             .sorted(Comparator.comparing(Namespace.Mount::name))
             .toList();
     Ring ring =
@@ -232,12 +232,13 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     return new View(topology, ring, byId, mounts);
   }
 
-  private static Namespace.Mount mount(io.blockring.wire.v1.Mount mount) {
+  private static Namespace.Mount mount(io.blockring.wire.v1.Mount mount, Topology topology) {
     return new Namespace.Mount(
         mount.getName(),
         MountId.parse(mount.getId()),
         mount.getBlockBytes(),
-        Math.max(1, mount.getReplicas()));
+        Math.max(1, mount.getReplicas()),
+        Duration.ofMillis(topology.getFreshnessMillisOrDefault(mount.getName(), 0)));
   }
 
   /** Takes tens of milliseconds. */

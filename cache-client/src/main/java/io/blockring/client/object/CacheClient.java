@@ -156,6 +156,11 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   @Override
+  public void noteLastKnown(OpenObject object, long asOfNanos) {
+    opens.noteLastKnown(object, asOfNanos);
+  }
+
+  @Override
   public TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
       throws ReadException, IOException {
     try {

@@ -10,6 +10,7 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerHealth;
@@ -124,6 +125,24 @@ public final class Opens {
         ReadException.Kind.UNAVAILABLE,
         "/%s/%s: no member could say which version is current (%s)"
             .formatted(mount.name(), name.key(), refusals));
+  }
+
+  /** See {@link Namespace#noteLastKnown}. A newer answer stays. */
+  void noteLastKnown(OpenObject object, long asOfNanos) {
+    Version version = object.version();
+    ObjectMetadata metadata =
+        new ObjectMetadata(
+            version == null ? null : version.identity(),
+            object.size(),
+            object.lastModifiedEpochMillis(),
+            object.etag(),
+            object.contentType());
+    lastAnswers
+        .asMap()
+        .merge(
+            object.name(),
+            new LastAnswer(metadata, asOfNanos),
+            (old, noted) -> old.askedNanos() - asOfNanos < 0 ? noted : old);
   }
 
   /** If a read found its version replaced, has the resolver ask the bucket. Does not block. */

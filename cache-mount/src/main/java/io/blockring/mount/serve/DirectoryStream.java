@@ -1,96 +1,113 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.origin.ListPage;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockring.client.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.tree.Children;
-import io.blockring.mount.tree.Inode;
-import java.util.LinkedHashMap;
+import io.blockring.mount.tree.Page;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of an open directory, numbered from 0, page by page: only one page is kept. Going back
- * starts the listing again. Used by one thread at a time.
+ * The names of an open directory. Only one page is kept; going back beyond it starts the listing
+ * again. Used by one thread at a time.
+ *
+ * <p>The cookie after {@code .} is 1, and after {@code ..} 2. Any other cookie has the next
+ * position in its lower half and a hash of the name in its upper half. So a new daemon goes on
+ * after the same name, even if the directory has changed.
  */
 final class DirectoryStream {
-  private final @Nullable Directories source;
-  private final Inode.@Nullable Directory directory;
-  private @Nullable Children rules;
-  private List<Children.Child> page = List.of();
-  private long pageStart;
-  private String startAfter = "";
-  private boolean isLastPage;
-  private boolean isFromBucket = true;
-  // Every name so far; null once there are too many to remember, or the listing is handed over.
-  private @Nullable Map<String, Children.Child> all;
+  static final long AFTER_DOTS = 2;
 
-  DirectoryStream(Directories source, Inode.Directory directory) {
-    this.source = source;
-    this.directory = directory;
+  private final Listings listings;
+  private final Namespace.@Nullable Mount mount;
+  private final String prefix;
+  private Children rules;
+  private @Nullable Page page;
+  private Page.@Nullable Start next;
+  private List<Children.Child> names = List.of();
+  private long firstPosition = AFTER_DOTS;
+
+  DirectoryStream(Listings listings, Namespace.Mount mount, String prefix) {
+    this.listings = listings;
+    this.mount = mount;
+    this.prefix = prefix;
+    this.rules = new Children(prefix);
     rewind();
   }
 
-  /** Over names that are known already: the cluster is never asked. */
-  DirectoryStream(List<Children.Child> names) {
-    this.source = null;
-    this.directory = null;
-    this.page = names;
-    this.isLastPage = true;
+  /** The directory of all mounts. */
+  DirectoryStream(Listings listings, List<Namespace.Mount> mounts) {
+    this.listings = listings;
+    this.mount = null;
+    this.prefix = "";
+    this.rules = new Children(prefix);
+    this.names = mounts.stream().map(one -> new Children.Child(one.name(), null)).toList();
   }
 
-  /** Returns null after the last. */
-  Children.@Nullable Child get(long number, ReadScope scope) throws ErrnoException {
-    if (number < pageStart) {
+  static long cookieAfter(long position, String name) {
+    // String.hashCode collides for numbered names; a CRC does not.
+    CRC32C hash = new CRC32C();
+    hash.update(name.getBytes(UTF_8));
+    return (hash.getValue() >>> 1) << 32 | (position + 1);
+  }
+
+  /** The position at which a cookie goes on. */
+  long seek(long cookie, ReadScope scope) throws ErrnoException {
+    if (cookie == 0) {
       rewind();
     }
-    while (number >= pageStart + page.size()) {
-      if (isLastPage) {
-        return null;
-      }
-      next(scope);
+    long position = Math.max(AFTER_DOTS, cookie & 0xffff_ffffL);
+    if (page != null || cookie >>> 32 == 0) {
+      return position;
     }
-    return page.get((int) (number - pageStart));
+    // The cookie is from another daemon. The nearest name with the cookie's hash is meant.
+    long found = position;
+    long distance = Long.MAX_VALUE;
+    for (long at = AFTER_DOTS; at - position < distance; at++) {
+      List<Children.Child> rest = from(at, scope);
+      if (rest.isEmpty()) {
+        break;
+      }
+      if (cookieAfter(position - 1, rest.getFirst().name()) == cookie) {
+        found = at + 1;
+        distance = Math.abs(found - position);
+      }
+    }
+    return found;
+  }
+
+  /** The names from a position to the end of its page; empty at the end of the directory. */
+  List<Children.Child> from(long position, ReadScope scope) throws ErrnoException {
+    if (position < firstPosition) {
+      rewind();
+    }
+    while (position >= firstPosition + names.size()) {
+      if (mount == null || next == null) {
+        return List.of();
+      }
+      page = listings.get(mount, next, scope);
+      next = page.next();
+      firstPosition += names.size();
+      names = rules.of(page.entries(0, page.size()));
+    }
+    return names.subList((int) (position - firstPosition), names.size());
+  }
+
+  /** How long the kernel may cache the names that {@link #from} returned last. */
+  Duration valid() {
+    return mount == null || page == null ? Duration.ZERO : listings.remaining(mount, page);
   }
 
   private void rewind() {
-    if (directory != null) {
-      rules = new Children(directory.prefix());
-      all = new LinkedHashMap<>();
-      page = List.of();
-      pageStart = 0;
-      startAfter = "";
-      isLastPage = false;
-    }
-  }
-
-  private void next(ReadScope scope) throws ErrnoException {
-    if (source == null || directory == null || rules == null) {
-      isLastPage = true;
-      return;
-    }
-    ListPage listed = source.page(directory, startAfter, scope);
-    pageStart += page.size();
-    page = rules.of(listed);
-    for (Children.Child child : page) {
-      source.seen(directory, child.name(), child);
-    }
-    isFromBucket &= listed.asOfEpochMillis() == 0;
-    startAfter = listed.nextStartAfter();
-    isLastPage = listed.isLast();
-    page.forEach(this::remember);
-    if (isLastPage && all != null) {
-      source.remember(directory, new Directories.Listing(all, isFromBucket));
-      all = null;
-    }
-  }
-
-  private void remember(Children.Child child) {
-    if (all != null) {
-      all.put(child.name(), child);
-      if (all.size() > Directories.MOST_REMEMBERED) {
-        all = null;
-      }
+    if (mount != null) {
+      rules = new Children(prefix);
+      names = List.of();
+      firstPosition = AFTER_DOTS;
+      next = new Page.Start(mount.id(), prefix, "");
     }
   }
 }

@@ -4,17 +4,14 @@ import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Answers;
-import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
-import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,27 +22,30 @@ import org.jspecify.annotations.Nullable;
  * request's deadline, except for those that {@link #isQuick} names. Safe for many threads.
  */
 public final class FileSystem {
-  /** An inode's attributes never change; how long the kernel believes in a name is what counts. */
-  private static final Duration FOR_GOOD = Duration.ofDays(1);
-
-  private final Namespace cluster;
   private final Options settings;
   private final Answers answers;
   private final InodeTable inodes;
+  private final Versions versions;
+  private final Lookups lookups;
   private final Directories directories;
+  private final SmallFiles smallFiles;
   private final FileReads reads;
   private final Map<Long, FileReads.OpenFile> files = new ConcurrentHashMap<>();
-  private final Map<Long, OpenDirectory> streams = new ConcurrentHashMap<>();
   private final AtomicLong lastHandle = new AtomicLong();
 
-  private record OpenDirectory(Inode.Directory inode, DirectoryStream names) {}
-
   public FileSystem(Namespace cluster, Options settings) {
-    this.cluster = cluster;
+    this(cluster, settings, Timing.REAL);
+  }
+
+  FileSystem(Namespace cluster, Options settings, Timing timing) {
     this.settings = settings;
     this.answers = new Answers(settings.userId(), settings.groupId());
     this.inodes = new InodeTable(settings.mount(), settings.prefix(), null);
-    this.directories = new Directories(cluster, settings.freshness());
+    Listings listings = new Listings(cluster, settings.freshness(), timing.nanoTime());
+    this.versions = new Versions(cluster, listings, timing.nanoTime());
+    this.lookups = new Lookups(cluster, listings, versions, inodes, timing);
+    this.directories = new Directories(cluster, listings, lookups, inodes, answers);
+    this.smallFiles = new SmallFiles(cluster, listings, versions, inodes);
     this.reads =
         new FileReads(cluster, new Windows(cluster, settings.memoryBytes()), settings.aheadBytes());
   }
@@ -82,21 +82,27 @@ public final class FileSystem {
    */
   void handle(PendingRequest pending) throws ErrnoException, IOException {
     switch (pending.request()) {
-      case FuseRequest.Lookup asked -> lookUp(asked, pending);
+      case FuseRequest.Lookup asked -> {
+        Inode.Directory parent = directory(asked);
+        directories.answer(parent, lookups.find(parent, asked.name(), scope()), pending);
+      }
       case FuseRequest.Forget forgotten ->
           forgotten.inodes().forEach(one -> inodes.forget(one.inode(), one.lookups()));
       case FuseRequest.GetAttributes asked ->
-          pending.answer(answers.attributes(inode(asked).attributes(), FOR_GOOD));
+          pending.answer(
+              answers.attributes(inode(asked).attributes(), Directories.ATTRIBUTES_VALID));
       case FuseRequest.Open asked -> open(asked, pending);
       case FuseRequest.Read asked -> read(asked, pending);
       case FuseRequest.Release asked -> {
         files.remove(asked.handle());
         pending.answer();
       }
-      case FuseRequest.OpenDirectory asked -> openDirectory(asked, pending);
-      case FuseRequest.ReadDirectory asked -> readDirectory(asked, pending);
+      case FuseRequest.OpenDirectory asked ->
+          pending.answer(Answers.openedDirectory(asked.header().unique() & Long.MAX_VALUE));
+      case FuseRequest.ReadDirectory asked ->
+          directories.read(directory(asked), asked, pending, scope());
       case FuseRequest.ReleaseDirectory asked -> {
-        streams.remove(asked.handle());
+        directories.release(asked.handle());
         pending.answer();
       }
       case FuseRequest.StatFs _ -> pending.answer(Answers.fileSystem());
@@ -109,17 +115,28 @@ public final class FileSystem {
     }
   }
 
-  private void lookUp(FuseRequest.Lookup asked, PendingRequest pending)
-      throws ErrnoException, IOException {
-    Inode.Directory parent = directory(asked);
-    Children.Child child = directories.find(parent, asked.name(), scope());
-    if (child == null) {
-      pending.answer(Answers.noEntry(settings.absence()));
-      return;
-    }
-    Inode inode = inodes.lookUp(parent, child);
-    if (!pending.answer(answers.entry(entry(inode)))) {
-      inodes.forget(inode.id(), 1);
+  /** Answers a request that is not always quick, if the answer is in memory. Does not block. */
+  void handleCached(PendingRequest pending) throws ErrnoException, IOException {
+    FuseRequest request = pending.request();
+    if (request instanceof FuseRequest.Lookup asked) {
+      Inode.Directory parent = directory(asked);
+      Lookups.Found found = lookups.cached(parent, asked.name());
+      if (found != null) {
+        directories.answer(parent, found, pending);
+      }
+    } else if (request instanceof FuseRequest.Open asked
+        && inode(asked) instanceof Inode.File file) {
+      OpenObject current = smallFiles.openCached(lookups.mount(file.mount()), file, scope());
+      if (current != null) {
+        open(file, current, pending);
+      }
+    } else if (request instanceof FuseRequest.Read asked) {
+      FileReads.OpenFile file = files.get(asked.handle());
+      ByteBuffer bytes =
+          file == null ? null : smallFiles.read(file.object(), asked.offset(), asked.size());
+      if (bytes != null) {
+        pending.answer(bytes);
+      }
     }
   }
 
@@ -132,9 +149,11 @@ public final class FileSystem {
     if (!(inode(asked) instanceof Inode.File file)) {
       throw new ErrnoException(Errno.EISDIR, "a directory is no file");
     }
-    ReadScope scope = scope();
-    Namespace.Mount mount = directories.mount(file.mount());
-    OpenObject current = current(mount, file, scope);
+    open(file, current(lookups.mount(file.mount()), file, scope()), pending);
+  }
+
+  private void open(Inode.File file, OpenObject current, PendingRequest pending)
+      throws ErrnoException, IOException {
     if (current.version() == null) {
       throw new ErrnoException(
           Errno.EOPNOTSUPP, "/" + file.mount() + "/" + file.key() + " has no strong identity");
@@ -152,16 +171,19 @@ public final class FileSystem {
   private OpenObject current(Namespace.Mount mount, Inode.File file, ReadScope scope)
       throws ErrnoException {
     try {
-      return ErrnoException.retrying(
-          scope, () -> cluster.open(mount, file.key(), Namespace.Intent.READ, scope));
+      OpenObject small = smallFiles.open(mount, file, scope);
+      return small != null
+          ? small
+          : ErrnoException.retrying(
+              scope, () -> versions.resolve(mount, file.key(), Namespace.Intent.READ, scope));
     } catch (ErrnoException e) {
-      throw e.errno() == Errno.ENOENT ? stale(file) : e;
+      throw e.errno() == Errno.ENOENT || e.errno() == Errno.ESTALE ? stale(file) : e;
     }
   }
 
-  private ErrnoException stale(Inode.File file) {
+  private ErrnoException stale(Inode.File file) throws ErrnoException {
     inodes.retire(file);
-    directories.forget(file.mount(), file.key());
+    versions.noteReplaced(lookups.mount(file.mount()), file.key());
     return new ErrnoException(
         Errno.ESTALE, "/" + file.mount() + "/" + file.key() + " was replaced or deleted");
   }
@@ -173,87 +195,6 @@ public final class FileSystem {
       throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
     }
     reads.read(file, asked, pending, scope());
-  }
-
-  private void openDirectory(FuseRequest.OpenDirectory asked, PendingRequest pending)
-      throws ErrnoException, IOException {
-    Inode.Directory inode = directory(asked);
-    long handle = lastHandle.incrementAndGet();
-    streams.put(handle, new OpenDirectory(inode, directories.stream(inode)));
-    if (!pending.answer(Answers.openedDirectory(handle))) {
-      streams.remove(handle);
-    }
-  }
-
-  /** Cookies: 1 after {@code .}, 2 after {@code ..}, then the name's number plus 3. */
-  private void readDirectory(FuseRequest.ReadDirectory asked, PendingRequest pending)
-      throws ErrnoException, IOException {
-    OpenDirectory open = streams.get(asked.handle());
-    if (open == null) {
-      throw new ErrnoException(Errno.EINVAL, "no directory has handle " + asked.handle());
-    }
-    ReadScope scope = scope();
-    NamesGiven given = new NamesGiven(open.inode(), asked);
-    synchronized (open) {
-      try {
-        given.collect(open.names(), scope);
-      } catch (ErrnoException e) {
-        given.takeBack();
-        throw e;
-      }
-    }
-    if (!pending.answer(given.names.bytes())) {
-      given.takeBack();
-    }
-  }
-
-  /** The names of one answer; with inodes, each counts as a look-up. */
-  private final class NamesGiven {
-    private final Inode.Directory parent;
-    private final FuseRequest.ReadDirectory asked;
-    private final Answers.Names names;
-    private final List<Inode> counted = new ArrayList<>();
-
-    NamesGiven(Inode.Directory parent, FuseRequest.ReadDirectory asked) {
-      this.parent = parent;
-      this.asked = asked;
-      this.names = answers.new Names(asked);
-    }
-
-    void collect(DirectoryStream stream, ReadScope scope) throws ErrnoException {
-      long cookie = asked.offset();
-      for (String dots : List.of(".", "..")) {
-        if (cookie == dots.length() - 1 && names.hasRoomFor(dots)) {
-          names.add(dots, ++cookie, shown(parent.attributes()));
-        }
-      }
-      Children.Child child = cookie < 2 ? null : stream.get(cookie - 2, scope);
-      while (child != null && names.hasRoomFor(child.name())) {
-        names.add(child.name(), ++cookie, entryOf(child));
-        child = stream.get(cookie - 2, scope);
-      }
-    }
-
-    void takeBack() {
-      counted.forEach(inode -> inodes.forget(inode.id(), 1));
-    }
-
-    private Attributes.Entry entryOf(Children.Child child) {
-      if (!asked.isWithEntries()) {
-        return shown(parent.attributesOf(child));
-      }
-      Inode inode = inodes.lookUp(parent, child);
-      counted.add(inode);
-      return entry(inode);
-    }
-  }
-
-  private Attributes.Entry entry(Inode inode) {
-    return new Attributes.Entry(inode.id(), inode.attributes(), settings.freshness(), FOR_GOOD);
-  }
-
-  private static Attributes.Entry shown(Attributes attributes) {
-    return new Attributes.Entry(0, attributes, Duration.ZERO, Duration.ZERO);
   }
 
   private Inode inode(FuseRequest asked) throws ErrnoException {
@@ -281,8 +222,7 @@ public final class FileSystem {
    * @param mount the cluster's mount; empty for a directory of all mounts
    * @param prefix below it; empty, or ending with a slash
    * @param deadline of each request of the kernel
-   * @param freshness how long names and directories may be taken for granted; opening a file always
-   *     asks
+   * @param freshness how long names are cached; null to follow each mount's setting
    * @param memoryBytes of buffers for reads; at least 16 MiB
    * @param aheadBytes how far to read ahead of one reader
    * @param userId whose the files are
@@ -292,16 +232,9 @@ public final class FileSystem {
       String mount,
       String prefix,
       Duration deadline,
-      Duration freshness,
+      @Nullable Duration freshness,
       long memoryBytes,
       long aheadBytes,
       int userId,
-      int groupId) {
-
-    /** Names that are not there: programs wait for files to appear. */
-    Duration absence() {
-      Duration second = Duration.ofSeconds(1);
-      return freshness.compareTo(second) < 0 ? freshness : second;
-    }
-  }
+      int groupId) {}
 }

@@ -77,8 +77,8 @@ public final class KernelSession {
     if (pending.request() instanceof FuseRequest.Interrupt interrupt) {
       interrupt(interrupt, pending);
     } else if (FileSystem.isQuick(pending.request())) {
-      run(pending);
-    } else {
+      run(files::handle, pending);
+    } else if (!run(files::handleCached, pending)) {
       long unique = pending.request().header().unique();
       permits.acquireUninterruptibly();
       waiting.put(unique, pending);
@@ -87,7 +87,7 @@ public final class KernelSession {
           .start(
               () -> {
                 try {
-                  run(pending);
+                  run(files::handle, pending);
                 } finally {
                   waiting.remove(unique, pending);
                   permits.release();
@@ -96,17 +96,23 @@ public final class KernelSession {
     }
   }
 
-  private void run(PendingRequest pending) {
+  private interface Handler {
+    void handle(PendingRequest pending) throws ErrnoException, IOException;
+  }
+
+  /** Returns whether the request has its answer. */
+  private static boolean run(Handler handler, PendingRequest pending) {
     try {
-      answer(pending);
+      answer(handler, pending);
     } catch (IOException e) {
       log.error("no answer could be given to {}", pending.request(), e);
     }
+    return pending.isAnswered();
   }
 
-  private void answer(PendingRequest pending) throws IOException {
+  private static void answer(Handler handler, PendingRequest pending) throws IOException {
     try {
-      files.handle(pending);
+      handler.handle(pending);
     } catch (ErrnoException e) {
       if (e.isTrouble()) {
         log.warn("{}: {}", pending.request(), e.getMessage());

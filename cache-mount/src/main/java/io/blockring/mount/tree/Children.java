@@ -60,9 +60,9 @@ public final class Children {
   }
 
   /** The next page's names. */
-  public List<Child> of(ListPage page) {
+  public List<Child> of(List<ListPage.Entry> page) {
     List<Child> children = new ArrayList<>();
-    for (ListPage.Entry entry : page.entries()) {
+    for (ListPage.Entry entry : page) {
       Child child = child(entry);
       if (child != null) {
         children.add(child);

@@ -94,14 +94,9 @@ public final class InodeTable {
   }
 
   private synchronized Inode lookUp(String mount, String key, Stamp stamp) {
-    byte[] text = (mount + "/" + key + "\0" + stamp.etag()).getBytes(UTF_8);
-    ByteBuffer wanted =
-        ByteBuffer.allocate(TEXT + text.length)
-            .putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis())
-            .putLong(SIZE, stamp.size())
-            .putLong(SECONDS, stamp.modifiedEpochSeconds())
-            .put(TEXT, text);
-    int address = findOrAdd(wanted);
+    ByteBuffer wanted = newRecord(mount, key, stamp);
+    int found = find(wanted);
+    int address = found != 0 ? found : add(wanted);
     ByteBuffer record = records.get(address);
     record.putLong(LOOKUPS, record.getLong(LOOKUPS) + 1);
     // The first time stays: tar and git take another time for a change of the file.
@@ -182,6 +177,11 @@ public final class InodeTable {
     }
   }
 
+  /** Whether the kernel knows a directory with this prefix. */
+  public synchronized boolean hasDirectory(String mount, String prefix) {
+    return find(newRecord(mount, prefix, OF_DIRECTORY)) != 0;
+  }
+
   /** The number of inodes, with the root. */
   public synchronized int size() {
     return size + 1;
@@ -197,20 +197,33 @@ public final class InodeTable {
     };
   }
 
-  private int findOrAdd(ByteBuffer wanted) {
-    int chain = chain(wanted);
-    for (int address = chainsByName[chain]; address != 0; ) {
+  private static ByteBuffer newRecord(String mount, String key, Stamp stamp) {
+    byte[] text = (mount + "/" + key + "\0" + stamp.etag()).getBytes(UTF_8);
+    return ByteBuffer.allocate(TEXT + text.length)
+        .putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis())
+        .putLong(SIZE, stamp.size())
+        .putLong(SECONDS, stamp.modifiedEpochSeconds())
+        .put(TEXT, text);
+  }
+
+  /** The address of the inode with this name, else 0. */
+  private int find(ByteBuffer wanted) {
+    for (int address = chainsByName[chain(wanted)]; address != 0; ) {
       ByteBuffer record = records.get(address);
       if (record.get(IS_RETIRED) == 0 && record.position(SIZE).equals(wanted.position(SIZE))) {
         return address;
       }
       address = record.getInt(NEXT_IN_CHAIN);
     }
+    return 0;
+  }
+
+  private int add(ByteBuffer wanted) {
     ByteBuffer counter = records.get(COUNTER);
     int serial = counter.getInt(Integer.BYTES) % Integer.MAX_VALUE + 1;
     counter.putInt(Integer.BYTES, serial);
     int address = records.add(wanted.putInt(SERIAL, serial).array());
-    link(address, chain);
+    link(address, chain(wanted));
     if (++size > chainsByName.length) {
       rehash();
     }

@@ -17,6 +17,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,17 @@ final class FakeCluster implements Namespace {
   /** While it is not zero, reads wait for it. */
   volatile CountDownLatch hang = new CountDownLatch(0);
 
+  volatile CountDownLatch listsHang = new CountDownLatch(0);
+  volatile CountDownLatch opensHang = new CountDownLatch(0);
+  volatile Duration freshness = Duration.ZERO;
+  volatile Identity.Kind identities = Identity.Kind.ETAG;
+  final Queue<String> lastKnown = new ConcurrentLinkedQueue<>();
+
+  @Override
+  public void noteLastKnown(OpenObject object, long asOfNanos) {
+    lastKnown.add(object.name().key());
+  }
+
   void put(String key, long size, String etag) {
     objects.put(key, new Stored(size, '"' + etag + '"'));
   }
@@ -75,13 +87,14 @@ final class FakeCluster implements Namespace {
 
   @Override
   public @Nullable Mount mount(String name) {
-    return name.equals("models") ? MODELS : null;
+    return name.equals("models") ? new Mount(name, MODELS.id(), BLOCK, 1, freshness) : null;
   }
 
   @Override
   public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
       throws ReadException {
     opens.incrementAndGet();
+    await(opensHang, scope);
     if (isDenied) {
       throw new ReadException(ReadException.Kind.DENIED, key + ": scripted");
     }
@@ -95,8 +108,7 @@ final class FakeCluster implements Namespace {
     Version version =
         stored.etag().startsWith("W/")
             ? null
-            : new Version(
-                name, new Identity(Identity.Kind.ETAG, stored.etag()), stored.size(), BLOCK);
+            : new Version(name, new Identity(identities, stored.etag()), stored.size(), BLOCK);
     return new OpenObject(mount, name, version, stored.size(), 1_000, stored.etag(), "", "");
   }
 
@@ -104,7 +116,7 @@ final class FakeCluster implements Namespace {
   public TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
       throws ReadException, IOException {
     fetches.add(new Fetch(offset, length, scope.trafficClass()));
-    await(scope);
+    await(hang, scope);
     Stored now = objects.get(object.name().key());
     if (now == null || !now.etag().equals(object.etag())) {
       throw new ReadException(ReadException.Kind.CHANGED, object.name() + " is gone");
@@ -126,7 +138,7 @@ final class FakeCluster implements Namespace {
     return TierName.PEER;
   }
 
-  private void await(ReadScope scope) throws ReadException {
+  private static void await(CountDownLatch hang, ReadScope scope) throws ReadException {
     try {
       if (!hang.await(scope.remainingMillis(), TimeUnit.MILLISECONDS)) {
         throw new ReadException(ReadException.Kind.UNAVAILABLE, "nobody answered");
@@ -141,6 +153,7 @@ final class FakeCluster implements Namespace {
       Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
       throws ReadException {
     lists.incrementAndGet();
+    await(listsHang, scope);
     if (isOutage && !hasIndex) {
       throw new ReadException(ReadException.Kind.UNAVAILABLE, "no index");
     }
@@ -154,7 +167,7 @@ final class FakeCluster implements Namespace {
       boolean isAfter = startAfter.isEmpty() || KeyOrder.UTF_8.compare(name, startAfter) > 0;
       if (key.startsWith(prefix) && isNew && isAfter) {
         if (entries.size() == maxKeys) {
-          return new ListPage(entries, entries.getLast().name());
+          return new ListPage(entries, entries.getLast().name(), isOutage ? 1 : 0);
         }
         Stored stored = object.getValue();
         entries.add(new ListPage.Entry(name, slash >= 0, stored.size(), stored.etag(), 1_234));

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -259,8 +260,12 @@ class FileSystemTest {
   void in_an_outage_known_directories_lead_to_their_files_and_nothing_is_called_missing()
       throws Exception {
     cluster.put("seen/f", 5, "1");
-    cluster.put("unseen/f", 5, "1");
+    AtomicLong nanos = new AtomicLong();
+    kernel.end();
+    kernel = new ScriptedKernel(cluster, new Timing(nanos::get, Duration.ofMinutes(1)));
     long seen = kernel.lookUp(ROOT, "seen").inode();
+    cluster.put("unseen/f", 5, "1");
+    nanos.set(Duration.ofHours(1).toNanos());
     cluster.isOutage = true;
     assertThat(kernel.lookUp(ROOT, "seen").inode()).isEqualTo(seen);
     assertThat(kernel.open(kernel.lookUp(seen, "f").inode()).errno()).isZero();

@@ -44,10 +44,19 @@ final class ScriptedKernel implements KernelChannel {
   private final KernelSession session;
 
   ScriptedKernel(FakeCluster cluster, Duration deadline, IntPredicate isDying) {
+    this(cluster, deadline, isDying, new Timing(() -> 0, Duration.ofMinutes(1)));
+  }
+
+  ScriptedKernel(FakeCluster cluster, Timing timing) {
+    this(cluster, Duration.ofSeconds(3 * PATIENCE_SECONDS), process -> false, timing);
+  }
+
+  private ScriptedKernel(
+      FakeCluster cluster, Duration deadline, IntPredicate isDying, Timing timing) {
     FileSystem.Options settings =
-        new FileSystem.Options(
-            "models", "", deadline, Duration.ofMinutes(1), 64L << 20, 4L << 20, 0, 0);
-    this.session = KernelSession.start(new FileSystem(cluster, settings), List.of(this), isDying);
+        new FileSystem.Options("models", "", deadline, null, 64L << 20, 4L << 20, 0, 0);
+    this.session =
+        KernelSession.start(new FileSystem(cluster, settings, timing), List.of(this), isDying);
   }
 
   ScriptedKernel(FakeCluster cluster) {

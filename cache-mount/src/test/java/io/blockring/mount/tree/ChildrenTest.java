@@ -18,7 +18,7 @@ class ChildrenTest {
   }
 
   private static List<String> shown(Children children, ListPage page) {
-    return children.of(page).stream()
+    return children.of(page.entries()).stream()
         .map(child -> child.name() + (child.isDirectory() ? "/" : ""))
         .toList();
   }

@@ -116,6 +116,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
     view.members().forEach(member -> topology.addMembers(member(member)));
     for (Namespace.Mount mount : keys.mounts().mounts()) {
       topology.addMounts(ControlWire.wire(mount, view.bypasses().getOrDefault(mount.name(), 0L)));
+      topology.putFreshnessMillis(mount.name(), mount.freshness().toMillis());
     }
     return topology.build();
   }

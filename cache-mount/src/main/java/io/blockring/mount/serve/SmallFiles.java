@@ -1,0 +1,210 @@
+package io.blockring.mount.serve;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.ReadException;
+import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.origin.ListPage;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.tree.Inode;
+import io.blockring.mount.tree.InodeTable;
+import io.blockring.mount.tree.Page;
+import io.blockring.mount.tree.Stamp;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens files of up to 128 KiB. The listing names the version, so the first open costs one request,
+ * which brings all bytes, and later opens cost none. The next files of a directory that is read in
+ * order are fetched ahead. The bytes stay here until the kernel has read them. Safe for many
+ * threads.
+ */
+final class SmallFiles {
+  private static final int LARGEST_BYTES = 128 << 10;
+  private static final int MOST_AHEAD = 32;
+  private static final int MOST_FETCHES_AHEAD = 64;
+  private static final long MOST_BYTES = 8 << 20;
+  private static final int OVERHEAD_BYTES = 1 << 10;
+
+  private record Content(OpenObject object, ByteBuffer bytes) {}
+
+  private record Fetch(Stamp stamp, Request<Content> request) {}
+
+  private final Namespace cluster;
+  private final Listings listings;
+  private final Versions versions;
+  private final InodeTable inodes;
+  private final Runs readers = new Runs(MOST_AHEAD);
+  private final Semaphore fetchesAhead = new Semaphore(MOST_FETCHES_AHEAD);
+
+  // Guarded by this. The oldest fetch is first.
+  private final SequencedMap<ObjectName, Fetch> fetches = new LinkedHashMap<>();
+  private long bytes;
+
+  SmallFiles(Namespace cluster, Listings listings, Versions versions, InodeTable inodes) {
+    this.cluster = cluster;
+    this.listings = listings;
+    this.versions = versions;
+    this.inodes = inodes;
+  }
+
+  /** The current version, if it is known and needs no fetch. Does not block. */
+  @Nullable OpenObject openCached(Namespace.Mount mount, Inode.File file, ReadScope scope) {
+    Page page = pageOf(mount, file);
+    if (page == null) {
+      return null;
+    }
+    OpenObject bound = inodes.bound(file, mount);
+    if (bound != null) {
+      return versions.isCurrent(mount, file, page) ? bound : null;
+    }
+    fetchAhead(mount, page, page.indexOf(file.key()), scope);
+    Content content = content(new ObjectName(mount.id(), file.key()));
+    return content == null ? null : current(content, file, page);
+  }
+
+  /**
+   * Fetches a file at its first open, when the kernel can still hide ESTALE from the program.
+   *
+   * @return null when the resolver must be asked
+   * @throws ErrnoException ESTALE when the listed version is gone
+   */
+  @Nullable OpenObject open(Namespace.Mount mount, Inode.File file, ReadScope scope)
+      throws ErrnoException {
+    Page page = pageOf(mount, file);
+    if (page == null
+        || !versions.isCurrent(mount, file, page)
+        || inodes.bound(file, mount) != null) {
+      return null;
+    }
+    ObjectName name = new ObjectName(mount.id(), file.key());
+    Request<Content> own = new Request<>(file.key());
+    Request<Content> request = join(name, new Fetch(file.stamp(), own));
+    if (request.equals(own)) {
+      own.run(() -> fetch(mount, file.key(), file.stamp(), scope));
+    }
+    try {
+      return current(request.await(scope.deadlineNanos()), file, page);
+    } catch (ErrnoException e) {
+      remove(name);
+      if (e.errno() == Errno.ESTALE) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  /** Does not block. Null when the bytes of this version are not here. */
+  @Nullable ByteBuffer read(OpenObject object, long offset, int size) {
+    Content content = object.size() > LARGEST_BYTES ? null : content(object.name());
+    if (content == null || !Objects.equals(content.object().version(), object.version())) {
+      return null;
+    }
+    int from = (int) Math.min(offset, object.size());
+    int count = Math.min(size, content.bytes().limit() - from);
+    if (from + count == object.size()) {
+      remove(object.name());
+    }
+    return content.bytes().slice(from, count);
+  }
+
+  /** The fresh page that lists a small file, else null. */
+  private @Nullable Page pageOf(Namespace.Mount mount, Inode.File file) {
+    Page page = file.stamp().size() > LARGEST_BYTES ? null : listings.before(mount, file.key());
+    return page != null
+            && versions.isFresh(mount, page.asOfNanos())
+            && page.indexOf(file.key()) >= 0
+        ? page
+        : null;
+  }
+
+  private @Nullable OpenObject current(Content content, Inode.File file, Page page) {
+    OpenObject object = content.object();
+    return file.stamp().matches(Stamp.of(object)) && versions.isCurrent(object.mount(), file, page)
+        ? object
+        : null;
+  }
+
+  private void fetchAhead(Namespace.Mount mount, Page page, int index, ReadScope reader) {
+    List<ListPage.Entry> ahead = readers.visit(page, index);
+    ReadScope scope =
+        new ReadScope(reader.traceId(), TrafficClass.READ_AHEAD, reader.deadlineNanos());
+    if (!ahead.isEmpty()) {
+      listings.listAhead(mount, page.next(), scope);
+    }
+    for (ListPage.Entry entry : ahead) {
+      if (entry.size() > 0 && entry.size() <= LARGEST_BYTES && fetchesAhead.tryAcquire()) {
+        start(mount, entry.name(), Stamp.of(entry), scope);
+      }
+    }
+  }
+
+  /** Releases the caller's permit when the fetch has ended. */
+  private void start(Namespace.Mount mount, String key, Stamp stamp, ReadScope scope) {
+    Request<Content> own = new Request<>(key);
+    if (!join(new ObjectName(mount.id(), key), new Fetch(stamp, own)).equals(own)) {
+      fetchesAhead.release();
+      return;
+    }
+    own.start(
+        () -> {
+          try {
+            return fetch(mount, key, stamp, scope);
+          } finally {
+            fetchesAhead.release();
+          }
+        });
+  }
+
+  private Content fetch(Namespace.Mount mount, String key, Stamp stamp, ReadScope scope)
+      throws ReadException, IOException {
+    OpenObject object = versions.listed(mount, key, stamp);
+    if (object == null) {
+      object = versions.resolve(mount, key, Namespace.Intent.READ, scope);
+    }
+    if (!stamp.matches(Stamp.of(object))) {
+      throw new ReadException(ReadException.Kind.CHANGED, key + " has changed since it was listed");
+    }
+    ByteBuffer all = ByteBuffer.allocate((int) object.size());
+    if (all.hasRemaining()) {
+      cluster.read(object, 0, object.size(), new ByteSink.IntoBuffer(all), scope);
+    }
+    return new Content(object, all.flip());
+  }
+
+  /** Returns the request of an earlier fetch of the same version, else adds this fetch. */
+  private synchronized Request<Content> join(ObjectName name, Fetch fetch) {
+    Fetch earlier = fetches.get(name);
+    if (earlier != null && earlier.stamp().matches(fetch.stamp())) {
+      return earlier.request();
+    }
+    remove(name);
+    fetches.put(name, fetch);
+    bytes += OVERHEAD_BYTES + fetch.stamp().size();
+    while (bytes > MOST_BYTES) {
+      remove(fetches.sequencedKeySet().getFirst());
+    }
+    return fetch.request();
+  }
+
+  private synchronized @Nullable Content content(ObjectName name) {
+    Fetch fetch = fetches.get(name);
+    return fetch == null ? null : fetch.request().resultNow();
+  }
+
+  private synchronized void remove(ObjectName name) {
+    Fetch fetch = fetches.remove(name);
+    if (fetch != null) {
+      bytes -= OVERHEAD_BYTES + fetch.stamp().size();
+    }
+  }
+}

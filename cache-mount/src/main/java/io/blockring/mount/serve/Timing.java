@@ -1,0 +1,14 @@
+package io.blockring.mount.serve;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The times that tests replace.
+ *
+ * @param nanoTime the clock by which names expire
+ * @param patience after this time the bucket may hang, and a look-up tries its next source
+ */
+record Timing(LongSupplier nanoTime, Duration patience) {
+  static final Timing REAL = new Timing(System::nanoTime, Duration.ofSeconds(2));
+}
