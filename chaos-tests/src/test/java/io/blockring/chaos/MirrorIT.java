@@ -74,15 +74,15 @@ class MirrorIT {
     listing.lock();
     try {
       stage.far().putAll("", FILES, _ -> {});
-      first = stage.get(1, LIVE.path());
+      first = answered(1, LIVE);
     } finally {
       listing.unlock();
     }
     assertRight(LIVE, first);
     assertThat(first.cache()).isEqualTo("source-region");
     for (SampleFile file : FILES) {
-      assertRight(file, stage.get(1, file.path()));
-      assertRight(file, stage.get(2, file.path()));
+      assertRight(file, answered(1, file));
+      assertRight(file, answered(2, file));
     }
     awaitCopied();
     assertThat(stage.linkBytes()).as("bytes over the link").isEqualTo(BYTES);
@@ -202,6 +202,19 @@ class MirrorIT {
           return cache.equals("origin") ? null : "x-cache: " + cache;
         });
     assertThat(stage.status(1).text("originState")).isEqualTo("answers");
+  }
+
+  /** Asks again after a 503: on a busy machine a new source node misses sourcePatience, 1 s. */
+  private static MirrorStage.Got answered(int node, SampleFile file) throws InterruptedException {
+    MirrorStage.Got[] last = new MirrorStage.Got[1];
+    Await.until(
+        "the source answers for " + file,
+        WITHIN,
+        () -> {
+          last[0] = stage.get(node, file.path());
+          return last[0].status() == 503 ? "503" : null;
+        });
+    return last[0];
   }
 
   private static void readOnce(int node, OverwriteHistory history, LongAdder reads) {

@@ -45,7 +45,8 @@ public final class Demo implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     options.check(new CommandLine(this));
-    try (WorkDirectory work = new WorkDirectory(options.work, options.diskBytes())) {
+    WorkDirectory work = new WorkDirectory(options.work, options.diskBytes());
+    try {
       out.println("Preparing " + options.what() + " ...");
       DemoOrigin origin = work.add(DemoOrigin.of(options, work.path));
       out.printf(
@@ -61,6 +62,13 @@ public final class Demo implements Callable<Integer> {
         stayUp(cluster, origin, work.path);
       }
       return CommandLine.ExitCode.OK;
+    } catch (IllegalStateException e) {
+      if (work.isClosed()) {
+        return CommandLine.ExitCode.SOFTWARE; // Ctrl-C stopped the nodes: nothing to explain.
+      }
+      throw e;
+    } finally {
+      work.close();
     }
   }
 

@@ -29,13 +29,17 @@ final class WorkDirectory implements AutoCloseable {
 
   /** Takes charge of a resource. Closes it at once and throws if the run has been stopped. */
   synchronized <T extends AutoCloseable> T add(T resource) {
-    boolean isClosed = resources.isEmpty();
+    boolean isClosed = isClosed();
     resources.push(resource);
     if (isClosed) {
       close();
       throw new IllegalStateException("the demo was stopped");
     }
     return resource;
+  }
+
+  synchronized boolean isClosed() {
+    return resources.isEmpty();
   }
 
   @Override
