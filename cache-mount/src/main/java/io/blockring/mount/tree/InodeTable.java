@@ -27,13 +27,12 @@ public final class InodeTable {
   private static final int NEXT_IN_CHAIN = 4;
   private static final int LOOKUPS = 8;
   private static final int MODIFIED_MILLIS = 16;
-  private static final int BACKING_ID = 24;
-  private static final int IDENTITY = 28;
-  private static final int IS_RETIRED = 32;
+  private static final int IDENTITY = 24;
+  private static final int IS_RETIRED = 28;
   // The rest is the inode's name: size (-1 for a directory), seconds, "mount/key\0etag".
-  private static final int SIZE = 33;
-  private static final int SECONDS = 41;
-  private static final int TEXT = 49;
+  private static final int SIZE = 29;
+  private static final int SECONDS = 37;
+  private static final int TEXT = 45;
 
   // Values at IDENTITY. Any other value is the address of a record with the identity's text.
   private static final int UNBOUND = 0;
@@ -162,19 +161,6 @@ public final class InodeTable {
   public @Nullable OpenObject bound(Inode.File file, Namespace.Mount mount) {
     Identity identity = identity(file);
     return identity == null ? null : file.stamp().object(mount, file.key(), identity);
-  }
-
-  /** The kernel's id of the file that serves this inode by passthrough; 0 when there is none. */
-  public synchronized int backingId(long id) {
-    ByteBuffer record = record(id);
-    return record == null ? 0 : record.getInt(BACKING_ID);
-  }
-
-  public synchronized void setBackingId(long id, int backingId) {
-    ByteBuffer record = record(id);
-    if (record != null) {
-      record.putInt(BACKING_ID, backingId);
-    }
   }
 
   /** Whether the kernel knows a directory with this prefix. */

@@ -64,12 +64,10 @@ class InodeTableTest {
     Inode.File file = (Inode.File) inodes.getFirst();
     OpenObject opened = FIRST.object(mount, file.key(), Identity.parse("v:7"));
     assertThat(dead.bind(file, opened)).isTrue();
-    dead.setBackingId(file.id(), 9);
 
     InodeTable next = new InodeTable("models", "", folder.resolve("inodes"));
     assertThat(next.bound(file, mount)).isEqualTo(opened);
     assertThat(next.bind(file, FIRST.object(mount, file.key(), Identity.parse("v:8")))).isFalse();
-    assertThat(next.backingId(file.id())).isEqualTo(9);
     for (int i = 0; i < inodes.size(); i++) {
       boolean isKept = i % 2 == 0;
       Inode again = next.lookUp(root, child(i));
