@@ -12,6 +12,8 @@
   <description>The read path as a library: namespace, origins, peers, local memory.</description>
 
   <dependencies>
+    <!-- Only for ContextFile. -->
+    <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><optional>true</optional></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>ring</artifactId></dependency>
     <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>

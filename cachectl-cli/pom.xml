@@ -15,7 +15,7 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId></dependency>
-    <!-- For creating credentials. Optional, so that the exclusions do not reach other modules. -->
+    <!-- For credentials and contexts. Optional, so that the exclusions do not reach other modules. -->
     <dependency>
       <groupId>io.blockring</groupId><artifactId>cache-client</artifactId><optional>true</optional>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>

@@ -1,82 +1,213 @@
 package io.blockring.mount;
 
+import io.blockring.client.Namespace;
+import io.blockring.client.ReadException;
+import io.blockring.client.object.CacheClient;
+import io.blockring.client.origin.ListPage;
+import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.FuseDevice;
+import io.blockring.mount.kernel.MountPoint;
+import io.blockring.mount.kernel.SystemCallException;
+import io.blockring.mount.kernel.ThisProcess;
+import io.blockring.mount.serve.FileSystem;
+import io.blockring.mount.serve.KernelSession;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Starts this program again in the background, and waits until that process serves or exits. */
+/** The process that answers the kernel. It mounts, or takes over the mount of a dead daemon. */
 final class Daemon {
-  /** What it says on its standard output once the mount answers. */
-  static final String READY = "ready";
+  private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
-  private final String[] arguments;
-  private final Target target;
-  private final Path log;
+  /** The most that the kernel asks for at once: 256 pages. */
+  private static final int LARGEST_READ = 1 << 20;
 
-  Daemon(String[] arguments, Target target, @Nullable Path log) {
-    this.arguments = arguments;
-    this.target = target;
-    this.log = log != null ? log.toAbsolutePath() : defaultLog(target);
+  private static final int BACKGROUND_READS = 64;
+  private static final int CHANNELS = 4;
+
+  private final MountOptions options;
+  private final @Nullable MountState state;
+  private final AtomicBoolean isEnding = new AtomicBoolean();
+
+  /**
+   * @param state null without a supervisor
+   */
+  Daemon(MountOptions options, @Nullable MountState state) {
+    this.options = options;
+    this.state = state;
   }
 
-  /** Prints one line and returns when it serves. */
-  void start() throws MountFailure, InterruptedException {
-    try {
-      long before = Files.exists(log) ? Files.size(log) : 0;
-      Process process =
-          new ProcessBuilder(command())
-              .redirectInput(Path.of("/dev/null").toFile())
-              .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-              .start();
-      String first = process.inputReader(StandardCharsets.UTF_8).readLine();
-      if (READY.equals(first)) {
-        String source = target.source().substring("blockring:".length());
-        System.out.printf(
-            "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
-        return;
+  /** Mounts, and serves until the directory is unmounted. */
+  void mount(Target target) throws MountFailure, IOException, InterruptedException {
+    Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
+    try (CacheClient cluster = connect()) {
+      checkThatItIsThere(cluster);
+      FuseDevice device = mountDevice(target);
+      MountState.Mounted mounted =
+          new MountState.Mounted(target.point().target(), target.point().device(), device.agreed());
+      try {
+        target.point().setReadAhead((int) options.kernelReadAhead.bytes());
+      } catch (IOException e) {
+        log.warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
       }
-      int code = process.waitFor();
-      boolean isOwnStatus = code >= MountFailure.USAGE && code <= MountFailure.CONFIG;
-      throw new MountFailure(isOwnStatus ? code : MountFailure.INTERNAL, reason(before));
-    } catch (IOException e) {
+      KernelSession session = serve(cluster, device, mounted);
+      if (target.probe() == MountPoint.State.STALE) {
+        target.detach();
+        throw new MountFailure(MountFailure.INTERNAL, target + " does not answer after mounting");
+      }
+      if (!device.canResend()) {
+        warn("this mount ends when its daemon dies: a restart needs Linux 6.9 or later");
+      } else if (state != null) {
+        state.save(mounted);
+      }
+      if (!options.allowsOthers && options.ownership().userId() != ThisProcess.userId()) {
+        warn("the user of --uid cannot enter " + target + " without --allow-other");
+      }
+      log.info(
+          "mounted {} at {}, pid {}",
+          options.source().substring("blockring:".length()),
+          target,
+          ProcessHandle.current().pid());
+      if (options.isInBackground) {
+        System.out.println(Supervisor.READY);
+      }
+      awaitUnmount(session, mounted);
+    } finally {
+      isEnding.set(true);
+    }
+  }
+
+  /** Must not touch the mounted directory: the call would wait for this very process. */
+  void takeOver() throws MountFailure, IOException, InterruptedException {
+    Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
+    MountState inherited = Objects.requireNonNull(state);
+    MountState.Mounted mounted = inherited.load();
+    try (CacheClient cluster = connect()) {
+      FuseDevice device =
+          FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
+      KernelSession session = serve(cluster, device, mounted);
+      log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
+      awaitUnmount(session, mounted);
+    } finally {
+      // A failure leaves the mount to the next daemon.
+      isEnding.set(true);
+    }
+  }
+
+  private CacheClient connect() throws MountFailure, InterruptedException {
+    return options.cluster.connect(state == null ? null : state.topologyFile(), this::warn);
+  }
+
+  private void warn(String line) {
+    log.warn("{}", line);
+    if (options.isInBackground) {
+      System.out.println(line);
+    }
+  }
+
+  private void checkThatItIsThere(CacheClient cluster) throws MountFailure {
+    if (options.mount().isEmpty()) {
+      return;
+    }
+    Namespace.Mount mount = cluster.mount(options.mount());
+    if (mount == null) {
       throw new MountFailure(
-          MountFailure.INTERNAL, "the background process does not start: " + e.getMessage(), e);
+          MountFailure.NOT_FOUND,
+          "no mount is called '%s'; there are %s"
+              .formatted(
+                  options.mount(), cluster.mounts().stream().map(Namespace.Mount::name).toList()));
     }
-  }
-
-  private List<String> command() {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Mount.class.getName()));
-    command.addAll(List.of(arguments));
-    command.add("--in-background");
-    return command;
-  }
-
-  /** The last line that the process wrote before it ended says what was wrong. */
-  private String reason(long before) throws IOException {
-    byte[] all = Files.readAllBytes(log);
-    String logged =
-        new String(all, (int) before, (int) (all.length - before), StandardCharsets.UTF_8);
-    String last = "";
-    for (String line : logged.lines().toList()) {
-      if (line.startsWith(Mount.PREFIX)) {
-        last = line.substring(Mount.PREFIX.length());
+    try {
+      if (!options.prefix().isEmpty()
+          && cluster
+              .list(mount, options.prefix(), ListPage.ANY_NAME, "", 1, scope())
+              .entries()
+              .isEmpty()) {
+        throw new MountFailure(
+            MountFailure.NOT_FOUND,
+            "/" + options.mount() + "/" + options.prefix() + ": no such directory");
       }
+    } catch (ReadException e) {
+      if (e.kind() == ReadException.Kind.DENIED) {
+        throw new MountFailure(MountFailure.UNAVAILABLE, String.valueOf(e.getMessage()), e);
+      }
+      log.warn("mounting without a listing; cached files may still be read: {}", e.getMessage());
     }
-    return last.isEmpty() ? "the background process died; its log is " + log : last;
   }
 
-  private static Path defaultLog(Target target) {
-    Path logs = Path.of("/var/log");
-    Path folder =
-        Files.isWritable(logs) ? logs : Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
-    return folder.resolve("blockring-mount" + target.toString().replace('/', '-') + ".log");
+  private ReadScope scope() {
+    return ReadScope.forReader(options.timeout.toMillis());
+  }
+
+  private FuseDevice mountDevice(Target target) throws MountFailure {
+    try {
+      FuseDevice device =
+          state == null ? FuseDevice.open() : FuseDevice.inherit(Supervisor.DESCRIPTOR);
+      device.mount(options.source(), target.toString(), options.allowsOthers);
+      device.handshake(LARGEST_READ, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS);
+      return device;
+    } catch (SystemCallException e) {
+      throw Target.refused(e);
+    } catch (IOException e) {
+      throw new MountFailure(MountFailure.NO_FUSE, String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private KernelSession serve(CacheClient cluster, FuseDevice device, MountState.Mounted mounted)
+      throws IOException {
+    FileSystem files = new FileSystem(cluster, settings());
+    List<FuseDevice> channels = new ArrayList<>(List.of(device));
+    while (channels.size() < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors())) {
+      channels.add(device.another());
+    }
+    if (state != null) {
+      state.markServing();
+    }
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(mounted), "unmount"));
+    return KernelSession.start(files, channels);
+  }
+
+  private FileSystem.Options settings() throws IOException {
+    return new FileSystem.Options(
+        options.mount(),
+        options.prefix(),
+        options.timeout,
+        options.freshness,
+        options.memory.bytes(),
+        options.readAhead.bytes(),
+        options.ownership(),
+        state == null ? null : state.directory());
+  }
+
+  private static void awaitUnmount(KernelSession session, MountState.Mounted mounted)
+      throws MountFailure, InterruptedException {
+    session.awaitEnd();
+    if (session.isBroken()) {
+      throw new MountFailure(MountFailure.INTERNAL, "the daemon cannot read the kernel's requests");
+    }
+    log.info("unmounted {}", mounted.target());
+  }
+
+  /** Runs on SIGTERM and Ctrl-C, so that the directory is free before the process exits. */
+  private void unmount(MountState.Mounted mounted) {
+    if (isEnding.getAndSet(true)) {
+      return;
+    }
+    MountPoint point = new MountPoint(mounted.target());
+    try {
+      // After a lazy unmount, the directory may have another mount.
+      if (point.device().equals(mounted.device())) {
+        point.detach();
+      }
+      log.info("stopped; files that are still open in {} get errors", mounted.target());
+    } catch (IOException e) {
+      log.error("{} could not be unmounted", mounted.target(), e);
+    }
+    Runtime.getRuntime().halt(0);
   }
 }

@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 import picocli.CommandLine;
@@ -44,7 +45,10 @@ public final class Mount implements Runnable {
         new CommandLine(new Mount())
             .addSubcommand(new MountCommand(arguments))
             .addSubcommand(new UmountCommand());
+    // A supervisor runs its daemons in /, and names the directory where the user has mounted.
+    Path base = Path.of(System.getenv().getOrDefault("CACHECTL_WORKING_DIRECTORY", ""));
     return withUnits(line)
+        .registerConverter(Path.class, base::resolve)
         .setUsageHelpWidth(100)
         .setParameterExceptionHandler((failure, given) -> refuse(failure))
         .setExecutionExceptionHandler((failure, command, parsed) -> fail(failure));

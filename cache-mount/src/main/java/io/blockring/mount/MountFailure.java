@@ -11,6 +11,7 @@ final class MountFailure extends Exception {
   /** This machine does not permit FUSE: {@code EX_OSFILE}. */
   static final int NO_FUSE = 72;
 
+  static final int DENIED = 77;
   static final int CONFIG = 78;
 
   private static final long serialVersionUID = 1L;

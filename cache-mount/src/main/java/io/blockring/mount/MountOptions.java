@@ -1,23 +1,19 @@
 package io.blockring.mount;
 
-import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.units.ByteSize;
+import io.blockring.mount.kernel.Ownership;
+import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The command line of {@code cachectl mount}. */
 final class MountOptions {
-  private static final int CONTROL_PORT = 7072;
+  private static final long HIGHEST_ID = 0xFFFF_FFFEL;
   private static final long LEAST_MEMORY = 16L << 20;
   private static final long MOST = 1L << 30;
 
@@ -33,52 +29,35 @@ final class MountOptions {
       description = "Where: a directory that exists.")
   private Path target = Path.of("");
 
-  @Option(
-      names = "--node",
-      paramLabel = "HOST[:PORT][,...]",
-      hideParamSyntax = true,
-      split = ",",
-      description = {
-        "Control address of a node; several with commas. One that answers is enough, the others",
-        "are learnt. Default: CACHECTL_NODE, else 127.0.0.1:7072."
-      })
-  private List<String> nodes = List.of();
+  @Mixin final ClusterOptions cluster = new ClusterOptions();
 
   @Option(
-      names = "--zone",
-      paramLabel = "NAME",
-      description = {
-        "The zone of this host, as the nodes here call it (node.zone): nodes in it are read first."
-      })
-  String zone = "";
+      names = "--allow-other",
+      description = "Let in other users than the one who mounts, as far as --mode permits.")
+  boolean allowsOthers;
 
   @Option(
-      names = "--cluster-token-file",
-      paramLabel = "FILE",
-      description = "A reader's token (cachectl token issue), where the cluster asks for one.")
-  @Nullable Path clusterTokenFile;
+      names = "--uid",
+      paramLabel = "ID",
+      description = "Owner of all files. Default: the user who mounts.")
+  private @Nullable Long userId;
 
   @Option(
-      names = "--mtls-certificate",
-      paramLabel = "FILE",
-      description = {
-        "PEM of a reader's certificate and its chain, where the cluster's ports ask for one"
-            + " (security.mtls).",
-        "Only together with the next two."
-      })
-  @Nullable Path mtlsCertificate;
+      names = "--gid",
+      paramLabel = "ID",
+      description = "Group of all files. Default: the group of the user who mounts.")
+  private @Nullable Long groupId;
 
   @Option(
-      names = "--mtls-key",
-      paramLabel = "FILE",
-      description = "PEM of its private key (PKCS #8), permissions 0600 or 0640.")
-  @Nullable Path mtlsKey;
+      names = "--mode",
+      paramLabel = "OCTAL",
+      description = "Permissions of files; directories get x with each r. Default: 0444.")
+  private String mode = "0444";
 
   @Option(
-      names = "--mtls-ca",
-      paramLabel = "FILE",
-      description = "PEM of the authority of this cluster.")
-  @Nullable Path mtlsCa;
+      names = "--no-restart",
+      description = "Run as one process in the foreground; the mount dies with it.")
+  boolean isUnsupervised;
 
   @Option(names = "--foreground", description = "Stay in the foreground and log to standard error.")
   boolean isForeground;
@@ -127,7 +106,15 @@ final class MountOptions {
       description = "How far the kernel reads ahead into its page cache. Default: 4MiB.")
   ByteSize kernelReadAhead = new ByteSize(0);
 
-  /** Set by the program itself: say when the file system answers, and leave the terminal. */
+  /** Makes this process a supervisor's daemon; see {@link MountState}. */
+  @Option(names = "--state", hidden = true)
+  @Nullable Path state;
+
+  /** Only tells the supervisor whether this version could take over. */
+  @Option(names = "--check-takeover", hidden = true)
+  boolean isCheckingTakeover;
+
+  /** The command that mounts reads this daemon's standard output. */
   @Option(names = "--in-background", hidden = true)
   boolean isInBackground;
 
@@ -153,41 +140,11 @@ final class MountOptions {
     return "blockring:" + path;
   }
 
-  List<ControlAddress> nodes(Map<String, String> environment) throws MountFailure {
-    List<String> written = nodes;
-    if (written.isEmpty()) {
-      written = List.of(environment.getOrDefault("CACHECTL_NODE", "127.0.0.1").split(","));
-    }
-    List<ControlAddress> addresses = new ArrayList<>();
-    for (String one : written) {
-      try {
-        addresses.add(address(one.strip()));
-      } catch (IllegalArgumentException e) {
-        throw new MountFailure(
-            MountFailure.USAGE, "the address of a node is HOST or HOST:PORT, not '" + one + "'", e);
-      }
-    }
-    return addresses;
-  }
-
-  /** What the mount shows the cluster's ports. */
-  PeerCredentials credentials() throws MountFailure {
-    String option = clusterTokenFile != null ? "--cluster-token-file" : "--mtls-…";
-    try {
-      if (clusterTokenFile != null) {
-        return PeerCredentials.ofToken(clusterTokenFile);
-      }
-      return mtlsCertificate != null && mtlsKey != null && mtlsCa != null
-          ? PeerCredentials.ofCertificate(mtlsCertificate, mtlsKey, mtlsCa)
-          : PeerCredentials.none();
-    } catch (IOException e) {
-      throw new MountFailure(MountFailure.CONFIG, option + ": " + e.getMessage(), e);
-    }
-  }
-
-  private static ControlAddress address(String text) {
-    boolean hasPort = text.indexOf(':') >= 0 && !text.endsWith("]");
-    return ControlAddress.parse(hasPort ? text : text + ":" + CONTROL_PORT);
+  Ownership ownership() throws IOException {
+    return new Ownership(
+        userId == null ? ThisProcess.userId() : userId.intValue(),
+        groupId == null ? ThisProcess.groupId() : groupId.intValue(),
+        Integer.parseInt(mode, 8));
   }
 
   void check() throws MountFailure {
@@ -209,12 +166,17 @@ final class MountOptions {
     if (kernelReadAhead.bytes() < 4096 || kernelReadAhead.bytes() > 1L << 30) {
       throw wrong("--kernel-read-ahead is " + kernelReadAhead + ", but must be from 4KiB to 1GiB");
     }
-    long mtls = Stream.of(mtlsCertificate, mtlsKey, mtlsCa).filter(Objects::nonNull).count();
-    if (mtls % 3 != 0) {
-      throw wrong("--mtls-certificate, --mtls-key and --mtls-ca are only used together");
+    if (!mode.matches("0?[0-7]{3}")) {
+      throw wrong("--mode is " + mode + ", but must be octal, from 0000 to 0777");
     }
-    if (mtls > 0 && clusterTokenFile != null) {
-      throw wrong("--mtls-… and --cluster-token-file are two ways for one purpose: give one");
+    checkId("--uid", userId);
+    checkId("--gid", groupId);
+    cluster.check();
+  }
+
+  private static void checkId(String option, @Nullable Long id) throws MountFailure {
+    if (id != null && (id < 0 || id > HIGHEST_ID)) {
+      throw wrong(option + " is " + id + ", but must be from 0 to " + HIGHEST_ID);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.credentials.PeerCredentials;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,12 @@ class MountOptionsTest {
     return options;
   }
 
+  private static List<ControlAddress> nodes(MountOptions options, Map<String, String> environment)
+      throws MountFailure {
+    options.cluster.fillIn(environment);
+    return options.cluster.nodes();
+  }
+
   @ParameterizedTest
   @CsvSource({"/,'',''", "/models,models,''", "/models/,models,''", "/models/sd/v1,models,sd/v1/"})
   void a_path_is_a_mount_and_a_prefix(String path, String mount, String prefix) throws Exception {
@@ -29,14 +36,14 @@ class MountOptionsTest {
 
   @Test
   void nodes_come_from_the_option_then_the_environment_then_this_host() throws Exception {
-    assertThat(parse("/m", "/mnt", "--node", "a,b:1,[::1]:2").nodes(Map.of("CACHECTL_NODE", "x")))
+    assertThat(nodes(parse("/m", "/mnt", "--node", "a,b:1,[::1]:2"), Map.of("CACHECTL_NODE", "x")))
         .containsExactly(
             new ControlAddress("a", 7072),
             new ControlAddress("b", 1),
             new ControlAddress("::1", 2));
-    assertThat(parse("/m", "/mnt").nodes(Map.of("CACHECTL_NODE", "x, y:9")))
+    assertThat(nodes(parse("/m", "/mnt"), Map.of("CACHECTL_NODE", "x, y:9")))
         .containsExactly(new ControlAddress("x", 7072), new ControlAddress("y", 9));
-    assertThat(parse("/m", "/mnt").nodes(Map.of()))
+    assertThat(nodes(parse("/m", "/mnt"), Map.of()))
         .containsExactly(new ControlAddress("127.0.0.1", 7072));
   }
 
@@ -46,6 +53,8 @@ class MountOptionsTest {
     "/a//b,--memory=64MiB,what to mount is a path as /models",
     "/m,--memory=1MiB,--memory is 1MiB",
     "/m,--memory=16MiB,--read-ahead is 32MiB",
+    "/m,--mode=0999,--mode is 0999",
+    "/m,--uid=-1,--uid is -1",
     "/m,--timeout=1ms,--timeout is 1 ms",
     "/m,--freshness=61m,--freshness is 3660 s",
     "/m,--kernel-read-ahead=1KiB,--kernel-read-ahead is 1KiB"
@@ -60,7 +69,7 @@ class MountOptionsTest {
   @CsvSource({
     "--mtls-certificate=c --mtls-key=k,are only used together",
     "--mtls-ca=a,are only used together",
-    "--mtls-certificate=c --mtls-key=k --mtls-ca=a --cluster-token-file=t,two ways for one purpose"
+    "--mtls-certificate=c --mtls-key=k --mtls-ca=a --token-file=t,two ways for one purpose"
   })
   void credentials_are_of_one_kind_and_whole(String options, String message) {
     assertThatThrownBy(() -> parse(("/m /mnt " + options).split(" ", -1)).check())
@@ -70,17 +79,17 @@ class MountOptionsTest {
 
   @Test
   void credentials_are_read_from_the_files_and_a_wrong_file_is_named() throws Exception {
-    assertThat(parse("/m", "/mnt").credentials()).isEqualTo(PeerCredentials.none());
+    assertThat(parse("/m", "/mnt").cluster.credentials()).isEqualTo(PeerCredentials.none());
     MountOptions certificate =
         parse("/m", "/mnt", "--mtls-certificate=no.pem", "--mtls-key=no.key", "--mtls-ca=no.ca");
     certificate.check();
-    assertThatThrownBy(certificate::credentials)
+    assertThatThrownBy(certificate.cluster::credentials)
         .isInstanceOf(MountFailure.class)
         .hasMessageContaining("--mtls-…: ")
         .hasMessageContaining("no.");
-    assertThatThrownBy(() -> parse("/m", "/mnt", "--cluster-token-file=no.secret").credentials())
+    assertThatThrownBy(() -> parse("/m", "/mnt", "--token-file=no.secret").cluster.credentials())
         .isInstanceOf(MountFailure.class)
-        .hasMessageContaining("--cluster-token-file: ")
+        .hasMessageContaining("--token-file: ")
         .hasMessageContaining("no.secret");
   }
 
@@ -88,7 +97,7 @@ class MountOptionsTest {
   void a_size_in_an_unknown_unit_and_a_wrong_address_are_refused() {
     assertThatThrownBy(() -> parse("/m", "/mnt", "--memory=64MX"))
         .hasMessageContaining("'64MX' is not a size");
-    assertThatThrownBy(() -> parse("/m", "/mnt", "--node=a:b").nodes(Map.of()))
+    assertThatThrownBy(() -> nodes(parse("/m", "/mnt", "--node=a:b"), Map.of()))
         .hasMessageContaining("not 'a:b'");
   }
 }

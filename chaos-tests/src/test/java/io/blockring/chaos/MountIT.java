@@ -300,7 +300,8 @@ class MountIT {
         MountedDirectory.cachectl("mount", "/models", directory + "/no", "--node", node);
     errors.assertTells("no directory to mount on", missing.output(), "exit " + missing.status());
     Ended silent =
-        MountedDirectory.cachectl("mount", "/models", "" + directory, "--node", "127.0.0.1:1");
+        MountedDirectory.cachectl(
+            "mount", "/models", "" + directory, "--node=127.0.0.1:1", "--wait=0s");
     errors.assertTells("no node answers the mount", silent.output(), "exit " + silent.status());
     boolean canDrop = MountedDirectory.run("sh", "-c", "command -v setpriv").status() == 0;
     if (!canDrop) {

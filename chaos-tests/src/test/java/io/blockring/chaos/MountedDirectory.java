@@ -113,10 +113,15 @@ final class MountedDirectory implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** SIGKILL: what was mounted stays behind. */
+  /** SIGKILL for supervisor and daemon: what was mounted stays behind. */
   void kill() throws InterruptedException {
+    List<ProcessHandle> daemons = process.children().toList();
     process.destroyForcibly();
     awaitEnd();
+    for (ProcessHandle daemon : daemons) {
+      daemon.destroyForcibly();
+      awaitEnd(daemon);
+    }
   }
 
   /** SIGTERM. */
@@ -126,6 +131,10 @@ final class MountedDirectory implements AutoCloseable {
   }
 
   void awaitEnd() throws InterruptedException {
+    awaitEnd(process);
+  }
+
+  private static void awaitEnd(ProcessHandle process) throws InterruptedException {
     Await.until(
         "process " + process.pid() + " is gone",
         SLOW,

@@ -26,7 +26,7 @@ final class MountReader implements CheckedReads.Reader, AutoCloseable {
     List<String> command = builder.command();
     command.addAll(jvmFlags);
     command.addAll(List.of("-cp", LocalNode.classPath(), "io.blockring.mount.Mount", "mount"));
-    command.addAll(List.of("/" + Demo.MOUNT, directory.toString(), "--foreground"));
+    command.addAll(List.of("/" + Demo.MOUNT, directory.toString(), "--no-restart"));
     command.add("--node=127.0.0.1:" + node.ports().control());
     process = builder.redirectOutput(log.toFile()).start();
     guard.guards(process);

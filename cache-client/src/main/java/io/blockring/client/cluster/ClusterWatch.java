@@ -7,6 +7,10 @@ import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
 import io.blockring.wire.v1.Topology;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -36,6 +40,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private final ControlClient control;
   private final List<ControlAddress> seeds;
   private final String zone;
+  private final @Nullable Path file;
   private final Thread watcher;
   // A permit means that a reply has named another ring since the last request for the topology.
   private final Semaphore wake = new Semaphore(0);
@@ -46,14 +51,19 @@ public final class ClusterWatch implements Routes, AutoCloseable {
    * Asks the seeds in order until one answers.
    *
    * @param zone this process's; empty: every member is near
+   * @param file keeps the latest topology, and replaces the first answer when it exists
    * @throws ControlException when none does; the message names each seed and its error
    */
-  public ClusterWatch(ControlClient control, List<ControlAddress> seeds, String zone)
+  public ClusterWatch(
+      ControlClient control, List<ControlAddress> seeds, String zone, @Nullable Path file)
       throws ControlException {
     this.zone = zone;
     this.control = control;
     this.seeds = List.copyOf(seeds);
-    this.view = view(firstAnswer(this.seeds), null);
+    this.file = file;
+    Topology saved = load(file);
+    this.view = view(saved != null ? saved : firstAnswer(this.seeds), null);
+    save(view.topology());
     this.watcher = Thread.ofVirtual().name("cluster-watch").start(this::watch);
   }
 
@@ -151,6 +161,9 @@ public final class ClusterWatch implements Routes, AutoCloseable {
       try {
         pause();
         Topology topology = ask(known());
+        if (!topology.equals(view.topology())) {
+          save(topology);
+        }
         view = view(topology, view);
       } catch (InterruptedException e) {
         return; // closed
@@ -158,6 +171,26 @@ public final class ClusterWatch implements Routes, AutoCloseable {
         // Nobody answers: what is known stays, and reads say what they meet.
         continue;
       }
+    }
+  }
+
+  private static @Nullable Topology load(@Nullable Path file) {
+    try {
+      return file == null ? null : Topology.parseFrom(Files.readAllBytes(file));
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  private void save(Topology topology) {
+    if (file == null) {
+      return;
+    }
+    try {
+      Path draft = Files.write(Path.of(file + ".new"), topology.toByteArray());
+      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      // The next process starts from an older topology, or asks the seeds.
     }
   }
 

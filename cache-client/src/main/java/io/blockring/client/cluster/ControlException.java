@@ -1,6 +1,10 @@
 package io.blockring.client.cluster;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A node's control port did not answer a call. Says nothing about any object. */
 public final class ControlException extends IOException {
@@ -25,6 +29,23 @@ public final class ControlException extends IOException {
   public ControlException(Kind kind, String message, Throwable cause) {
     super(message, cause);
     this.kind = kind;
+  }
+
+  /** Whether a node was reached, but one side did not accept the other's credentials. */
+  public boolean isAboutCredentials() {
+    return isAboutCredentials(this);
+  }
+
+  private static boolean isAboutCredentials(@Nullable Throwable failure) {
+    return switch (failure) {
+      case null -> false;
+      case StatusRuntimeException call
+          when call.getStatus().getCode() == Status.Code.UNAUTHENTICATED ->
+          true;
+      default ->
+          isAboutCredentials(failure.getCause())
+              || Stream.of(failure.getSuppressed()).anyMatch(other -> isAboutCredentials(other));
+    };
   }
 
   public Kind kind() {

@@ -29,6 +29,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.ring.Ring;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -56,10 +57,11 @@ public final class CacheClient implements Namespace, AutoCloseable {
   private final ObjectReads reads;
   private final Opens opens;
 
-  private CacheClient(CacheClientSettings settings) throws ControlException {
+  private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile)
+      throws ControlException {
     this.control = new ControlClient(settings.credentials());
     try {
-      this.cluster = new ClusterWatch(control, settings.nodes(), settings.zone());
+      this.cluster = new ClusterWatch(control, settings.nodes(), settings.zone(), topologyFile);
     } catch (ControlException e) {
       control.close();
       throw e;
@@ -86,7 +88,17 @@ public final class CacheClient implements Namespace, AutoCloseable {
    * @throws IOException when none of them answers; the message names them
    */
   public static CacheClient connect(CacheClientSettings settings) throws IOException {
-    return new CacheClient(settings);
+    return connect(settings, null);
+  }
+
+  /**
+   * The same for a process that must restart at once, even while the named nodes are away.
+   *
+   * @param topologyFile keeps the members and mounts; a client that finds the file starts from it
+   */
+  public static CacheClient connect(CacheClientSettings settings, @Nullable Path topologyFile)
+      throws IOException {
+    return new CacheClient(settings, topologyFile);
   }
 
   /**

@@ -5,12 +5,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/**
- * Encodes what follows the header of an answer.
- *
- * <p>Every file and directory belongs to this user and group.
- */
-public record Answers(int userId, int groupId) {
+/** Encodes what follows the header of an answer. */
+public record Answers(Ownership owner) {
   static final int ENTRY_BYTES = 128;
   static final int ATTRIBUTES_BYTES = 88;
   static final int DIRENT_BYTES = 24;
@@ -136,8 +132,8 @@ public record Answers(int userId, int groupId) {
     out.putLong((attributes.size() + 511) / 512);
     out.putLong(seconds).putLong(seconds).putLong(seconds);
     out.putInt(nanos).putInt(nanos).putInt(nanos);
-    out.putInt(attributes.isDirectory() ? Protocol.MODE_DIRECTORY : Protocol.MODE_FILE);
-    out.putInt(attributes.isDirectory() ? 2 : 1).putInt(userId).putInt(groupId);
+    out.putInt(owner.mode(attributes.isDirectory()));
+    out.putInt(attributes.isDirectory() ? 2 : 1).putInt(owner.userId()).putInt(owner.groupId());
     return out.putInt(0).putInt(CACHE_PAGE).putInt(0);
   }
 

@@ -3,10 +3,9 @@ package io.blockring.mount.kernel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** An open {@code /dev/fuse}. */
+/** An open {@code /dev/fuse}. The descriptor stays open until the process ends. */
 public final class FuseDevice implements KernelChannel {
   private static final String PATH = "/dev/fuse";
   private static final int OUT_HEADER_BYTES = 16;
@@ -17,27 +16,70 @@ public final class FuseDevice implements KernelChannel {
   private final int fd;
   private final ByteBuffer request =
       ByteBuffer.allocateDirect(REQUEST_BYTES).order(ByteOrder.nativeOrder());
-  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private final ResendLimit resends;
+  private long agreed;
 
-  private FuseDevice(int fd) {
+  /** Keeps a request that kills every daemon from coming back for ever. */
+  public interface ResendLimit {
+    /** Called for each request that comes again; false answers the request with EIO. */
+    boolean mayRetry(long requestId) throws IOException;
+  }
+
+  private FuseDevice(int fd, long agreed, ResendLimit resends) {
     this.fd = fd;
+    this.agreed = agreed;
+    this.resends = resends;
+  }
+
+  /** Links the system calls, which takes time that other work of a start can overlap. */
+  public static void prepare() {
+    Libc.link();
   }
 
   /** Opens a device that is not mounted yet. */
   public static FuseDevice open() throws SystemCallException {
-    return new FuseDevice(Libc.open(PATH, Libc.O_RDWR | Libc.O_CLOEXEC));
+    return inherit(Libc.open(PATH, Libc.O_RDWR | Libc.O_CLOEXEC));
   }
 
-  /** A further channel of the same mount; after {@link #handshake}. */
-  public FuseDevice another() throws SystemCallException {
-    FuseDevice clone = open();
+  /** A device that is open, but not mounted yet. */
+  public static FuseDevice inherit(int fd) {
+    return new FuseDevice(fd, 0, _ -> true);
+  }
+
+  /**
+   * The device of a dead daemon. The requests that the daemon had not answered come again.
+   *
+   * @param agreed that daemon's {@link #agreed}
+   */
+  public static FuseDevice takeOver(int fd, long agreed, ResendLimit resends) throws IOException {
+    FuseDevice device = new FuseDevice(fd, agreed, resends);
     try {
-      Libc.ioctl(clone.fd, Protocol.CLONE, fd, "FUSE_DEV_IOC_CLONE");
-      return clone;
+      device.write(header(OUT_HEADER_BYTES, Protocol.NOTIFY_RESEND, 0));
     } catch (SystemCallException e) {
-      clone.close();
-      throw e;
+      // Newer kernels say EINVAL when the mount has ended meanwhile; the first read finds that too.
+      if (e.errno() != Errno.EINVAL) {
+        throw e;
+      }
     }
+    return device;
+  }
+
+  /**
+   * A channel for one more thread; after {@link #handshake}. It shares the descriptor, because the
+   * requests on a clone would fail when this process dies.
+   */
+  public FuseDevice another() {
+    return new FuseDevice(fd, agreed, resends);
+  }
+
+  /** The flags of INIT that both sides support. */
+  public long agreed() {
+    return agreed;
+  }
+
+  /** Whether another daemon can {@link #takeOver}. */
+  public boolean canResend() {
+    return (agreed & Protocol.HAS_RESEND) != 0;
   }
 
   /**
@@ -45,20 +87,18 @@ public final class FuseDevice implements KernelChannel {
    *
    * @param source what the table of mounts shows
    */
-  public void mount(String source, String target, int userId, int groupId)
-      throws SystemCallException {
+  public void mount(String source, String target, boolean allowsOthers) throws IOException {
     Libc.mount(
         source,
         target,
         MountPoint.TYPE,
         Libc.MS_RDONLY | Libc.MS_NOSUID | Libc.MS_NODEV,
-        "fd="
-            + fd
-            + ",rootmode=40000,user_id="
-            + userId
-            + ",group_id="
-            + groupId
-            + ",allow_other,default_permissions");
+        "fd=%s,rootmode=40000,user_id=%s,group_id=%s,default_permissions%s"
+            .formatted(
+                fd,
+                ThisProcess.userId(),
+                ThisProcess.groupId(),
+                allowsOthers ? ",allow_other" : ""));
   }
 
   /**
@@ -77,6 +117,7 @@ public final class FuseDevice implements KernelChannel {
           "the kernel speaks FUSE %s.%s, needs %s.%s (Linux 5.4)"
               .formatted(init.major(), init.minor(), Protocol.MAJOR, Protocol.OLDEST_MINOR));
     }
+    agreed = init.flags() & (Protocol.WANTED | Protocol.HAS_RESEND);
     answer(init.header().unique(), Answers.init(init, largestRead, readAhead, background));
   }
 
@@ -85,7 +126,14 @@ public final class FuseDevice implements KernelChannel {
     while (true) {
       try {
         Libc.read(fd, request);
-        return RequestReader.read(request);
+        FuseRequest next = RequestReader.read(request);
+        FuseRequest.Header header = next.header();
+        if (header.unique() == header.id()
+            || next instanceof FuseRequest.Interrupt
+            || resends.mayRetry(header.id())) {
+          return next;
+        }
+        refuse(header.unique(), Errno.EIO);
       } catch (SystemCallException e) {
         switch (e.errno()) {
           case Errno.ENODEV -> {
@@ -135,16 +183,5 @@ public final class FuseDevice implements KernelChannel {
         .putInt(error)
         .putLong(unique)
         .flip();
-  }
-
-  @Override
-  public void close() {
-    if (isClosed.compareAndSet(false, true)) {
-      try {
-        Libc.close(fd);
-      } catch (SystemCallException e) {
-        throw new IllegalStateException(e);
-      }
-    }
   }
 }

@@ -15,7 +15,12 @@ public sealed interface FuseRequest {
    * @param inode the id of the inode that it is about; 1 is the root
    * @param processId of the thread that asks; 0 when the kernel asks for itself
    */
-  record Header(int opcode, long unique, long inode, int processId) {}
+  record Header(int opcode, long unique, long inode, int processId) {
+    /** Names one request for the life of the mount, also when a new daemon gets it again. */
+    public long id() {
+      return unique & ~Protocol.UNIQUE_RESEND;
+    }
+  }
 
   /** Which protocol the kernel speaks. */
   record Init(Header header, int major, int minor, int maxReadahead, long flags)

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * One channel to the kernel: requests come out of it, their answers go back into the same one. One
  * thread receives; any thread answers.
  */
-public interface KernelChannel extends AutoCloseable {
+public interface KernelChannel {
 
   /**
    * Waits for a request.
@@ -26,7 +26,4 @@ public interface KernelChannel extends AutoCloseable {
 
   /** Answers with one of {@link Errno}. */
   boolean refuse(long unique, int errno) throws IOException;
-
-  @Override
-  void close();
 }

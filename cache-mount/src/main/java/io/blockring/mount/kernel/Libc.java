@@ -14,6 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** The system calls of this module. Each throws what the kernel refuses. */
 final class Libc {
@@ -43,7 +44,7 @@ final class Libc {
       call("mount", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
   private static final MethodHandle UMOUNT2 = call("umount2", JAVA_INT, ADDRESS, JAVA_INT);
   private static final MethodHandle STATFS = call("statfs", JAVA_INT, ADDRESS, ADDRESS);
-  private static final MethodHandle SETSID = call("setsid", JAVA_INT);
+  private static final MethodHandle EXECV = call("execv", JAVA_INT, ADDRESS, ADDRESS);
   private static final MethodHandle STRERROR =
       LINKER.downcallHandle(
           LINKER.defaultLookup().findOrThrow("strerror"), FunctionDescriptor.of(TEXT, JAVA_INT));
@@ -135,8 +136,20 @@ final class Libc {
                     state, arena.allocateFrom(path), arena.allocate(STATFS_BYTES, 8)));
   }
 
-  static void setsid() throws SystemCallException {
-    run("setsid", (_, state) -> (int) SETSID.invokeExact(state));
+  static void execv(List<String> command) throws SystemCallException {
+    run(
+        "exec " + command.getFirst(),
+        (arena, state) -> {
+          MemorySegment words = arena.allocate(ADDRESS, command.size() + 1L);
+          for (int i = 0; i < command.size(); i++) {
+            words.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i)));
+          }
+          return (int) EXECV.invokeExact(state, words.get(ADDRESS, 0), words);
+        });
+  }
+
+  static void link() {
+    // Initialising this class does the work.
   }
 
   /** Takes memory for its arguments from the arena, and leaves errno in the state. */

@@ -92,9 +92,10 @@ public record MountPoint(Path target) {
         Path.of("/sys/class/bdi", mounted.device(), "read_ahead_kb"), bytes / 1024 + "\n");
   }
 
-  /** Frees this process of the terminal it was started from. */
-  public static void leaveTerminal() throws SystemCallException {
-    Libc.setsid();
+  /** The {@code major:minor} of what is mounted here; empty for nothing. */
+  public String device() throws IOException {
+    Mounted mounted = mounted();
+    return mounted == null ? "" : mounted.device();
   }
 
   /** What is mounted at exactly this directory; the topmost of several. */

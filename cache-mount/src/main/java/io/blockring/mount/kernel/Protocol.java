@@ -27,11 +27,14 @@ final class Protocol {
   /** Keep what the page cache has of this inode. */
   static final int FOPEN_KEEP_CACHE = 1 << 1;
 
-  /** {@code FUSE_DEV_IOC_CLONE}. */
-  static final long CLONE = 0x8004E500L;
+  /** Since Linux 6.9, the kernel can send all unanswered requests again. */
+  static final long HAS_RESEND = 1L << 39;
 
-  static final int MODE_DIRECTORY = 0040555;
-  static final int MODE_FILE = 0100444;
+  static final int NOTIFY_RESEND = 7;
+
+  /** Set in the number of a request that is sent again. */
+  static final long UNIQUE_RESEND = 1L << 63;
+
   static final int ENTRY_DIRECTORY = 4;
   static final int ENTRY_FILE = 8;
 

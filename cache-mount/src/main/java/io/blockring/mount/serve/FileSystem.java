@@ -1,11 +1,13 @@
 package io.blockring.mount.serve;
 
+import java.nio.file.Path;
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Answers;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.kernel.Ownership;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
@@ -14,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +32,6 @@ public final class FileSystem {
   private final SmallFiles smallFiles;
   private final FileReads reads;
   private final Map<Long, FileReads.OpenFile> files = new ConcurrentHashMap<>();
-  private final AtomicLong lastHandle = new AtomicLong();
 
   public FileSystem(Namespace cluster, Options settings) {
     this(cluster, settings, Timing.REAL);
@@ -39,8 +39,9 @@ public final class FileSystem {
 
   FileSystem(Namespace cluster, Options settings, Timing timing) {
     this.settings = settings;
-    this.answers = new Answers(settings.userId(), settings.groupId());
-    this.inodes = new InodeTable(settings.mount(), settings.prefix(), null);
+    this.answers = new Answers(settings.owner());
+    Path state = settings.stateDirectory();
+    this.inodes = new InodeTable(settings.mount(), settings.prefix(), state == null ? null : state.resolve("inodes"));
     Listings listings = new Listings(cluster, settings.freshness(), timing.nanoTime());
     this.versions = new Versions(cluster, listings, timing.nanoTime());
     this.lookups = new Lookups(cluster, listings, versions, inodes, timing);
@@ -98,7 +99,7 @@ public final class FileSystem {
         pending.answer();
       }
       case FuseRequest.OpenDirectory asked ->
-          pending.answer(Answers.openedDirectory(asked.header().unique() & Long.MAX_VALUE));
+          pending.answer(Answers.openedDirectory(asked.header().id()));
       case FuseRequest.ReadDirectory asked ->
           directories.read(directory(asked), asked, pending, scope());
       case FuseRequest.ReleaseDirectory asked -> {
@@ -161,7 +162,7 @@ public final class FileSystem {
     if (!inodes.bind(file, current)) {
       throw stale(file);
     }
-    long handle = lastHandle.incrementAndGet();
+    long handle = pending.request().header().id();
     files.put(handle, new FileReads.OpenFile(current));
     if (!pending.answer(Answers.opened(handle))) {
       files.remove(handle);
@@ -192,9 +193,18 @@ public final class FileSystem {
       throws ErrnoException, IOException {
     FileReads.OpenFile file = files.get(asked.handle());
     if (file == null) {
-      throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
+      file = inherit(asked);
     }
     reads.read(file, asked, pending, scope());
+  }
+
+  /** A handle that an earlier daemon has opened reads on in its inode's version. */
+  private FileReads.OpenFile inherit(FuseRequest.Read asked) throws ErrnoException {
+    OpenObject bound = inodes.get(asked.header().inode()) instanceof Inode.File file ? inodes.bound(file, lookups.mount(file.mount())) : null;
+    if (bound == null) {
+      throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
+    }
+    return files.computeIfAbsent(asked.handle(), _ -> new FileReads.OpenFile(bound));
   }
 
   private Inode inode(FuseRequest asked) throws ErrnoException {
@@ -225,8 +235,7 @@ public final class FileSystem {
    * @param freshness how long names are cached; null to follow each mount's setting
    * @param memoryBytes of buffers for reads; at least 16 MiB
    * @param aheadBytes how far to read ahead of one reader
-   * @param userId whose the files are
-   * @param groupId likewise
+   * @param stateDirectory for what the next daemon of this mount must know; null when none follows
    */
   public record Options(
       String mount,
@@ -235,6 +244,6 @@ public final class FileSystem {
       @Nullable Duration freshness,
       long memoryBytes,
       long aheadBytes,
-      int userId,
-      int groupId) {}
+      Ownership owner,
+ @Nullable Path stateDirectory) {}
 }

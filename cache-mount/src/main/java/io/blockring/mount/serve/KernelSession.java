@@ -31,22 +31,22 @@ public final class KernelSession {
   private final IntPredicate isDying;
   private final Semaphore permits = new Semaphore(MOST_AT_ONCE);
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
-  private final CountDownLatch ended;
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile boolean isBroken;
 
-  private KernelSession(FileSystem files, IntPredicate isDying, int channels) {
+  private KernelSession(FileSystem files, IntPredicate isDying) {
     this.files = files;
     this.isDying = isDying;
-    this.ended = new CountDownLatch(channels);
   }
 
-  /** Starts; the channels are closed at the end. */
+  /** Starts one thread for each channel. */
   public static KernelSession start(FileSystem files, List<? extends KernelChannel> channels) {
     return start(files, channels, KernelSession::isBeingKilled);
   }
 
   static KernelSession start(
       FileSystem files, List<? extends KernelChannel> channels, IntPredicate isDying) {
-    KernelSession session = new KernelSession(files, isDying, channels.size());
+    KernelSession session = new KernelSession(files, isDying);
     for (int i = 0; i < channels.size(); i++) {
       KernelChannel channel = channels.get(i);
       Thread.ofPlatform().name("kernel-" + i).daemon().start(() -> session.take(channel));
@@ -54,19 +54,25 @@ public final class KernelSession {
     return session;
   }
 
-  /** Returns when the file system is unmounted. */
+  /** Returns when the file system is unmounted, or a channel {@link #isBroken}. */
   public void awaitEnd() throws InterruptedException {
     ended.await();
   }
 
+  /** Whether a request may be lost. Only a new daemon gets that request again. */
+  public boolean isBroken() {
+    return isBroken;
+  }
+
   private void take(KernelChannel channel) {
-    try (channel) {
+    try {
       FuseRequest request = channel.receive();
       while (request != null) {
         dispatch(new PendingRequest(channel, request));
         request = channel.receive();
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
+      isBroken = true;
       log.error("a channel to the kernel broke; what waits on it gets no answer from here", e);
     } finally {
       ended.countDown();

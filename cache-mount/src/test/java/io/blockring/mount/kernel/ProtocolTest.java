@@ -94,7 +94,7 @@ class ProtocolTest {
   @Test
   void an_entry_has_its_layout() {
     ByteBuffer entry =
-        new Answers(1, 2)
+        new Answers(new Ownership(1, 2, 0444))
             .entry(new Attributes.Entry(42, FILE, Duration.ofMillis(1_500), Duration.ofSeconds(9)));
     assertThat(entry.remaining()).isEqualTo(128);
     assertThat(entry.getLong(0)).isEqualTo(42);
@@ -118,7 +118,7 @@ class ProtocolTest {
     FuseRequest.ReadDirectory asked =
         new FuseRequest.ReadDirectory(
             new FuseRequest.Header(RequestReader.READDIR, 1, 1, 1), 1, 0, 64, false);
-    Answers.Names names = new Answers(0, 0).new Names(asked);
+    Answers.Names names = new Answers(new Ownership(0, 0, 0444)).new Names(asked);
     Attributes.Entry entry = new Attributes.Entry(0, FILE, Duration.ZERO, Duration.ZERO);
     names.add("abc", 7, entry);
     assertThat(names.hasRoomFor("12345678")).isTrue();

@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
+import io.blockring.mount.kernel.Ownership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -54,7 +55,7 @@ final class ScriptedKernel implements KernelChannel {
   private ScriptedKernel(
       FakeCluster cluster, Duration deadline, IntPredicate isDying, Timing timing) {
     FileSystem.Options settings =
-        new FileSystem.Options("models", "", deadline, null, 64L << 20, 4L << 20, 0, 0);
+        new FileSystem.Options("models", "", deadline, null, 64L << 20, 4L << 20, new Ownership(0, 0, 0444), null);
     this.session =
         KernelSession.start(new FileSystem(cluster, settings, timing), List.of(this), isDying);
   }
@@ -131,11 +132,6 @@ final class ScriptedKernel implements KernelChannel {
   private boolean give(long to, Answer answer) {
     BlockingQueue<Answer> waiting = answers.get(to);
     return waiting != null && waiting.offer(answer);
-  }
-
-  @Override
-  public void close() {
-    // The session closes its lines; a test ends them.
   }
 
   void end() throws InterruptedException {

@@ -326,7 +326,7 @@ class ControlPortTest {
     assertThat(member.getAlive()).isTrue();
     assertThat(topology.getMountsList())
         .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(MOUNT, Long.MAX_VALUE));
-    try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "")) {
+    try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null)) {
       assertThat(watch.ring().fingerprint()).isEqualTo(topology.getRingFingerprint());
       assertThat(watch.mounts()).containsExactly(ALIAS, MOUNT);
     }

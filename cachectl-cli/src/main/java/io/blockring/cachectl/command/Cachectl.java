@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.screen.Human;
+import io.blockring.client.credentials.ContextException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -159,6 +160,15 @@ public final class Cachectl {
     if (failure instanceof CommandFailure expected) {
       environment.err().println("cachectl: " + expected.getMessage());
       return expected.exitCode().code();
+    }
+    if (failure instanceof ContextException context) {
+      ExitCode code =
+          switch (context.kind()) {
+            case INVALID -> ExitCode.CONFIG;
+            case NOT_FOUND -> ExitCode.NOT_FOUND;
+            case CANNOT_WRITE -> ExitCode.CANNOT_WRITE;
+          };
+      return fail(new CommandFailure(code, String.valueOf(context.getMessage())));
     }
     environment.err().println("cachectl: a fault of cachectl itself; please report it:");
     failure.printStackTrace(environment.err());

@@ -3,10 +3,11 @@ package io.blockring.cachectl.command;
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.Json;
-import io.blockring.cachectl.context.ContextFile;
 import io.blockring.cachectl.screen.Table;
+import io.blockring.client.credentials.ContextFile;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -66,13 +67,19 @@ record ContextCommand(Invocation invocation) {
               arity = "1..*",
               paramLabel = "HOST[:PORT]",
               description = "Admin addresses of some nodes; the port is 7073 when not given.")
-          List<String> addresses)
+          List<String> addresses,
+      @Option(
+              names = "--reader-token-file",
+              paramLabel = "FILE",
+              defaultValue = "",
+              description = "A reader's token, for cachectl mount.")
+          String readerTokenFile)
       throws CommandFailure {
     for (String address : addresses) {
       Address.parse(address);
     }
     ContextFile file = invocation.contexts();
-    file.set(name, addresses, invocation.files());
+    file.set(name, new ContextFile.Context(addresses, invocation.files(), readerTokenFile));
     file.write();
   }
 

@@ -7,7 +7,7 @@ import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Login;
-import io.blockring.cachectl.context.ContextFile;
+import io.blockring.client.credentials.ContextFile;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;

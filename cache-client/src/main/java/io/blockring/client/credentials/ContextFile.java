@@ -1,7 +1,5 @@
-package io.blockring.cachectl.context;
+package io.blockring.client.credentials;
 
-import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -23,11 +21,13 @@ import org.yaml.snakeyaml.representer.Representer;
 
 /**
  * The contexts of one file: {@code current} and {@code contexts}, each with {@code addresses} and
- * perhaps {@code tokenFile} and {@code caFile}. No secrets belong in it. A missing file has no
- * contexts; a wrong one is never half understood.
+ * perhaps {@code tokenFile}, {@code caFile} and {@code readerTokenFile}. No secrets belong in it. A
+ * missing file has no contexts; a wrong one is never half understood. Methods throw {@link
+ * ContextException}. Needs SnakeYAML, which the command line and the mount bring along.
  */
 public final class ContextFile {
-  private static final Set<String> KEYS = Set.of("addresses", "tokenFile", "caFile");
+  private static final Set<String> KEYS =
+      Set.of("addresses", "tokenFile", "caFile", "readerTokenFile");
 
   /**
    * Where secrets and certificates lie; empty for none.
@@ -37,7 +37,18 @@ public final class ContextFile {
    */
   public record LoginFiles(String tokenFile, String caFile) {}
 
-  private record Context(List<String> addresses, LoginFiles files) {}
+  /**
+   * One cluster.
+   *
+   * @param addresses of the admin API, as {@code [http[s]://]HOST[:PORT]}
+   * @param readerTokenFile the token for mounts; empty for none
+   */
+  public record Context(List<String> addresses, LoginFiles files, String readerTokenFile) {
+    /** The addresses without scheme and port; IPv6 in brackets. */
+    public List<String> hosts() {
+      return addresses.stream().map(one -> one.replaceAll("^https?://|(:\\d+)?/?$", "")).toList();
+    }
+  }
 
   private final Path path;
   private final Map<String, Context> contexts;
@@ -60,9 +71,10 @@ public final class ContextFile {
     return base.resolve("blockring").resolve("config.yaml");
   }
 
-  public static ContextFile read(Path path) throws CommandFailure {
+  public static ContextFile read(Path path) {
     try {
-      Object tree = new Yaml(new SafeConstructor(new LoaderOptions())).load(Files.readString(path));
+      String text = Files.readString(path);
+      Object tree = new Yaml(new SafeConstructor(new LoaderOptions())).load(text);
       return of(path, tree == null ? Map.of() : tree);
     } catch (NoSuchFileException e) {
       return new ContextFile(path, new TreeMap<>(), "");
@@ -73,7 +85,7 @@ public final class ContextFile {
     }
   }
 
-  private static ContextFile of(Path path, Object tree) throws CommandFailure {
+  private static ContextFile of(Path path, Object tree) {
     Map<String, Object> top = map(path, "the file", tree, Set.of("current", "contexts"));
     Map<String, Context> contexts = new TreeMap<>();
     Object all = top.getOrDefault("contexts", Map.of());
@@ -84,7 +96,9 @@ public final class ContextFile {
           new LoginFiles(
               String.valueOf(context.getOrDefault("tokenFile", "")),
               String.valueOf(context.getOrDefault("caFile", "")));
-      contexts.put(name, new Context(texts(path, name, context.get("addresses")), files));
+      String readerToken = String.valueOf(context.getOrDefault("readerTokenFile", ""));
+      contexts.put(
+          name, new Context(texts(path, name, context.get("addresses")), files, readerToken));
     }
     String current = String.valueOf(top.getOrDefault("current", ""));
     if (!current.isEmpty() && !contexts.containsKey(current)) {
@@ -96,8 +110,7 @@ public final class ContextFile {
   /**
    * @param known empty when any name will do
    */
-  private static Map<String, Object> map(Path path, String what, Object tree, Set<String> known)
-      throws CommandFailure {
+  private static Map<String, Object> map(Path path, String what, Object tree, Set<String> known) {
     if (!(tree instanceof Map<?, ?> map)) {
       throw wrong(path, what + " must be a map, but is: " + tree);
     }
@@ -112,8 +125,7 @@ public final class ContextFile {
     return checked;
   }
 
-  private static List<String> texts(Path path, String name, @Nullable Object value)
-      throws CommandFailure {
+  private static List<String> texts(Path path, String name, @Nullable Object value) {
     if (!(value instanceof List<?> items) || items.isEmpty()) {
       throw wrong(path, name + " must have addresses: a list of at least one, but has: " + value);
     }
@@ -122,8 +134,8 @@ public final class ContextFile {
     return texts;
   }
 
-  private static CommandFailure wrong(Path path, String message) {
-    return new CommandFailure(ExitCode.CONFIG, path + " " + message);
+  private static ContextException wrong(Path path, String message) {
+    return new ContextException(ContextException.Kind.INVALID, path + " " + message);
   }
 
   /** Names, sorted. */
@@ -136,43 +148,43 @@ public final class ContextFile {
     return current;
   }
 
-  public List<String> addresses(String name) throws CommandFailure {
+  public List<String> addresses(String name) {
     return context(name).addresses;
   }
 
-  public LoginFiles files(String name) throws CommandFailure {
+  public LoginFiles files(String name) {
     return context(name).files;
   }
 
-  private Context context(String name) throws CommandFailure {
+  public Context context(String name) {
     Context found = contexts.get(name);
     if (found == null) {
-      throw new CommandFailure(
-          ExitCode.NOT_FOUND,
+      throw new ContextException(
+          ContextException.Kind.NOT_FOUND,
           "no context is called '" + name + "' in " + path + "; there is: " + names());
     }
     return found;
   }
 
   /** Makes or replaces one. The first becomes the current one. */
-  public void set(String name, List<String> addresses, LoginFiles files) {
-    contexts.put(name, new Context(List.copyOf(addresses), files));
+  public void set(String name, Context context) {
+    contexts.put(name, context);
     current = current.isEmpty() ? name : current;
   }
 
-  public void use(String name) throws CommandFailure {
+  public void use(String name) {
     addresses(name);
     current = name;
   }
 
-  public void remove(String name) throws CommandFailure {
+  public void remove(String name) {
     addresses(name);
     contexts.remove(name);
     current = current.equals(name) ? "" : current;
   }
 
   /** Replaces the file at once or not at all; comments in it are lost. */
-  public void write() throws CommandFailure {
+  public void write() {
     Map<String, Object> top = new LinkedHashMap<>();
     if (!current.isEmpty()) {
       top.put("current", current);
@@ -189,8 +201,8 @@ public final class ContextFile {
       Files.writeString(temporary, new Yaml(new Representer(block), block).dump(top));
       Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      throw new CommandFailure(
-          ExitCode.CANNOT_WRITE, path + " cannot be written: " + e.getMessage());
+      throw new ContextException(
+          ContextException.Kind.CANNOT_WRITE, path + " cannot be written: " + e.getMessage());
     }
   }
 
@@ -202,6 +214,9 @@ public final class ContextFile {
     }
     if (!context.files.caFile.isEmpty()) {
       tree.put("caFile", context.files.caFile);
+    }
+    if (!context.readerTokenFile.isEmpty()) {
+      tree.put("readerTokenFile", context.readerTokenFile);
     }
     return tree;
   }

@@ -1,0 +1,249 @@
+package io.blockring.mount;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.credentials.ContextException;
+import io.blockring.client.credentials.ContextFile;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.object.CacheClient;
+import io.blockring.client.object.CacheClientSettings;
+import io.blockring.client.peer.PeerSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** How a mount reaches its cluster: addresses and credentials. */
+final class ClusterOptions {
+  private static final int CONTROL_PORT = 7072;
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
+
+  /**
+   * Reads land in the mount's own buffers; this is what the client takes for itself at the least.
+   */
+  private static final long BYTES_IN_FLIGHT = 16L << 20;
+
+  private static final int SEGMENT_BYTES = 64 * 1024;
+  private static final int PARALLEL_BLOCKS = 4;
+
+  @Option(
+      names = "--node",
+      paramLabel = "HOST[:PORT][,...]",
+      hideParamSyntax = true,
+      split = ",",
+      description = {
+        "Control address of a node; several with commas. One that answers is enough, the others",
+        "are learnt. Default: CACHECTL_NODE, the context's hosts, else 127.0.0.1:7072."
+      })
+  private List<String> nodes = List.of();
+
+  @Option(
+      names = "--zone",
+      paramLabel = "NAME",
+      description = {
+        "The zone of this host, as the nodes here call it (node.zone): nodes in it are read first."
+      })
+  String zone = "";
+
+  @Option(
+      names = {"--token-file", "--cluster-token-file"},
+      paramLabel = "FILE",
+      description = "A reader's token (cachectl token issue), where the cluster asks for one.")
+  private @Nullable Path tokenFile;
+
+  @Option(
+      names = "--mtls-certificate",
+      paramLabel = "FILE",
+      description = {
+        "PEM of a reader's certificate and its chain, where the cluster's ports ask for one"
+            + " (security.mtls).",
+        "Only together with the next two."
+      })
+  private @Nullable Path mtlsCertificate;
+
+  @Option(
+      names = "--mtls-key",
+      paramLabel = "FILE",
+      description = "PEM of its private key (PKCS #8), permissions 0600 or 0640.")
+  private @Nullable Path mtlsKey;
+
+  @Option(
+      names = "--mtls-ca",
+      paramLabel = "FILE",
+      description = "PEM of the authority of this cluster.")
+  private @Nullable Path mtlsCa;
+
+  @Option(
+      names = "--context",
+      paramLabel = "NAME",
+      description =
+          "Hosts and token of this context. Default: CACHECTL_CONTEXT, else the current one.")
+  private String context = "";
+
+  @Option(
+      names = "--wait",
+      paramLabel = "TIME",
+      defaultValue = "60s",
+      description = "How long to wait for a node that is still starting. Default: 60s.")
+  private Duration longestWait = Duration.ZERO;
+
+  void check() throws MountFailure {
+    long mtls = Stream.of(mtlsCertificate, mtlsKey, mtlsCa).filter(Objects::nonNull).count();
+    if (mtls % 3 != 0) {
+      throw new MountFailure(
+          MountFailure.USAGE,
+          "--mtls-certificate, --mtls-key and --mtls-ca are only used together");
+    }
+    if (mtls > 0 && tokenFile != null) {
+      throw new MountFailure(
+          MountFailure.USAGE, "--mtls-… and --token-file are two ways for one purpose: give one");
+    }
+  }
+
+  /**
+   * Takes what the command line lacks from the environment, then from the context.
+   *
+   * @return the same as options, so that later daemons do not depend on the then current context
+   */
+  List<String> fillIn(Map<String, String> environment) throws MountFailure {
+    List<String> added = new ArrayList<>();
+    String hosts = environment.getOrDefault("CACHECTL_NODE", "");
+    ContextFile.Context chosen =
+        !context.isEmpty() || (nodes.isEmpty() && hosts.isEmpty()) ? context(environment) : null;
+    if (chosen != null) {
+      hosts = String.join(",", chosen.hosts());
+      if (tokenFile == null && mtlsCertificate == null) {
+        tokenFile = readerToken(chosen);
+        if (tokenFile != null) {
+          added.add("--token-file=" + tokenFile);
+        }
+      }
+    }
+    if (nodes.isEmpty()) {
+      nodes = List.of((hosts.isEmpty() ? "127.0.0.1" : hosts).split(","));
+      added.add("--node=" + String.join(",", nodes));
+    }
+    return added;
+  }
+
+  private ContextFile.@Nullable Context context(Map<String, String> environment)
+      throws MountFailure {
+    String name = context.isEmpty() ? environment.getOrDefault("CACHECTL_CONTEXT", "") : context;
+    try {
+      ContextFile file = ContextFile.read(ContextFile.pathIn(environment));
+      name = name.isEmpty() ? file.current() : name;
+      return name.isEmpty() ? null : file.context(name);
+    } catch (ContextException e) {
+      boolean isUnknown = e.kind() == ContextException.Kind.NOT_FOUND;
+      throw new MountFailure(
+          isUnknown ? MountFailure.NOT_FOUND : MountFailure.CONFIG,
+          String.valueOf(e.getMessage()),
+          e);
+    }
+  }
+
+  private static @Nullable Path readerToken(ContextFile.Context context) {
+    if (!context.readerTokenFile().isEmpty()) {
+      return Path.of(context.readerTokenFile());
+    }
+    Path file = Path.of(context.files().tokenFile());
+    try {
+      PeerCredentials.ofToken(file);
+      return file;
+    } catch (IOException e) {
+      // The context has no token, or a key of the admin API, which the control port does not take.
+      return null;
+    }
+  }
+
+  /**
+   * Waits for a node that is starting, but not for one that refuses the credentials.
+   *
+   * @param topologyFile see {@link CacheClient#connect(CacheClientSettings, Path)}
+   * @param progress gets one line when the wait begins
+   */
+  CacheClient connect(@Nullable Path topologyFile, Consumer<String> progress)
+      throws MountFailure, InterruptedException {
+    // The page cache is this reader's memory, so the client keeps nothing itself.
+    CacheClientSettings settings =
+        new CacheClientSettings(
+            nodes(),
+            0,
+            SEGMENT_BYTES,
+            BYTES_IN_FLIGHT,
+            PARALLEL_BLOCKS,
+            PeerSettings.defaults(),
+            credentials(),
+            zone);
+    long start = System.nanoTime();
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        return CacheClient.connect(settings, topologyFile);
+      } catch (IOException e) {
+        if (e instanceof ControlException failure && failure.isAboutCredentials()) {
+          throw new MountFailure(MountFailure.DENIED, advice() + ": " + e.getMessage(), e);
+        }
+        if (System.nanoTime() - start >= longestWait.toNanos()) {
+          throw new MountFailure(MountFailure.UNAVAILABLE, "no node answers: " + e.getMessage(), e);
+        }
+      }
+      if (isFirst) {
+        progress.accept(
+            "waiting up to %d s (--wait) for one of %s"
+                .formatted(longestWait.toSeconds(), nodes()));
+      }
+      Thread.sleep(RETRY_PAUSE);
+    }
+  }
+
+  private String advice() {
+    if (tokenFile != null) {
+      return "the cluster does not accept --token-file " + tokenFile;
+    }
+    return mtlsCertificate != null
+        ? "the cluster does not accept --mtls-certificate "
+            + mtlsCertificate
+            + ", or has another --mtls-ca"
+        : "the cluster asks for a reader's --token-file or --mtls-certificate";
+  }
+
+  List<ControlAddress> nodes() throws MountFailure {
+    List<ControlAddress> addresses = new ArrayList<>();
+    for (String one : nodes) {
+      try {
+        addresses.add(address(one.strip()));
+      } catch (IllegalArgumentException e) {
+        throw new MountFailure(
+            MountFailure.USAGE, "the address of a node is HOST or HOST:PORT, not '" + one + "'", e);
+      }
+    }
+    return addresses;
+  }
+
+  /** What the mount shows the cluster's ports. */
+  PeerCredentials credentials() throws MountFailure {
+    String option = tokenFile != null ? "--token-file" : "--mtls-…";
+    try {
+      if (tokenFile != null) {
+        return PeerCredentials.ofToken(tokenFile);
+      }
+      return mtlsCertificate != null && mtlsKey != null && mtlsCa != null
+          ? PeerCredentials.ofCertificate(mtlsCertificate, mtlsKey, mtlsCa)
+          : PeerCredentials.none();
+    } catch (IOException e) {
+      throw new MountFailure(MountFailure.CONFIG, option + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static ControlAddress address(String text) {
+    boolean hasPort = text.indexOf(':') >= 0 && !text.endsWith("]");
+    return ControlAddress.parse(hasPort ? text : text + ":" + CONTROL_PORT);
+  }
+}

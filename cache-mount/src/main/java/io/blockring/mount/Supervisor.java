@@ -1,0 +1,128 @@
+package io.blockring.mount;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockring.mount.kernel.ThisProcess;
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts {@code supervisor.sh}, which holds the mount and runs this program as its {@link Daemon}.
+ *
+ * @param options of {@code cachectl mount}, for each daemon
+ */
+record Supervisor(List<String> options, Target target) {
+  /** The daemon prints this line once the mount answers. Earlier lines are for the user. */
+  static final String READY = "ready";
+
+  /** The script opens {@code /dev/fuse} under this number. */
+  static final int DESCRIPTOR = 3;
+
+  private static final String SCRIPT = "supervisor.sh";
+
+  /** This process becomes the supervisor, so that no idle JVM stays. */
+  void runInForeground() throws IOException {
+    ThisProcess.replaceWith(command(List.of()));
+  }
+
+  /** Prints one line and returns when the mount answers. */
+  void startInBackground(@Nullable Path chosenLog)
+      throws MountFailure, IOException, InterruptedException {
+    Path log = chosenLog != null ? chosenLog.toAbsolutePath() : defaultLog();
+    long before = Files.exists(log) ? Files.size(log) : 0;
+    List<String> command = command(List.of("--in-background"));
+    command.addFirst("setsid");
+    Process process =
+        new ProcessBuilder(command)
+            .redirectInput(new File("/dev/null"))
+            .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
+            .start();
+    if (!awaitReady(process)) {
+      int code = process.waitFor();
+      boolean isOwnStatus = code >= MountFailure.USAGE && code <= MountFailure.CONFIG;
+      throw new MountFailure(isOwnStatus ? code : MountFailure.INTERNAL, reason(log, before));
+    }
+    String source = target.source().substring("blockring:".length());
+    System.out.printf(
+        "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
+  }
+
+  private static boolean awaitReady(Process process) throws IOException {
+    // Nothing is mounted later, after the user has pressed Ctrl-C.
+    Thread cancel = new Thread(process.toHandle()::destroy, "cancel");
+    Runtime.getRuntime().addShutdownHook(cancel);
+    BufferedReader lines = process.inputReader(UTF_8);
+    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+      if (line.equals(READY)) {
+        Runtime.getRuntime().removeShutdownHook(cancel);
+        return true;
+      }
+      System.err.println(Mount.PREFIX + line);
+    }
+    return false;
+  }
+
+  private List<String> command(List<String> moreOptions) throws IOException {
+    Path state = Files.createTempDirectory(writableOrTemporary("/run"), "blockring-mount-");
+    Path script = state.resolve(SCRIPT);
+    try (InputStream text = Supervisor.class.getResourceAsStream(SCRIPT)) {
+      Files.copy(Objects.requireNonNull(text), script);
+    }
+    List<String> command = new ArrayList<>(List.of("/bin/sh", "" + script, "" + target));
+    command.addAll(program());
+    command.addAll(List.of("mount", "--state=" + state));
+    command.addAll(moreOptions);
+    command.addAll(options);
+    return command;
+  }
+
+  /** After an upgrade, only the launcher knows the right runtime, flags and ahead-of-time cache. */
+  private static List<String> program() {
+    String launcher = System.getenv("CACHECTL_MOUNT_LAUNCHER");
+    if (launcher != null) {
+      return List.of(launcher);
+    }
+    String classPath =
+        Stream.of(System.getProperty("java.class.path").split(":", -1))
+            .map(entry -> new File(entry).getAbsolutePath())
+            .collect(Collectors.joining(":"));
+    List<String> java = new ArrayList<>();
+    java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+    java.addAll(List.of("-cp", classPath, Mount.class.getName()));
+    return java;
+  }
+
+  /** The last line that the process wrote before it ended says what was wrong. */
+  private static String reason(Path log, long before) throws IOException {
+    try (InputStream logged = Files.newInputStream(log)) {
+      logged.skipNBytes(before);
+      return new String(logged.readAllBytes(), UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(Mount.PREFIX))
+          .map(line -> line.substring(Mount.PREFIX.length()))
+          .reduce("the daemon died; its log is " + log, (_, last) -> last);
+    }
+  }
+
+  private Path defaultLog() {
+    return writableOrTemporary("/var/log")
+        .resolve("blockring-mount" + target.toString().replace('/', '-') + ".log");
+  }
+
+  private static Path writableOrTemporary(String folder) {
+    return Path.of(
+        Files.isWritable(Path.of(folder)) ? folder : System.getProperty("java.io.tmpdir"));
+  }
+}

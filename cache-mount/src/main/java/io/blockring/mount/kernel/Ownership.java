@@ -1,0 +1,16 @@
+package io.blockring.mount.kernel;
+
+/**
+ * The owner, group and permissions of everything in a mount. The kernel enforces them.
+ *
+ * @param fileMode permission bits of files, at most 0777
+ */
+public record Ownership(int userId, int groupId, int fileMode) {
+  private static final int TYPE_DIRECTORY = 0040000;
+  private static final int TYPE_FILE = 0100000;
+
+  /** {@code st_mode}. Anyone who may read the files may also enter the directories. */
+  int mode(boolean isDirectory) {
+    return isDirectory ? TYPE_DIRECTORY | fileMode | (fileMode & 0444) >> 2 : TYPE_FILE | fileMode;
+  }
+}

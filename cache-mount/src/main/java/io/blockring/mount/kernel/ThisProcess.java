@@ -1,0 +1,26 @@
+package io.blockring.mount.kernel;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** What Java's own classes do not offer about the running process. */
+public final class ThisProcess {
+  private static final Path SELF = Path.of("/proc/self");
+
+  private ThisProcess() {}
+
+  public static int userId() throws IOException {
+    return (Integer) Files.getAttribute(SELF, "unix:uid");
+  }
+
+  public static int groupId() throws IOException {
+    return (Integer) Files.getAttribute(SELF, "unix:gid");
+  }
+
+  /** Runs another program under this process's id; returns only by throwing. */
+  public static void replaceWith(List<String> command) throws SystemCallException {
+    Libc.execv(command);
+  }
+}

@@ -1,0 +1,72 @@
+# shellcheck shell=sh
+# supervisor.sh DIRECTORY DAEMON…
+# Holds /dev/fuse as descriptor 3, so that the mount outlives its daemon, and starts the daemon again (ADR 0037).
+# SIGTERM unmounts. SIGHUP replaces the daemon with the installed version.
+# A running supervisor is never upgraded: later daemons must keep to its options and files (see MountState).
+state=${0%/*}
+directory=$1
+shift
+MOST_FAILED_STARTS=30
+
+say() { printf 'cachectl: %s\n' "$1" >&2; }
+
+# The daemon must start even when the caller's working directory is gone, or is the mount itself.
+export CACHECTL_WORKING_DIRECTORY="$PWD"
+cd / || exit 70
+
+is_stopping=false
+is_reloading=false
+trap 'rm -rf "$state"' EXIT
+trap 'is_stopping=true' INT TERM
+trap 'is_reloading=true' HUP
+
+if ! command exec 3<>/dev/fuse; then
+  say "FUSE is not permitted here: /dev/fuse cannot be opened; it takes /dev/fuse and root (CAP_SYS_ADMIN)"
+  exit 72
+fi
+
+# Waits until the daemon has ended, and sets status.
+watch_daemon() {
+  while :; do
+    if $is_reloading; then
+      is_reloading=false
+      if "$@" --check-takeover 3>&- >&2; then
+        kill -KILL "$daemon"
+      else
+        say "the daemon of $directory was not replaced, and serves on"
+      fi
+    fi
+    if $is_stopping; then kill "$daemon" 2>/dev/null; fi
+    wait "$daemon"
+    status=$?
+    # A signal also ends the wait.
+    kill -0 "$daemon" 2>/dev/null || return 0
+  done
+}
+
+failed_starts=0
+while :; do
+  "$@" &
+  daemon=$!
+  # Only the first daemon reports to the command that mounts.
+  exec >&2
+  watch_daemon "$@"
+  if [ "$status" = 0 ] || $is_stopping || [ ! -e "$state/resumable" ]; then break; fi
+  if rm "$state/serving" 2>/dev/null; then
+    failed_starts=0
+  elif [ $((failed_starts += 1)) -lt $MOST_FAILED_STARTS ]; then
+    sleep $((failed_starts > 2))
+  else
+    # Programs wait for as long as any process holds the descriptor.
+    say "the daemon of $directory failed to start $failed_starts times in a row; programs get errors from now on"
+    break
+  fi
+  say "the daemon of $directory ended with status $status; starting it again"
+done
+
+$is_stopping || exit "$status"
+# A daemon that was still starting has not unmounted. The directory may have another mount by now.
+if [ -e "$state/device" ] && [ "$(findmnt -Cnr -o MAJ:MIN -M "$directory")" = "$(cat "$state/device")" ]; then
+  exec 3>&-
+  umount -lc "$directory"
+fi
