@@ -163,16 +163,10 @@ final class ClusterOptions {
     }
   }
 
-  /**
-   * Waits for a node that is starting, but not for one that refuses the credentials.
-   *
-   * @param topologyFile see {@link CacheClient#connect(CacheClientSettings, Path)}
-   * @param progress gets one line when the wait begins
-   */
-  CacheClient connect(@Nullable Path topologyFile, Consumer<String> progress)
-      throws MountFailure, InterruptedException {
+  /** One attempt; see {@link CacheClient#connect(CacheClientSettings, Path)}. */
+  CacheClient connect(@Nullable Path topologyFile) throws MountFailure, IOException {
     // The page cache is this reader's memory, so the client keeps nothing itself.
-    CacheClientSettings settings =
+    return CacheClient.connect(
         new CacheClientSettings(
             nodes(),
             0,
@@ -181,18 +175,40 @@ final class ClusterOptions {
             PARALLEL_BLOCKS,
             PeerSettings.defaults(),
             credentials(),
-            zone);
+            zone),
+        topologyFile);
+  }
+
+  /**
+   * Waits for a node that is starting, but not for one that refuses the credentials.
+   *
+   * @param progress gets one line when the wait begins
+   */
+  CacheClient awaitCluster(@Nullable Path topologyFile, Consumer<String> progress)
+      throws MountFailure, InterruptedException {
     long start = System.nanoTime();
+    CacheClient client = null;
     for (boolean isFirst = true; ; isFirst = false) {
+      String problem = nodes() + " knows no member that takes reads";
       try {
-        return CacheClient.connect(settings, topologyFile);
+        client = client != null ? client : connect(topologyFile);
+        if (client.isReady()) {
+          return client;
+        }
       } catch (IOException e) {
         if (e instanceof ControlException failure && failure.isAboutCredentials()) {
-          throw new MountFailure(MountFailure.DENIED, advice() + ": " + e.getMessage(), e);
+          throw new MountFailure(
+              MountFailure.DENIED,
+              advice() + ": " + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
+              e);
         }
-        if (System.nanoTime() - start >= longestWait.toNanos()) {
-          throw new MountFailure(MountFailure.UNAVAILABLE, "no node answers: " + e.getMessage(), e);
+        problem = e.getMessage();
+      }
+      if (System.nanoTime() - start >= longestWait.toNanos()) {
+        if (client != null) {
+          client.close();
         }
+        throw new MountFailure(MountFailure.UNAVAILABLE, "no node answers: " + problem);
       }
       if (isFirst) {
         progress.accept(

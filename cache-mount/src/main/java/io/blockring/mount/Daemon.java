@@ -12,6 +12,7 @@ import io.blockring.mount.kernel.ThisProcess;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -45,7 +46,8 @@ final class Daemon {
   /** Mounts, and serves until the directory is unmounted. */
   void mount(Target target) throws MountFailure, IOException, InterruptedException {
     Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
-    try (CacheClient cluster = connect()) {
+    Path topologyFile = state == null ? null : state.topologyFile();
+    try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
       checkThatItIsThere(cluster);
       FuseDevice device = mountDevice(target);
       MountState.Mounted mounted =
@@ -87,7 +89,7 @@ final class Daemon {
     Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
     MountState inherited = Objects.requireNonNull(state);
     MountState.Mounted mounted = inherited.load();
-    try (CacheClient cluster = connect()) {
+    try (CacheClient cluster = options.cluster.connect(inherited.topologyFile())) {
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
       KernelSession session = serve(cluster, device, mounted);
@@ -97,10 +99,6 @@ final class Daemon {
       // A failure leaves the mount to the next daemon.
       isEnding.set(true);
     }
-  }
-
-  private CacheClient connect() throws MountFailure, InterruptedException {
-    return options.cluster.connect(state == null ? null : state.topologyFile(), this::warn);
   }
 
   private void warn(String line) {

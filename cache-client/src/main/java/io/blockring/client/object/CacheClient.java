@@ -212,6 +212,18 @@ public final class CacheClient implements Namespace, AutoCloseable {
     return peers.counters();
   }
 
+  /**
+   * Whether any member takes reads. A node that is starting answers before it does. When none does,
+   * the topology is asked for again at once.
+   */
+  public boolean isReady() {
+    boolean isReady = !cluster.candidates(0).isEmpty();
+    if (!isReady) {
+      cluster.isOutdated();
+    }
+    return isReady;
+  }
+
   /** The ring as this client sees it. */
   public Ring ring() {
     return cluster.ring();
