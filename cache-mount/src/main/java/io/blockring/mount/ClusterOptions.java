@@ -53,7 +53,7 @@ final class ClusterOptions {
   String zone = "";
 
   @Option(
-      names = {"--token-file", "--cluster-token-file"},
+      names = "--token-file",
       paramLabel = "FILE",
       description = "A reader's token (cachectl token issue), where the cluster asks for one.")
   private @Nullable Path tokenFile;

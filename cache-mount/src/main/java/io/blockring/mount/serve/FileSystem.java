@@ -1,6 +1,5 @@
 package io.blockring.mount.serve;
 
-import java.nio.file.Path;
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -13,6 +12,7 @@ import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,7 +41,9 @@ public final class FileSystem {
     this.settings = settings;
     this.answers = new Answers(settings.owner());
     Path state = settings.stateDirectory();
-    this.inodes = new InodeTable(settings.mount(), settings.prefix(), state == null ? null : state.resolve("inodes"));
+    this.inodes =
+        new InodeTable(
+            settings.mount(), settings.prefix(), state == null ? null : state.resolve("inodes"));
     Listings listings = new Listings(cluster, settings.freshness(), timing.nanoTime());
     this.versions = new Versions(cluster, listings, timing.nanoTime());
     this.lookups = new Lookups(cluster, listings, versions, inodes, timing);
@@ -200,7 +202,10 @@ public final class FileSystem {
 
   /** A handle that an earlier daemon has opened reads on in its inode's version. */
   private FileReads.OpenFile inherit(FuseRequest.Read asked) throws ErrnoException {
-    OpenObject bound = inodes.get(asked.header().inode()) instanceof Inode.File file ? inodes.bound(file, lookups.mount(file.mount())) : null;
+    OpenObject bound =
+        inodes.get(asked.header().inode()) instanceof Inode.File file
+            ? inodes.bound(file, lookups.mount(file.mount()))
+            : null;
     if (bound == null) {
       throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
     }
@@ -245,5 +250,5 @@ public final class FileSystem {
       long memoryBytes,
       long aheadBytes,
       Ownership owner,
- @Nullable Path stateDirectory) {}
+      @Nullable Path stateDirectory) {}
 }

@@ -55,7 +55,8 @@ final class ScriptedKernel implements KernelChannel {
   private ScriptedKernel(
       FakeCluster cluster, Duration deadline, IntPredicate isDying, Timing timing) {
     FileSystem.Options settings =
-        new FileSystem.Options("models", "", deadline, null, 64L << 20, 4L << 20, new Ownership(0, 0, 0444), null);
+        new FileSystem.Options(
+            "models", "", deadline, null, 64L << 20, 4L << 20, new Ownership(0, 0, 0444), null);
     this.session =
         KernelSession.start(new FileSystem(cluster, settings, timing), List.of(this), isDying);
   }

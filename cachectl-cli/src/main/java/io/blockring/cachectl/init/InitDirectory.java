@@ -134,7 +134,7 @@ public record InitDirectory(Path root, Installation installation) {
     }
     copy("member.token", etc);
     Files.move(authority.issueReader(server, expiry), etc.resolve("reader.token"));
-    return "--cluster-token-file=" + Installation.ETC + "/reader.token";
+    return "--token-file=" + Installation.ETC + "/reader.token";
   }
 
   private void copy(String name, Path etc) throws IOException {
