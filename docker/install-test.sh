@@ -71,6 +71,7 @@ boot() {
   ip link add "$name" up master switch type veth peer name eth0 netns "$name"
   ip -n "$name" address add "$(awk -v name="$name" '$2 == name { print $1 }' "$work/site/etc/hosts")/24" dev eth0
   ip -n "$name" link set eth0 up
+  ip -n "$name" link set lo up
   # Each systemd needs a cgroup of its own, also on a host that has no systemd to hand one out.
   for tree in /sys/fs/cgroup{,/systemd,/unified}; do
     [ ! -f "$tree/cgroup.procs" ] || own+=("$tree/${work##*/}-$name")
@@ -165,7 +166,7 @@ test_one() {
   on single "sudo journalctl --no-pager -o cat -u 'blockring*'"
   follow single purge
   check single "no file, mount or process is left" '
-    [ -z "$(sudo find /etc /opt /usr /var/lib -name "*blockring*" -o -name "*cachectl*")$(findmnt -t fuse.blockring)" ]
+    [ -z "$(sudo find / -xdev -path /home -prune -o -regex ".*\(blockring\|cachectl\).*" -print)$(findmnt -t fuse.blockring)" ]
     ! grep -qsx java /proc/*/comm'
   power_off single
 }
@@ -188,7 +189,7 @@ test_trusted() {
     $INIT --bucket-key bucket.key --trusted-network --members lan-01 | tee printed
     eval \"\$(grep '^  ' printed)\"
     $INIT --bucket-key bucket.key --trusted-network --members lan-01,lan-02 >printed
-    eval \"\$(grep '^  scp' printed)\""
+    eval \"\$(grep '^  tar' printed)\""
   await on lan-01 'cachectl status | grep "2 of 2 alive"'
   check lan-01 "the mount has the right bytes" 'cmp unet.bin /mnt/models/sd/unet.bin'
   check_hit lan-01 http://lan-02:7070

@@ -205,7 +205,7 @@ final class InitCommand implements Callable<Integer> {
         out.printf("  sudo sh %s/install.sh%n", folder);
       } else {
         out.printf(
-            "  scp -rp %s %2$s: && ssh %2$s 'sudo sh %2$s/install.sh && rm -r %2$s'%n",
+            "  tar -cC %s . | ssh %s 'd=$(mktemp -d) && tar -xC $d && sudo sh $d/install.sh && rm -r $d'%n",
             folder, server);
       }
     }
