@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.ReadException;
+import io.blockring.client.namespace.Version;
 import io.blockring.client.object.CacheClient;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
@@ -9,14 +10,19 @@ import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
 import io.blockring.mount.kernel.ThisProcess;
+import io.blockring.mount.local.FileCopies;
+import io.blockring.mount.local.LocalDirectory;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
+import io.blockring.mount.serve.LocalFiles;
+import io.blockring.ring.Ring;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +52,7 @@ final class Daemon {
   /** Mounts, and serves until the directory is unmounted. */
   void mount(Target target) throws MountFailure, IOException, InterruptedException {
     Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
+    LocalDirectory copies = options.local.open();
     Path topologyFile = state == null ? null : state.topologyFile();
     try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
       checkThatItIsThere(cluster);
@@ -57,7 +64,11 @@ final class Daemon {
       } catch (IOException e) {
         log.warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
       }
-      KernelSession session = serve(cluster, device, mounted);
+      LocalFiles local = localFiles(cluster, device, copies);
+      if (local != null && options.isInBackground) {
+        System.out.println(local.describe());
+      }
+      KernelSession session = serve(cluster, device, mounted, local);
       if (target.probe() == MountPoint.State.STALE) {
         target.detach();
         throw new MountFailure(MountFailure.INTERNAL, target + " does not answer after mounting");
@@ -92,7 +103,8 @@ final class Daemon {
     try (CacheClient cluster = options.cluster.connect(inherited.topologyFile())) {
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
-      KernelSession session = serve(cluster, device, mounted);
+      KernelSession session =
+          serve(cluster, device, mounted, localFiles(cluster, device, reopenCopies()));
       log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
       awaitUnmount(session, mounted);
     } finally {
@@ -156,9 +168,13 @@ final class Daemon {
     }
   }
 
-  private KernelSession serve(CacheClient cluster, FuseDevice device, MountState.Mounted mounted)
+  private KernelSession serve(
+      CacheClient cluster,
+      FuseDevice device,
+      MountState.Mounted mounted,
+      @Nullable LocalFiles local)
       throws IOException {
-    FileSystem files = new FileSystem(cluster, settings());
+    FileSystem files = new FileSystem(cluster, settings(), local);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
     while (channels.size() < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors())) {
       channels.add(device.another());
@@ -168,6 +184,35 @@ final class Daemon {
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(mounted), "unmount"));
     return KernelSession.start(files, channels);
+  }
+
+  /** A disk that has failed since the mount began must not end the mount. */
+  private @Nullable LocalDirectory reopenCopies() throws InterruptedException {
+    try {
+      return options.local.open();
+    } catch (MountFailure e) {
+      log.warn("going on without local copies: {}", e.getMessage());
+      return null;
+    }
+  }
+
+  private @Nullable LocalFiles localFiles(
+      CacheClient cluster, FuseDevice device, @Nullable LocalDirectory directory)
+      throws IOException {
+    if (directory == null) {
+      return null;
+    }
+    ToIntBiFunction<Version, Integer> ownerOf =
+        (version, block) -> {
+          Ring ring = cluster.ring();
+          return ring.ownerIndex(ring.slotOf(version.placement().hash(block)));
+        };
+    var copies =
+        new FileCopies.Options(directory, ownerOf, options.readAhead.bytes(), options.timeout);
+    LocalFiles local =
+        new LocalFiles(cluster, copies, device, state == null ? null : state.directory());
+    log.info("{}", local.describe());
+    return local;
   }
 
   private FileSystem.Options settings() throws IOException {

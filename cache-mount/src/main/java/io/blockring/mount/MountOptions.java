@@ -30,6 +30,7 @@ final class MountOptions {
   private Path target = Path.of("");
 
   @Mixin final ClusterOptions cluster = new ClusterOptions();
+  @Mixin final LocalOptions local = new LocalOptions();
 
   @Option(
       names = "--allow-other",
@@ -148,6 +149,7 @@ final class MountOptions {
   }
 
   void check() throws MountFailure {
+    local.check(target);
     if (!path.startsWith("/") || path.contains("//")) {
       throw wrong("what to mount is a path as /models or /models/sd, not '" + path + "'");
     }

@@ -34,6 +34,7 @@ public record Answers(Ownership owner) {
         .putShort((short) (largestRead / CACHE_PAGE))
         .putShort((short) 0)
         .putInt((int) (flags >>> 32))
+        .putInt(1) // max_stack_depth: with 2, no overlayfs could lie on this mount
         .clear();
   }
 
@@ -54,9 +55,15 @@ public record Answers(Ownership owner) {
     return put(out, attributes).flip();
   }
 
-  /** To OPEN of a file whose pages stay right for ever. */
-  public static ByteBuffer opened(long handle) {
-    return buffer(16).putLong(handle).putInt(Protocol.FOPEN_KEEP_CACHE).clear();
+  /** To OPEN of a file whose pages stay right for ever. A backing id above 0 means passthrough. */
+  public static ByteBuffer opened(long handle, int backingId) {
+    int flags = backingId > 0 ? Protocol.FOPEN_PASSTHROUGH : Protocol.FOPEN_KEEP_CACHE;
+    return buffer(16).putLong(handle).putInt(flags).putInt(backingId).clear();
+  }
+
+  /** To a GETXATTR that asks only how long the value is. */
+  public static ByteBuffer valueLength(int bytes) {
+    return buffer(8).putInt(0, bytes);
   }
 
   /** To OPENDIR. */

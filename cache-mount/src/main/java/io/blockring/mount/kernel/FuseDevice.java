@@ -3,10 +3,11 @@ package io.blockring.mount.kernel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** An open {@code /dev/fuse}. The descriptor stays open until the process ends. */
-public final class FuseDevice implements KernelChannel {
+public final class FuseDevice implements KernelChannel, Passthrough {
   private static final String PATH = "/dev/fuse";
   private static final int OUT_HEADER_BYTES = 16;
 
@@ -162,6 +163,34 @@ public final class FuseDevice implements KernelChannel {
   @Override
   public boolean refuse(long unique, int errno) throws IOException {
     return write(header(OUT_HEADER_BYTES, -errno, unique));
+  }
+
+  @Override
+  public int openBacking(Path file) throws IOException {
+    int backing = Libc.open(file.toString(), Libc.O_RDONLY | Libc.O_CLOEXEC);
+    try {
+      return Libc.ioctl(fd, Protocol.IOC_BACKING_OPEN, "BACKING_OPEN", backing, 0, 0, 0);
+    } finally {
+      Libc.close(backing);
+    }
+  }
+
+  @Override
+  public void closeBacking(int id) throws IOException {
+    try {
+      Libc.ioctl(fd, Protocol.IOC_BACKING_CLOSE, "BACKING_CLOSE", id);
+    } catch (SystemCallException e) {
+      if (e.errno() != Errno.ENOENT) {
+        throw e;
+      }
+    }
+  }
+
+  @Override
+  public void dropPages(long inode) throws IOException {
+    // Offset 0 and length 0 name the whole file.
+    ByteBuffer range = ByteBuffer.allocate(24).order(ByteOrder.nativeOrder()).putLong(0, inode);
+    write(header(OUT_HEADER_BYTES + range.limit(), Protocol.NOTIFY_INVAL_INODE, 0), range);
   }
 
   private boolean write(ByteBuffer... pieces) throws IOException {

@@ -41,6 +41,13 @@ public sealed interface FuseRequest {
 
   record GetAttributes(Header header) implements FuseRequest {}
 
+  /**
+   * Asks for an extended attribute.
+   *
+   * @param size bytes that the value may have; 0 asks for its length
+   */
+  record GetXattr(Header header, @Nullable String name, int size) implements FuseRequest {}
+
   record Open(Header header, int flags) implements FuseRequest {}
 
   record Read(Header header, long handle, long offset, int size) implements FuseRequest {}

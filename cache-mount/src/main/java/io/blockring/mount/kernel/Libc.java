@@ -18,6 +18,7 @@ import java.util.List;
 
 /** The system calls of this module. Each throws what the kernel refuses. */
 final class Libc {
+  static final int O_RDONLY = 0;
   static final int O_RDWR = 2;
   static final int O_CLOEXEC = 0x80000;
   static final int MS_RDONLY = 1;
@@ -62,12 +63,14 @@ final class Libc {
     run("close", (_, state) -> (int) CLOSE.invokeExact(state, fd));
   }
 
-  /** An ioctl whose argument is a 32-bit number in memory. */
-  static void ioctl(int fd, long request, int argument, String name) throws SystemCallException {
-    run(
-        "ioctl " + name,
-        (arena, state) ->
-            (int) IOCTL.invokeExact(state, fd, request, arena.allocateFrom(JAVA_INT, argument)));
+  /** An ioctl whose argument is a structure of 32-bit numbers. */
+  static int ioctl(int fd, long request, String name, int... argument) throws SystemCallException {
+    return (int)
+        run(
+            "ioctl " + name,
+            (arena, state) ->
+                (int)
+                    IOCTL.invokeExact(state, fd, request, arena.allocateFrom(JAVA_INT, argument)));
   }
 
   /** Reads into a direct buffer, from its start; its limit says how much came. */

@@ -15,6 +15,7 @@ final class Protocol {
   static final long PARALLEL_DIROPS = 1L << 18;
   static final long MAX_PAGES = 1L << 22;
   static final long INIT_EXT = 1L << 30;
+  static final long PASSTHROUGH = 1L << 37;
 
   /**
    * Not among them: POSIX_LOCKS and FLOCK_LOCKS, so that the kernel itself grants locks;
@@ -22,10 +23,23 @@ final class Protocol {
    * current version.
    */
   static final long WANTED =
-      ASYNC_READ | DO_READDIRPLUS | READDIRPLUS_AUTO | PARALLEL_DIROPS | MAX_PAGES;
+      ASYNC_READ
+          | DO_READDIRPLUS
+          | READDIRPLUS_AUTO
+          | PARALLEL_DIROPS
+          | MAX_PAGES
+          | INIT_EXT
+          | PASSTHROUGH;
 
   /** Keep what the page cache has of this inode. */
   static final int FOPEN_KEEP_CACHE = 1 << 1;
+
+  /** Read the backing file. The kernel refuses this flag together with FOPEN_KEEP_CACHE. */
+  static final int FOPEN_PASSTHROUGH = 1 << 7;
+
+  static final long IOC_BACKING_OPEN = 0x4010E501L;
+  static final long IOC_BACKING_CLOSE = 0x4004E502L;
+  static final int NOTIFY_INVAL_INODE = 2;
 
   /** Since Linux 6.9, the kernel can send all unanswered requests again. */
   static final long HAS_RESEND = 1L << 39;

@@ -23,6 +23,7 @@ final class RequestReader {
   static final int WRITE = 16;
   static final int STATFS = 17;
   static final int RELEASE = 18;
+  static final int GETXATTR = 22;
   static final int INIT = 26;
   static final int OPENDIR = 27;
   static final int READDIR = 28;
@@ -77,6 +78,8 @@ final class RequestReader {
               header, List.of(new FuseRequest.Forgotten(header.inode(), body.getLong(0))));
       case BATCH_FORGET -> new FuseRequest.Forget(header, forgotten(body));
       case GETATTR -> new FuseRequest.GetAttributes(header);
+      case GETXATTR ->
+          new FuseRequest.GetXattr(header, name(body.slice(8, body.limit() - 8)), body.getInt(0));
       case OPEN -> new FuseRequest.Open(header, body.getInt(0));
       case READ -> new FuseRequest.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
       case RELEASE -> new FuseRequest.Release(header, body.getLong(0));

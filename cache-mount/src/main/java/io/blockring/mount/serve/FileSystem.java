@@ -12,6 +12,7 @@ import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -31,13 +32,18 @@ public final class FileSystem {
   private final Directories directories;
   private final SmallFiles smallFiles;
   private final FileReads reads;
+  private final @Nullable LocalFiles local;
   private final Map<Long, FileReads.OpenFile> files = new ConcurrentHashMap<>();
 
-  public FileSystem(Namespace cluster, Options settings) {
-    this(cluster, settings, Timing.REAL);
+  /**
+   * @param local null for a mount without local copies
+   */
+  public FileSystem(Namespace cluster, Options settings, @Nullable LocalFiles local) {
+    this(cluster, settings, local, Timing.REAL);
   }
 
-  FileSystem(Namespace cluster, Options settings, Timing timing) {
+  FileSystem(Namespace cluster, Options settings, @Nullable LocalFiles local, Timing timing) {
+    this.local = local;
     this.settings = settings;
     this.answers = new Answers(settings.owner());
     Path state = settings.stateDirectory();
@@ -56,6 +62,7 @@ public final class FileSystem {
   /** Whether it is answered without asking anyone. */
   static boolean isQuick(FuseRequest request) {
     return switch (request) {
+      case FuseRequest.GetXattr asked -> !LocalFiles.ATTRIBUTE.equals(asked.name());
       case FuseRequest.Lookup _,
           FuseRequest.Open _,
           FuseRequest.Read _,
@@ -94,10 +101,11 @@ public final class FileSystem {
       case FuseRequest.GetAttributes asked ->
           pending.answer(
               answers.attributes(inode(asked).attributes(), Directories.ATTRIBUTES_VALID));
+      case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
       case FuseRequest.Open asked -> open(asked, pending);
       case FuseRequest.Read asked -> read(asked, pending);
       case FuseRequest.Release asked -> {
-        files.remove(asked.handle());
+        release(asked.header().inode(), asked.handle());
         pending.answer();
       }
       case FuseRequest.OpenDirectory asked ->
@@ -165,10 +173,42 @@ public final class FileSystem {
       throw stale(file);
     }
     long handle = pending.request().header().id();
+    int backingId = local == null ? 0 : local.open(file.id(), handle, current);
     files.put(handle, new FileReads.OpenFile(current));
-    if (!pending.answer(Answers.opened(handle))) {
-      files.remove(handle);
+    if (!pending.answer(Answers.opened(handle, backingId))) {
+      release(file.id(), handle);
     }
+  }
+
+  private void release(long inode, long handle) {
+    files.remove(handle);
+    if (local != null) {
+      local.release(inode, handle);
+    }
+  }
+
+  private ByteBuffer xattr(FuseRequest.GetXattr asked) throws ErrnoException {
+    if (local == null) {
+      throw new ErrnoException(Errno.ENOSYS, "the kernel need not ask again");
+    }
+    if (!LocalFiles.ATTRIBUTE.equals(asked.name()) || !(inode(asked) instanceof Inode.File file)) {
+      // After ENODATA, `ls -l` would ask for the labels of every other file too.
+      throw new ErrnoException(Errno.EOPNOTSUPP, "no attribute " + asked.name());
+    }
+    Namespace.Mount mount = lookups.mount(file.mount());
+    ReadScope scope = scope();
+    OpenObject current =
+        ErrnoException.retrying(
+            scope, () -> versions.resolve(mount, file.key(), Namespace.Intent.STAT, scope));
+    ByteBuffer value = StandardCharsets.US_ASCII.encode("" + local.copies().percent(current));
+    if (asked.size() == 0) {
+      // The value may grow before the program asks for it.
+      return Answers.valueLength("100".length());
+    }
+    if (asked.size() < value.limit()) {
+      throw new ErrnoException(Errno.ERANGE, "the value has " + value.limit() + " bytes");
+    }
+    return value;
   }
 
   private OpenObject current(Namespace.Mount mount, Inode.File file, ReadScope scope)
@@ -197,7 +237,13 @@ public final class FileSystem {
     if (file == null) {
       file = inherit(asked);
     }
-    reads.read(file, asked, pending, scope());
+    ReadScope scope = scope();
+    if (local == null
+        || !local
+            .copies()
+            .read(file.object(), asked.offset(), asked.size(), pending::answer, scope)) {
+      reads.read(file, asked, pending, scope);
+    }
   }
 
   /** A handle that an earlier daemon has opened reads on in its inode's version. */

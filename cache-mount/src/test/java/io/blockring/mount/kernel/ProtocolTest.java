@@ -64,7 +64,7 @@ class ProtocolTest {
     for (int opcode : List.of(4, 6, 8, 9, 10, 11, 12, 13, 16, 21, 24, 35, 43, 45, 47, 51)) {
       assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(FuseRequest.Change.class);
     }
-    for (int opcode : List.of(20, 22, 23, 25, 31, 34, 40, 46, 50, 52, 99)) {
+    for (int opcode : List.of(20, 23, 25, 31, 34, 40, 46, 50, 52, 99)) {
       assertThat(RequestReader.read(message(opcode, 64)))
           .isInstanceOf(FuseRequest.LeftToKernel.class);
     }
@@ -84,7 +84,9 @@ class ProtocolTest {
     assertThat(answer.getInt(0)).isEqualTo(7);
     assertThat(answer.getInt(4)).isEqualTo(Protocol.MINOR);
     assertThat(answer.getInt(8)).isEqualTo(4 << 20);
-    assertThat(answer.getInt(12)).isEqualTo((int) (Protocol.MAX_PAGES | Protocol.ASYNC_READ));
+    assertThat(answer.getInt(12))
+        .isEqualTo((int) (Protocol.MAX_PAGES | Protocol.ASYNC_READ | Protocol.INIT_EXT));
+    assertThat(answer.getInt(32)).as("passthrough was not offered").isZero();
     assertThat(answer.getShort(16)).isEqualTo((short) 64);
     assertThat(answer.getShort(18)).isEqualTo((short) 48);
     assertThat(answer.getInt(20)).isEqualTo(4096);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
@@ -59,6 +60,12 @@ final class FakeCluster implements Namespace {
 
   /** While it is not zero, reads wait for it. */
   volatile CountDownLatch hang = new CountDownLatch(0);
+
+  /** The same for prefetching alone. */
+  volatile CountDownLatch hangAhead = new CountDownLatch(0);
+
+  /** Text that a key's bytes begin with. */
+  final Map<String, String> heads = new ConcurrentHashMap<>();
 
   volatile CountDownLatch listsHang = new CountDownLatch(0);
   volatile CountDownLatch opensHang = new CountDownLatch(0);
@@ -117,6 +124,10 @@ final class FakeCluster implements Namespace {
       throws ReadException, IOException {
     fetches.add(new Fetch(offset, length, scope.trafficClass()));
     await(hang, scope);
+    if (scope.trafficClass() == TrafficClass.READ_AHEAD) {
+      await(hangAhead, scope);
+    }
+    String head = heads.getOrDefault(object.name().key(), "");
     Stored now = objects.get(object.name().key());
     if (now == null || !now.etag().equals(object.etag())) {
       throw new ReadException(ReadException.Kind.CHANGED, object.name() + " is gone");
@@ -127,7 +138,8 @@ final class FakeCluster implements Namespace {
       ByteBuffer room = sink.claim((int) Math.min(64 * 1024, good - done));
       int count = room.remaining();
       for (int i = 0; i < count; i++) {
-        room.put(at(object.etag(), offset + done + i));
+        long at = offset + done + i;
+        room.put(at < head.length() ? (byte) head.charAt((int) at) : at(object.etag(), at));
       }
       sink.commit(count, TierName.PEER);
       done += count;

@@ -58,7 +58,8 @@ final class ScriptedKernel implements KernelChannel {
         new FileSystem.Options(
             "models", "", deadline, null, 64L << 20, 4L << 20, new Ownership(0, 0, 0444), null);
     this.session =
-        KernelSession.start(new FileSystem(cluster, settings, timing), List.of(this), isDying);
+        KernelSession.start(
+            new FileSystem(cluster, settings, null, timing), List.of(this), isDying);
   }
 
   ScriptedKernel(FakeCluster cluster) {

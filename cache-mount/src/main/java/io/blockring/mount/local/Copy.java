@@ -1,0 +1,118 @@
+package io.blockring.mount.local;
+
+import io.blockring.client.OpenObject;
+import io.blockring.client.namespace.Version;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+
+/**
+ * A copy that is in use: which blocks are there, which are on their way, and which come next. The
+ * caller that takes a block fetches it and calls {@link #finish}. Safe for many threads.
+ */
+final class Copy {
+  private static final int MOST_WANTED = 256;
+
+  /** Failed fetches in a row, after which only readers go on asking. */
+  private static final int MOST_FAILURES = 32;
+
+  final OpenObject object;
+  final Version version;
+  final CopyFile file;
+
+  // All guarded by this.
+  private final BlockOrder order;
+  private final BitSet present = new BitSet();
+  private final Map<Integer, CompletableFuture<Boolean>> arriving = new HashMap<>();
+  private final SequencedSet<Integer> wanted = new LinkedHashSet<>();
+  private int missing;
+  private int failures;
+  private boolean isDiscarded;
+
+  Copy(OpenObject object, CopyFile file, BlockOrder order, boolean isComplete) {
+    this.object = object;
+    this.version = Objects.requireNonNull(object.version());
+    this.file = file;
+    this.order = order;
+    this.missing = isComplete ? 0 : version.blockCount();
+    present.set(0, version.blockCount(), isComplete);
+  }
+
+  /** Takes a block; false when the block is there or on its way. */
+  synchronized boolean take(int block) {
+    if (present.get(block) || !order.take(block)) {
+      return false;
+    }
+    arriving.put(block, new CompletableFuture<>());
+    return true;
+  }
+
+  /** Notes that a reader will soon need these blocks. */
+  synchronized void want(int first, int count) {
+    for (int block = first; block < Math.min(version.blockCount(), first + count); block++) {
+      if (!present.get(block) && wanted.size() < MOST_WANTED) {
+        wanted.add(block);
+      }
+    }
+  }
+
+  /** Takes a block that a reader will soon need; -1 when there is none. */
+  synchronized int takeWanted() {
+    while (isFilling() && !wanted.isEmpty()) {
+      int block = wanted.removeFirst();
+      if (take(block)) {
+        return block;
+      }
+    }
+    return -1;
+  }
+
+  /** Takes the next block in this host's order; -1 when there is none. */
+  synchronized int takeNext() {
+    int block = isFilling() ? order.takeNext() : -1;
+    if (block >= 0) {
+      arriving.put(block, new CompletableFuture<>());
+    }
+    return block;
+  }
+
+  /** Tells whether the block is there, as soon as it is no longer on its way. */
+  synchronized Future<Boolean> arrival(int block) {
+    Future<Boolean> arrival = arriving.get(block);
+    return arrival != null ? arrival : CompletableFuture.completedFuture(present.get(block));
+  }
+
+  /** Ends a fetch; true when it brought the last missing block. */
+  synchronized boolean finish(int block, boolean isPresent) {
+    if (isPresent) {
+      present.set(block);
+      missing--;
+      failures = 0;
+    } else {
+      order.putBack(block);
+      failures++;
+    }
+    Objects.requireNonNull(arriving.remove(block)).complete(isPresent);
+    return missing == 0;
+  }
+
+  synchronized boolean isFilling() {
+    return missing > 0 && failures < MOST_FAILURES && !isDiscarded;
+  }
+
+  /** Ends all use of this copy; true for the first caller. */
+  synchronized boolean discard() {
+    boolean isFirst = !isDiscarded;
+    isDiscarded = true;
+    return isFirst;
+  }
+
+  synchronized boolean isDiscarded() {
+    return isDiscarded;
+  }
+}

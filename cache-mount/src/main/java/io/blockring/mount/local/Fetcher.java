@@ -1,0 +1,202 @@
+package io.blockring.mount.local;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.ReadException;
+import io.blockring.client.namespace.Version;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings blocks from the cluster into copies. Blocks that a program waits for have their own
+ * workers and buffers, so they never queue behind prefetching. Safe for many threads. Lock order:
+ * this, then a copy.
+ */
+final class Fetcher implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Fetcher.class);
+  private static final int PREFETCH_WORKERS = 8;
+  private static final int DEMAND_WORKERS = 16;
+  private static final int SYNC_WORKERS = 4;
+  private static final int MOST_FILLING = 256;
+  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
+
+  /** Small enough to stay in the processor's cache between the socket and the file. */
+  private static final ThreadLocal<ByteBuffer> BUFFER =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(512 * 1024));
+
+  private record Job(Copy copy, int block) {}
+
+  private final Namespace cluster;
+  private final OpenCopies copies;
+  private final Duration deadline;
+  private final Consumer<Version> onComplete;
+  private final ExecutorService demand = workers("copy-demand-", DEMAND_WORKERS);
+  private final ExecutorService prefetch = workers("copy-prefetch-", PREFETCH_WORKERS);
+  private final ExecutorService sync = workers("copy-sync-", SYNC_WORKERS);
+  // Guarded by this. Oldest first; each copy is held.
+  private final Set<Copy> filling = new LinkedHashSet<>();
+  private boolean isClosed;
+
+  Fetcher(Namespace cluster, OpenCopies copies, Duration deadline, Consumer<Version> onComplete) {
+    this.cluster = cluster;
+    this.copies = copies;
+    this.deadline = deadline;
+    this.onComplete = onComplete;
+    for (int i = 0; i < PREFETCH_WORKERS; i++) {
+      // If all workers followed the readers, all hosts would ask the same few owners in step.
+      boolean followsReaders = i % 2 == 0;
+      prefetch.execute(() -> prefetchUntilClosed(followsReaders));
+    }
+  }
+
+  /**
+   * Platform threads, because they wait for the disk. With a full queue the caller does the work.
+   */
+  static ThreadPoolExecutor workers(String name, int count) {
+    return new ThreadPoolExecutor(
+        count,
+        count,
+        0,
+        TimeUnit.SECONDS,
+        new ArrayBlockingQueue<>(1024),
+        Thread.ofPlatform().name(name, 0).daemon().factory(),
+        new ThreadPoolExecutor.CallerRunsPolicy());
+  }
+
+  /** Starts to fetch a block for a waiting program; false when the block is there or on its way. */
+  boolean demand(Copy copy, int block, ReadScope scope) {
+    boolean isTaken = copy.take(block);
+    if (isTaken) {
+      copies.hold(copy.version.digest());
+      demand.execute(() -> fetchAndRelease(copy, block, scope));
+    }
+    return isTaken;
+  }
+
+  /** Fetches the rest of a held copy in the background, also after its file is closed. */
+  synchronized void fill(Copy copy) {
+    if (copy.isFilling() && filling.size() < MOST_FILLING && filling.add(copy)) {
+      copies.hold(copy.version.digest());
+      notifyAll();
+    }
+  }
+
+  private void prefetchUntilClosed(boolean followsReaders) {
+    try {
+      for (Job job = next(followsReaders); job != null; job = next(followsReaders)) {
+        if (!fetchAndRelease(job.copy(), job.block(), scopeAhead(deadline))) {
+          pause();
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  static ReadScope scopeAhead(Duration deadline) {
+    return new ReadScope(
+        ReadScope.newTraceId(), TrafficClass.READ_AHEAD, System.nanoTime() + deadline.toNanos());
+  }
+
+  private synchronized void pause() throws InterruptedException {
+    long end = System.nanoTime() + PAUSE_AFTER_FAILURE.toNanos();
+    while (!isClosed && end - System.nanoTime() > 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+    }
+  }
+
+  private synchronized @Nullable Job next(boolean followsReaders) throws InterruptedException {
+    while (!isClosed) {
+      Job job = followsReaders ? first(Copy::takeWanted) : null;
+      job = job != null ? job : first(Copy::takeNext);
+      if (job != null) {
+        return job;
+      }
+      wait();
+    }
+    return null;
+  }
+
+  private @Nullable Job first(ToIntFunction<Copy> take) {
+    for (Copy copy : filling) {
+      int block = take.applyAsInt(copy);
+      if (block >= 0) {
+        copies.hold(copy.version.digest());
+        return new Job(copy, block);
+      }
+    }
+    return null;
+  }
+
+  private boolean fetchAndRelease(Copy copy, int block, ReadScope scope) {
+    boolean isPresent = false;
+    try {
+      if (!copy.file.has(block, BUFFER.get())) {
+        long start = (long) block * copy.version.blockBytes();
+        int length = copy.version.blockLength(block);
+        cluster.read(
+            copy.object, start, length, copy.file.writer(start, length, BUFFER.get()), scope);
+      }
+      isPresent = true;
+    } catch (ReadException e) {
+      // A program that needs the block asks the cluster itself, and gets the error.
+      log.debug("block {} of {} was not copied", block, copy.version, e);
+    } catch (IOException e) {
+      copies.discard(copy, e);
+    } catch (RuntimeException e) {
+      log.error("copying block {} of {} failed here", block, copy.version, e);
+    } finally {
+      boolean isLast = copy.finish(block, isPresent);
+      review(copy);
+      if (isLast) {
+        sync.execute(() -> commitAndRelease(copy));
+      } else {
+        copies.release(copy.version.digest());
+      }
+    }
+    return isPresent;
+  }
+
+  /** Call after a copy has changed: it may have ended, or have a block to fetch again. */
+  synchronized void review(Copy copy) {
+    if (copy.isFilling()) {
+      notifyAll();
+    } else if (filling.remove(copy)) {
+      copies.release(copy.version.digest());
+    }
+  }
+
+  private void commitAndRelease(Copy copy) {
+    boolean isComplete = copies.commit(copy);
+    copies.release(copy.version.digest());
+    if (isComplete) {
+      onComplete.accept(copy.version);
+    }
+  }
+
+  /** Waits for the blocks that are on their way. */
+  @Override
+  public void close() {
+    synchronized (this) {
+      isClosed = true;
+      filling.forEach(copy -> copies.release(copy.version.digest()));
+      filling.clear();
+      notifyAll();
+    }
+    List.of(prefetch, demand, sync).forEach(ExecutorService::close);
+  }
+}

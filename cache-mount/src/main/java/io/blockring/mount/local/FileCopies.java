@@ -1,0 +1,226 @@
+package io.blockring.mount.local;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.ReadException;
+import io.blockring.client.namespace.Blocks;
+import io.blockring.client.namespace.Digest;
+import io.blockring.client.namespace.Version;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.ToIntBiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whole-file copies of the files that programs read. A fault of the disk is a miss: the caller then
+ * reads from the cluster. Safe for many threads.
+ */
+public final class FileCopies implements AutoCloseable {
+  /** Smaller files get no copy. */
+  public static final long SMALLEST_BYTES = 1 << 20;
+
+  private static final int CELL = Blocks.CELL_BYTES;
+  private static final int LARGEST_READ = 1 << 20;
+  private static final int READ_WORKERS = 8;
+  private static final long PROMOTE_AFTER_MILLIS = 200;
+  private static final ThreadLocal<ByteBuffer> BUFFER =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(LARGEST_READ + CELL));
+
+  /**
+   * Where copies are kept and how they are fetched.
+   *
+   * @param ownerOf gives blocks of one owner the same number
+   * @param aheadBytes how far behind a read the blocks are fetched first
+   * @param deadline of one fetch in the background
+   */
+  public record Options(
+      LocalDirectory directory,
+      ToIntBiFunction<Version, Integer> ownerOf,
+      long aheadBytes,
+      Duration deadline) {}
+
+  /** Takes verified bytes, which are valid only during the call. */
+  public interface Receiver {
+    void accept(ByteBuffer bytes) throws IOException;
+  }
+
+  private final Namespace cluster;
+  private final Options options;
+  private final OpenCopies open;
+  private final Fetcher fetcher;
+  private final Models models;
+  private final ExecutorService readers = Fetcher.workers("copy-read-", READ_WORKERS);
+
+  /**
+   * @param onComplete is called on a worker for each copy that becomes complete
+   */
+  public FileCopies(Namespace cluster, Options options, Consumer<Version> onComplete) {
+    this.cluster = cluster;
+    this.options = options;
+    this.open = new OpenCopies(options.directory(), options.ownerOf());
+    this.fetcher = new Fetcher(cluster, open, options.deadline(), onComplete);
+    this.models = new Models(cluster, options.deadline(), this::prefetch);
+  }
+
+  /** Protects a version's copy from eviction until {@link #release}. */
+  public void hold(Digest version) {
+    open.hold(version);
+  }
+
+  /** Ends one {@link #hold}. */
+  public void release(Digest version) {
+    open.release(version);
+  }
+
+  /** If the object is part of a model, fetches it and the next shards in the background. */
+  public void prefetchModel(OpenObject object) {
+    models.opened(object);
+  }
+
+  /** Notes a use of a held version, and returns its copy if that is complete. */
+  public @Nullable Path use(Version version) {
+    return options.directory().touch(version.digest())
+        ? options.directory().complete(version)
+        : null;
+  }
+
+  /** How much of an object is on the disk; 100 only when the copy is complete. */
+  public int percent(OpenObject object) {
+    Version version = object.version();
+    return version == null || version.size() < SMALLEST_BYTES
+        ? 0
+        : options.directory().percent(version);
+  }
+
+  /**
+   * Reads from the object's copy, which this call may begin. Waits for at most three quarters of
+   * the scope's time, so that the caller can still ask the cluster.
+   *
+   * @param most bytes, at most 1 MiB; fewer come only at the end of the object
+   * @return false when the receiver did not get the bytes; a slow disk may still deliver them later
+   */
+  public boolean read(
+      OpenObject object, long offset, int most, Receiver receiver, ReadScope scope) {
+    int count = Math.clamp(object.size() - offset, 0, most);
+    Version version = object.version();
+    if (version == null || version.size() < SMALLEST_BYTES || count <= 0 || count > LARGEST_READ) {
+      return false;
+    }
+    ReadScope local =
+        new ReadScope(
+            scope.traceId(),
+            TrafficClass.READ,
+            scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 4));
+    open.hold(version.digest());
+    try {
+      Copy copy = open.afterRead(object, count);
+      return copy != null
+          && awaitBlocks(copy, offset, count, local)
+          && readers
+              .submit(() -> deliver(copy, offset, count, receiver))
+              .get(local.remainingMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ReadException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException | IOException e) {
+      throw new IllegalStateException("bytes of " + version + " were refused", e);
+    } finally {
+      open.release(version.digest());
+    }
+  }
+
+  private boolean awaitBlocks(Copy copy, long offset, int count, ReadScope scope)
+      throws InterruptedException,
+          ExecutionException,
+          TimeoutException,
+          ReadException,
+          IOException {
+    int blockBytes = copy.version.blockBytes();
+    for (int block = (int) (offset / blockBytes);
+        block <= (offset + count - 1) / blockBytes;
+        block++) {
+      boolean isDemanded = fetcher.demand(copy, block, scope);
+      copy.want(block + 1, (int) (options.aheadBytes() / blockBytes));
+      fetcher.fill(copy);
+      Future<Boolean> arrival = copy.arrival(block);
+      if (!isDemanded && isLate(arrival)) {
+        // A reader's request for one byte lifts the owner's fill above all prefetching there.
+        ByteSink nowhere = new ByteSink.IntoBuffer(ByteBuffer.allocate(1));
+        cluster.read(copy.object, (long) block * blockBytes, 1, nowhere, scope);
+      }
+      if (!arrival.get(scope.remainingMillis(), TimeUnit.MILLISECONDS)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isLate(Future<Boolean> arrival)
+      throws InterruptedException, ExecutionException {
+    try {
+      arrival.get(PROMOTE_AFTER_MILLIS, TimeUnit.MILLISECONDS);
+      return false;
+    } catch (TimeoutException e) {
+      return true;
+    }
+  }
+
+  private boolean deliver(Copy copy, long offset, int count, Receiver receiver) throws IOException {
+    int before = (int) (offset % CELL);
+    long start = offset - before;
+    int length =
+        (int) Math.min((long) Blocks.cells(before + count) * CELL, copy.version.size() - start);
+    ByteBuffer cells = BUFFER.get().slice(0, length);
+    try {
+      if (!copy.file.read(start, cells)) {
+        throw new IOException("bytes " + start + "+" + length + " do not match their checksums");
+      }
+    } catch (ClosedChannelException e) {
+      return false; // The reader gave up, and the file was closed.
+    } catch (IOException e) {
+      open.discard(copy, e);
+      fetcher.review(copy);
+      return false;
+    }
+    receiver.accept(cells.slice(before, count));
+    return true;
+  }
+
+  private void prefetch(OpenObject object) {
+    Version version = object.version();
+    if (version == null || version.size() < SMALLEST_BYTES || use(version) != null) {
+      return;
+    }
+    open.hold(version.digest());
+    try {
+      Copy copy = open.afterRead(object, version.size());
+      if (copy != null) {
+        fetcher.fill(copy);
+      }
+    } finally {
+      open.release(version.digest());
+    }
+  }
+
+  /** Stops the workers. Copies are just as right when the process ends without this call. */
+  @Override
+  public void close() {
+    models.close();
+    fetcher.close();
+    readers.close();
+  }
+}

@@ -1,0 +1,189 @@
+package io.blockring.mount.local;
+
+import io.blockring.client.namespace.Digest;
+import io.blockring.client.namespace.Version;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The copies on the disk, within a size. A version has up to two files, named by its digest: {@code
+ * .part} while it is filled or {@code .data} when it is complete, and {@code .sums}. The names are
+ * the only index, and the modification time is the last use. Safe for many threads.
+ */
+public final class LocalDirectory implements AutoCloseable {
+  private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
+  private static final int LOCK_ATTEMPTS = 50;
+  private static final long LOCK_PAUSE_MILLIS = 100;
+
+  private final Path folder;
+  private final long limitBytes;
+  private final FileChannel lock;
+  // Guarded by this. Bytes of each copy, least recently used first.
+  private final Map<Digest, Long> sizes = new LinkedHashMap<>(64, 0.75f, true);
+  private long usedBytes;
+  private boolean isScanned;
+
+  /**
+   * Creates the directory if it is missing, and locks it.
+   *
+   * @param limitBytes of all copies together; an unfinished copy counts with its full size
+   * @throws IOException also when another process uses the directory
+   */
+  public LocalDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
+    this.folder = Files.createDirectories(directory.resolve("copies"));
+    this.limitBytes = limitBytes;
+    // Other users must not read here what the mount would refuse them.
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+    this.lock =
+        FileChannel.open(
+            folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    // The daemon of a directory that was just unmounted may still be ending.
+    for (int attempt = 1; lock.tryLock() == null; attempt++) {
+      if (attempt == LOCK_ATTEMPTS) {
+        lock.close();
+        throw new IOException("another mount uses it; give each mount a directory of its own");
+      }
+      Thread.sleep(LOCK_PAUSE_MILLIS);
+    }
+  }
+
+  /** Creates an empty file, with which a caller can try what this file system supports. */
+  public Path probeFile() throws IOException {
+    return Files.write(folder.resolve("probe"), new byte[0]);
+  }
+
+  /** The complete copy of a version; null when there is none. */
+  @Nullable Path complete(Version version) {
+    Path data = path(version.digest(), "data");
+    return data.toFile().length() == version.size() ? data : null;
+  }
+
+  /** Notes a use, and tells whether the version has a copy, complete or not. */
+  synchronized boolean touch(Digest digest) {
+    sizes.computeIfPresent(digest, (_, bytes) -> bytes);
+    long now = System.currentTimeMillis();
+    return path(digest, "data").toFile().setLastModified(now)
+        || path(digest, "part").toFile().setLastModified(now);
+  }
+
+  /**
+   * Opens a version's copy, or makes room for a new one.
+   *
+   * @param isOpen names the copies that must not be evicted
+   * @throws IOException also when there is no room; nothing was evicted then
+   */
+  synchronized CopyFile open(Version version, Predicate<Digest> isOpen) throws IOException {
+    Digest digest = version.digest();
+    Path complete = complete(version);
+    if (complete != null) {
+      return new CopyFile(version, complete, path(digest, "sums"));
+    }
+    Path part = path(digest, "part");
+    if (part.toFile().length() != version.size()) {
+      scanOnce();
+      delete(digest);
+      long bytes = CopyFile.bytesWithSums(version.size());
+      makeRoom(bytes, isOpen);
+      add(digest, bytes);
+      try (RandomAccessFile sparse = new RandomAccessFile(part.toFile(), "rw")) {
+        sparse.setLength(version.size());
+      }
+    }
+    return new CopyFile(version, part, path(digest, "sums"));
+  }
+
+  /** Marks a copy complete. All of its bytes must have been forced to the disk. */
+  synchronized void commit(Digest digest) throws IOException {
+    Files.move(path(digest, "part"), path(digest, "data"), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** Only unlinks: a program that still has the file open keeps its bytes. */
+  synchronized void delete(Digest digest) throws IOException {
+    for (String kind : List.of("sums", "part", "data")) {
+      Files.deleteIfExists(path(digest, kind));
+    }
+    usedBytes -= Objects.requireNonNullElse(sizes.remove(digest), 0L);
+  }
+
+  /** How much of a version is here; 100 only when the copy is complete. */
+  int percent(Version version) {
+    return complete(version) != null
+        ? 100
+        : Math.min(99, CopyFile.percentWritten(version, path(version.digest(), "sums")));
+  }
+
+  private void makeRoom(long bytes, Predicate<Digest> isOpen) throws IOException {
+    long freeOnDisk = folder.toFile().getUsableSpace();
+    long room = Math.min(limitBytes - usedBytes, freeOnDisk);
+    List<Digest> victims = new ArrayList<>();
+    for (var copies = sizes.entrySet().iterator(); room < bytes && copies.hasNext(); ) {
+      Map.Entry<Digest, Long> copy = copies.next();
+      if (!isOpen.test(copy.getKey())) {
+        victims.add(copy.getKey());
+        room += copy.getValue();
+      }
+    }
+    if (room < bytes) {
+      throw new IOException(
+          "it needs %d bytes, but %s has room for %d beside open files (limit %d, free on the disk %d)"
+              .formatted(bytes, folder, Math.max(0, room), limitBytes, freeOnDisk));
+    }
+    for (Digest victim : victims) {
+      delete(victim);
+    }
+  }
+
+  /** Only a new copy needs the sizes of the others, so a restart does not wait for the scan. */
+  private void scanOnce() throws IOException {
+    if (isScanned) {
+      return;
+    }
+    record Found(Digest digest, BasicFileAttributes file) {}
+    List<Found> found = new ArrayList<>();
+    try (var files = Files.newDirectoryStream(folder)) {
+      for (Path file : files) {
+        Matcher name = NAME.matcher(file.getFileName().toString());
+        if (name.matches()) {
+          found.add(
+              new Found(
+                  Digest.parse(name.group(1)),
+                  Files.readAttributes(file, BasicFileAttributes.class)));
+        }
+      }
+    }
+    found.sort(Comparator.comparing(copy -> copy.file().lastModifiedTime()));
+    found.forEach(copy -> add(copy.digest(), CopyFile.bytesWithSums(copy.file().size())));
+    isScanned = true;
+  }
+
+  private void add(Digest digest, long bytes) {
+    sizes.merge(digest, bytes, Long::sum);
+    usedBytes += bytes;
+  }
+
+  private Path path(Digest digest, String kind) {
+    return folder.resolve(digest + "." + kind);
+  }
+
+  @Override
+  public void close() throws IOException {
+    lock.close();
+  }
+}

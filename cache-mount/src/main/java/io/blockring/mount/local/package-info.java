@@ -1,0 +1,8 @@
+/**
+ * Whole-file copies on the reader's own disk: their format, how they are filled, and eviction. See
+ * ADR 0036. Nothing here knows the kernel's requests.
+ */
+@NullMarked
+package io.blockring.mount.local;
+
+import org.jspecify.annotations.NullMarked;

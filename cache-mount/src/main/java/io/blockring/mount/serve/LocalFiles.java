@@ -1,0 +1,213 @@
+package io.blockring.mount.serve;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.namespace.Digest;
+import io.blockring.client.namespace.Version;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.Passthrough;
+import io.blockring.mount.local.FileCopies;
+import io.blockring.mount.local.LocalDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides for each open file whether the kernel reads its local copy directly.
+ *
+ * <p>The kernel fails an open with EIO unless all open handles of the inode have the same backing
+ * id, or none. So the first open decides until the last close. The next daemon must know these
+ * decisions: each handle is an empty file in the state directory, made before the open is answered.
+ */
+public final class LocalFiles implements AutoCloseable {
+  /** The extended attribute with the percentage of a file that is on the local disk. */
+  static final String ATTRIBUTE = "user.blockring.local";
+
+  private static final Logger log = LoggerFactory.getLogger(LocalFiles.class);
+  private static final int NO_BACKING = 0;
+
+  /** How many of the newest ids a new daemon checks for leaks. */
+  private static final int MOST_LEAKED_IDS = 64;
+
+  private record OpenInode(Digest version, int backingId, Set<Long> handles) {}
+
+  private final FileCopies copies;
+  private final Passthrough kernel;
+  private final @Nullable Path saved;
+  private final boolean hasPassthrough;
+  // Guarded by this.
+  private final Map<Long, OpenInode> inodes = new HashMap<>();
+
+  /** Inodes that were read through the page cache. */
+  private final Cache<Digest, Long> cached = Caffeine.newBuilder().maximumSize(4096).build();
+
+  /**
+   * Takes over the handles of the previous daemon, and tries whether passthrough works.
+   *
+   * @param stateDirectory null when no other daemon will take over
+   */
+  public LocalFiles(
+      Namespace cluster,
+      FileCopies.Options options,
+      Passthrough kernel,
+      @Nullable Path stateDirectory)
+      throws IOException {
+    this.kernel = kernel;
+    this.saved =
+        stateDirectory == null ? null : Files.createDirectories(stateDirectory.resolve("handles"));
+    this.copies = new FileCopies(cluster, options, this::dropPages);
+    if (saved != null) {
+      restore(saved);
+    }
+    this.hasPassthrough = probe(options.directory());
+  }
+
+  /** How complete copies are read, for the operator. */
+  public String describe() {
+    return hasPassthrough
+        ? "local copies are read by passthrough"
+        : "local copies are read through the page cache: passthrough needs Linux 6.9, and --local-dir not on overlayfs";
+  }
+
+  FileCopies copies() {
+    return copies;
+  }
+
+  /** Notes a handle, also one that is known already, and returns its backing id; 0 for none. */
+  int open(long inode, long handle, OpenObject object) throws ErrnoException {
+    Version version = Objects.requireNonNull(object.version());
+    copies.prefetchModel(object);
+    if (version.size() < FileCopies.SMALLEST_BYTES) {
+      return NO_BACKING;
+    }
+    copies.hold(version.digest());
+    try {
+      return register(inode, handle, version.digest(), copies.use(version));
+    } catch (IOException e) {
+      release(inode, handle);
+      throw new ErrnoException(Errno.EIO, "the handle of " + version + " cannot be saved: " + e);
+    } finally {
+      copies.release(version.digest());
+    }
+  }
+
+  private synchronized int register(
+      long inode, long handle, Digest version, @Nullable Path complete) throws IOException {
+    OpenInode open = inodes.computeIfAbsent(inode, _ -> hold(version, backingId(complete)));
+    open.handles().add(handle);
+    if (open.backingId() == NO_BACKING) {
+      cached.put(version, inode);
+    }
+    if (saved != null) {
+      Files.write(saved.resolve(name(inode, handle, open)), new byte[0]);
+    }
+    return open.backingId();
+  }
+
+  /** Forgets a handle, if it is known. */
+  synchronized void release(long inode, long handle) {
+    OpenInode open = inodes.get(inode);
+    if (open == null || !open.handles().remove(handle)) {
+      return;
+    }
+    try {
+      // In this order a kill leaks an id at worst; a saved id that was closed would fail opens.
+      if (saved != null) {
+        Files.deleteIfExists(saved.resolve(name(inode, handle, open)));
+      }
+      if (open.handles().isEmpty() && open.backingId() != NO_BACKING) {
+        kernel.closeBacking(open.backingId());
+      }
+    } catch (IOException e) {
+      log.warn("the copy {} takes space until the mount ends: {}", open.version(), e.toString());
+    }
+    if (open.handles().isEmpty()) {
+      inodes.remove(inode);
+      copies.release(open.version());
+    }
+  }
+
+  private OpenInode hold(Digest version, int backingId) {
+    copies.hold(version);
+    return new OpenInode(version, backingId, new HashSet<>());
+  }
+
+  private int backingId(@Nullable Path complete) {
+    try {
+      return hasPassthrough && complete != null ? kernel.openBacking(complete) : NO_BACKING;
+    } catch (IOException e) {
+      log.warn("{} is read without passthrough: {}", complete, e.getMessage());
+      return NO_BACKING;
+    }
+  }
+
+  /**
+   * A closed file's pages are useless once its copy is complete; the next open would wait to free
+   * them.
+   */
+  private void dropPages(Version version) {
+    Long inode = cached.asMap().remove(version.digest());
+    synchronized (this) {
+      if (inode == null || !hasPassthrough || inodes.containsKey(inode)) {
+        return;
+      }
+    }
+    try {
+      kernel.dropPages(inode);
+    } catch (IOException e) {
+      log.debug("the pages of {} stay cached", version, e);
+    }
+  }
+
+  private static String name(long inode, long handle, OpenInode open) {
+    return inode + "_" + handle + "_" + open.version() + "_" + open.backingId();
+  }
+
+  private void restore(Path folder) throws IOException {
+    try (var files = Files.newDirectoryStream(folder)) {
+      for (Path file : files) {
+        String[] parts = file.getFileName().toString().split("_", -1);
+        inodes
+            .computeIfAbsent(
+                Long.parseLong(parts[0]),
+                _ -> hold(Digest.parse(parts[2]), Integer.parseInt(parts[3])))
+            .handles()
+            .add(Long.parseLong(parts[1]));
+      }
+    }
+  }
+
+  /** Also closes the ids that a killed daemon had made but not saved. */
+  private boolean probe(LocalDirectory directory) {
+    try {
+      int newest = kernel.openBacking(directory.probeFile());
+      Set<Integer> used =
+          inodes.values().stream().map(OpenInode::backingId).collect(Collectors.toSet());
+      for (int id = newest; id > Math.max(0, newest - MOST_LEAKED_IDS); id--) {
+        if (!used.contains(id)) {
+          kernel.closeBacking(id);
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      log.info("no passthrough: {}", e.getMessage());
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    copies.close();
+  }
+}

@@ -1,0 +1,333 @@
+package io.blockring.mount.serve;
+
+import static io.blockring.mount.serve.FakeCluster.BLOCK;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Passthrough;
+import io.blockring.mount.local.FileCopies;
+import io.blockring.mount.local.LocalDirectory;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Copies on a real disk. Closing saves nothing, so a restart here finds what a kill leaves. */
+class LocalFilesTest {
+  private static final int SIZE = 3 * BLOCK + 777;
+
+  private final FakeCluster cluster = new FakeCluster();
+  private final FakePassthrough kernel = new FakePassthrough();
+  @TempDir private Path home;
+  private LocalDirectory directory;
+  private LocalFiles local;
+  private long limitBytes = 100L * BLOCK;
+
+  private static final class FakePassthrough implements Passthrough {
+    final Map<Integer, Path> backing = new ConcurrentHashMap<>();
+    final Set<Long> dropped = ConcurrentHashMap.newKeySet();
+    int lastId;
+    boolean isOld;
+
+    @Override
+    public int openBacking(Path file) throws IOException {
+      if (isOld) {
+        throw new IOException("no such ioctl");
+      }
+      backing.put(++lastId, file);
+      return lastId;
+    }
+
+    @Override
+    public void closeBacking(int id) {
+      backing.remove(id);
+    }
+
+    @Override
+    public void dropPages(long inode) {
+      dropped.add(inode);
+    }
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    directory = new LocalDirectory(home, limitBytes);
+    var options = new FileCopies.Options(directory, (_, _) -> 0, 2L * BLOCK, Duration.ofMinutes(5));
+    local = new LocalFiles(cluster, options, kernel, home.resolve("state"));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    cluster.hangAhead.countDown();
+    local.close();
+    directory.close();
+  }
+
+  @Test
+  void many_readers_fetch_each_byte_once_and_the_copy_survives_a_restart() throws Exception {
+    OpenObject file = put("f", SIZE);
+    local.open(1, 1, file);
+    try (ExecutorService ranks = Executors.newVirtualThreadPerTaskExecutor()) {
+      Callable<Boolean> rank = () -> read(file, BLOCK / 2 + 1, BLOCK);
+      for (Future<Boolean> read : ranks.invokeAll(Collections.nCopies(8, rank))) {
+        assertThat(read.get()).isTrue();
+      }
+    }
+    local.release(1, 1);
+    awaitComplete(file);
+    restart();
+    assertThat(kernel.backing.get(local.open(1, 2, file))).hasBinaryContent(bytes(file, 0, SIZE));
+    assertThat(fetchedBlocks()).containsExactly(0L, 1L, 2L, 3L);
+    cluster.put("f", SIZE, "another version");
+    assertThat(local.open(2, 3, find("f"))).isZero();
+  }
+
+  @Test
+  void a_look_at_the_first_bytes_begins_no_copy() throws Exception {
+    OpenObject file = put("f", SIZE);
+    assertThat(read(file, 0, 16_384)).isFalse();
+    assertThat(path(file, "part")).doesNotExist();
+    assertThat(local.copies().percent(file)).isZero();
+  }
+
+  @Test
+  void an_open_inode_keeps_its_mode_and_backing_id_across_daemons() throws Exception {
+    OpenObject file = put("f", SIZE);
+    assertThat(local.open(1, 1, file)).isZero();
+    copy(file);
+    restart();
+    assertThat(local.open(1, 2, file)).as("beside a cached handle").isZero();
+    local.release(1, 1);
+    local.release(1, 2);
+    int id = local.open(1, 3, file);
+    kernel.openBacking(home.resolve("leaked by a kill"));
+    restart();
+    assertThat(local.open(1, 3, file)).as("the open is resent").isEqualTo(id);
+    assertThat(local.open(1, 4, file)).isEqualTo(id);
+    local.release(1, 3);
+    local.release(1, 3);
+    assertThat(kernel.backing).containsOnlyKeys(id);
+    local.release(1, 4);
+    assertThat(kernel.backing).isEmpty();
+  }
+
+  @Test
+  void without_passthrough_the_daemon_reads_the_copy_and_discards_a_damaged_one() throws Exception {
+    OpenObject file = copy(put("f", SIZE));
+    kernel.isOld = true;
+    restart();
+    cluster.fetches.clear();
+    assertThat(local.describe()).contains("through the page cache");
+    assertThat(local.open(1, 1, file)).isZero();
+    assertThat(read(file, SIZE - 5_000, 5_000)).isTrue();
+    assertThat(cluster.fetches).isEmpty();
+    zero(path(file, "data"), 100);
+    assertThat(read(file, 0, 10)).isFalse();
+    assertThat(path(file, "data")).doesNotExist();
+  }
+
+  @Test
+  void after_a_power_loss_only_blocks_with_a_lost_write_are_fetched_again() throws Exception {
+    OpenObject file = copy(put("f", SIZE));
+    restart();
+    Files.move(path(file, "data"), path(file, "part"));
+    zero(path(file, "part"), 2 * BLOCK - 4_096);
+    zero(path(file, "sums"), 3 * BLOCK / 1024);
+    cluster.fetches.clear();
+    assertThat(local.copies().percent(file)).isEqualTo(75);
+    assertThat(local.open(1, 1, file)).isZero();
+    assertThat(path(copy(file), "data")).hasBinaryContent(bytes(file, 0, SIZE));
+    assertThat(fetchedBlocks()).containsExactly(1L, 3L);
+  }
+
+  @Test
+  void a_full_disk_is_a_miss_and_leaves_no_copy() throws Exception {
+    OpenObject file = put("f", SIZE);
+    Files.write(path(file, "part"), new byte[SIZE]);
+    Files.createSymbolicLink(path(file, "sums"), Path.of("/dev/full"));
+    assertThat(read(file, 0, BLOCK)).isFalse();
+    restart();
+    assertThat(path(file, "part")).doesNotExist();
+    assertThat(path(file, "data")).doesNotExist();
+  }
+
+  @Test
+  void a_block_that_breaks_off_is_fetched_again() throws Exception {
+    OpenObject file = put("f", SIZE);
+    cluster.readFaults.addAll(Collections.nCopies(3, ReadException.Kind.UNAVAILABLE));
+    read(file, 0, BLOCK);
+    awaitComplete(file);
+    assertThat(path(file, "data")).hasBinaryContent(bytes(file, 0, SIZE));
+  }
+
+  @Test
+  void evicts_the_least_recently_used_copy_that_is_not_open() throws Exception {
+    List<OpenObject> files = new ArrayList<>();
+    for (String key : List.of("open", "used again", "unused")) {
+      files.add(copy(put(key, BLOCK)));
+    }
+    local.open(1, 1, files.getFirst());
+    limitBytes = 7L * BLOCK / 2;
+    restart();
+    for (int i = 0; i < files.size(); i++) {
+      Files.setLastModifiedTime(path(files.get(i), "data"), FileTime.fromMillis(1_000L * i));
+    }
+    assertThat(read(put("too large beside the open one", 3 * BLOCK), 0, BLOCK)).isFalse();
+    local.open(2, 2, files.get(1));
+    local.release(2, 2);
+    copy(put("new", BLOCK));
+    assertThat(files).map(local.copies()::percent).containsExactly(100, 100, 0);
+  }
+
+  @Test
+  void a_page_fault_does_not_wait_for_stuck_prefetching() throws Exception {
+    cluster.hangAhead = new CountDownLatch(1);
+    OpenObject file = put("f", 16 * BLOCK);
+    local.open(1, 1, file);
+    assertThat(read(file, 0, BLOCK)).isTrue();
+    await(() -> fetchedBlocks().size() == 9);
+    List<Long> taken = fetchedBlocks();
+    assertThat(taken).as("the reader's next blocks").contains(1L, 2L);
+    long other =
+        LongStream.range(0, 16).filter(block -> !taken.contains(block)).max().orElseThrow();
+    assertThat(read(file, other * BLOCK, 4_096)).isTrue();
+    assertThat(local.copies().percent(file)).isEqualTo(12);
+    local.release(1, 1);
+    cluster.hangAhead.countDown();
+    await(() -> kernel.dropped.contains(1L));
+  }
+
+  @Test
+  void a_shard_with_a_model_header_brings_the_next_two() throws Exception {
+    assertThat(copiedAfterSecondShard("a-%05d-of-00005.gguf", "GGUF")).containsExactly(2, 3, 4);
+    assertThat(copiedAfterSecondShard("b-%05d-of-00003.safetensors", "\2\0\0\0\0\0\0\0{}"))
+        .containsExactly(2, 3);
+    assertThat(copiedAfterSecondShard("c-%05d-of-00005.safetensors", "something else")).isEmpty();
+  }
+
+  private List<Integer> copiedAfterSecondShard(String name, String head) throws Exception {
+    List<OpenObject> shards = new ArrayList<>();
+    for (int i = 1; i <= 5; i++) {
+      shards.add(put(name.formatted(i), BLOCK));
+    }
+    cluster.heads.put(name.formatted(2), head);
+    local.open(1, 1, shards.get(1));
+    local.release(1, 1);
+    restart();
+    return IntStream.rangeClosed(1, 5)
+        .filter(i -> Files.exists(path(shards.get(i - 1), "sums")))
+        .boxed()
+        .toList();
+  }
+
+  @Test
+  void an_index_brings_its_first_shards_and_each_shard_the_next() throws Exception {
+    String index =
+        """
+        {"metadata": {"format": "a"}, "weight_map": {"q": "z.bin", "k": "x.bin", "v":"y.bin", "o": "x.bin"}}
+        """;
+    List<OpenObject> shards =
+        List.of(put("m/x.bin", BLOCK), put("m/y.bin", BLOCK), put("m/z.bin", BLOCK));
+    cluster.heads.put("m/model.bin.index.json", index);
+    local.open(1, 1, put("m/model.bin.index.json", index.length()));
+    awaitComplete(shards.get(0));
+    awaitComplete(shards.get(1));
+    assertThat(path(shards.get(2), "sums")).doesNotExist();
+    local.open(2, 2, shards.get(0));
+    awaitComplete(shards.get(2));
+  }
+
+  private void restart() throws Exception {
+    stop();
+    start();
+  }
+
+  private OpenObject put(String key, int size) throws ReadException {
+    cluster.put(key, size, key);
+    return find(key);
+  }
+
+  private OpenObject find(String key) throws ReadException {
+    return cluster.open(
+        FakeCluster.MODELS, key, Namespace.Intent.READ, ReadScope.forReader(60_000));
+  }
+
+  /** Whether the copy answered; fails on a wrong byte. */
+  private boolean read(OpenObject file, long offset, int count) {
+    ByteBuffer got = ByteBuffer.allocate(count);
+    boolean isHit = local.copies().read(file, offset, count, got::put, ReadScope.forReader(60_000));
+    assertThat(got.flip()).isEqualTo(ByteBuffer.wrap(bytes(file, offset, isHit ? count : 0)));
+    return isHit;
+  }
+
+  private OpenObject copy(OpenObject file) throws InterruptedException {
+    assertThat(read(file, 0, BLOCK)).isTrue();
+    awaitComplete(file);
+    return file;
+  }
+
+  private void awaitComplete(OpenObject file) throws InterruptedException {
+    await(() -> local.copies().percent(file) == 100);
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    ReadScope patience = ReadScope.forReader(120_000);
+    while (!condition.getAsBoolean()) {
+      assertThat(patience.isExpired()).as("waited for two minutes").isFalse();
+      Thread.sleep(5);
+    }
+  }
+
+  /** Without the requests for one byte, which only raise a priority. */
+  private List<Long> fetchedBlocks() {
+    return cluster.fetches.stream()
+        .filter(fetch -> fetch.length() > 1)
+        .map(fetch -> fetch.offset() / BLOCK)
+        .sorted()
+        .toList();
+  }
+
+  private Path path(OpenObject file, String kind) {
+    return home.resolve("copies/" + Objects.requireNonNull(file.version()).digest() + "." + kind);
+  }
+
+  private static byte[] bytes(OpenObject file, long offset, int count) {
+    byte[] bytes = new byte[count];
+    for (int i = 0; i < count; i++) {
+      bytes[i] = FakeCluster.at(file.etag(), offset + i);
+    }
+    return bytes;
+  }
+
+  private static void zero(Path file, int offset) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.write(ByteBuffer.allocate(4), offset);
+    }
+  }
+}
