@@ -4,13 +4,14 @@ import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /** A program that serves a directory until it is closed. */
 final class MountedBy implements AutoCloseable {
@@ -19,106 +20,68 @@ final class MountedBy implements AutoCloseable {
 
   private final String name;
   private final Path directory;
-  private final List<String> command;
-  private final int kernelAheadKib;
-  private final @Nullable Path cache;
-  private @Nullable Process process;
-
-  private MountedBy(
-      String name, Path directory, List<String> command, int kernelAheadKib, @Nullable Path cache) {
-    this.name = name;
-    this.directory = directory;
-    this.command = command;
-    this.kernelAheadKib = kernelAheadKib;
-    this.cache = cache;
-  }
-
-  static MountedBy blockring(Path work, LocalNode node, int kernelAheadMib)
-      throws IOException, InterruptedException {
-    String name = "blockring, kernel ahead " + kernelAheadMib * 1024 + " KiB";
-    Path directory = Files.createDirectories(work.resolve("blockring-" + kernelAheadMib));
-    // As the launch script has them.
-    String flags =
-        "-Xms32m -Xmx512m -XX:MaxDirectMemorySize=2g -XX:+UseSerialGC"
-            + " --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow";
-    String arguments =
-        "mount /models %s --foreground --node %s --kernel-read-ahead %dMiB"
-            .formatted(directory, node.controlAddress(), kernelAheadMib);
-    List<String> command =
-        Programs.java(List.of(flags.split(" ")), "io.blockring.mount.Mount", arguments.split(" "));
-    return new MountedBy(name, directory, command, 0, null).start();
-  }
+  private final Path cache;
+  private final String command;
+  private Process process;
 
   /**
-   * As it comes. It is not given more of the kernel's read-ahead: its reads then arrive out of
-   * order, and it opens the object anew for each.
+   * Returns when the directory is mounted.
+   *
+   * @param command with {@code DIRECTORY}, and {@code CACHE} if the program keeps files on disk
    */
-  static MountedBy rclone(Path work, LocalNode node) throws IOException, InterruptedException {
-    Path directory = Files.createDirectories(work.resolve("rclone-off"));
-    return new MountedBy("rclone off", directory, rclone(node, directory, "off"), 0, null).start();
+  MountedBy(Path work, String name, String command) throws IOException, InterruptedException {
+    this.name = name;
+    this.directory = Files.createDirectories(work.resolve(name.replaceAll("\\W+", "-")));
+    this.cache = Files.createDirectories(Path.of(directory + "-cache"));
+    this.command = command;
+    this.process = start();
+    awaitMounted();
   }
 
-  /** With a cache on disk, which is emptied before each read. */
-  static MountedBy rcloneWithCache(Path work, LocalNode node, int kernelAheadKib)
+  static MountedBy blockring(Path work, LocalNode node, String... options)
       throws IOException, InterruptedException {
-    Path directory = Files.createDirectories(work.resolve("rclone-full-" + kernelAheadKib));
-    Path cache = directory.resolveSibling(directory.getFileName() + "-cache");
-    List<String> command = rclone(node, directory, "full");
-    command.add("--cache-dir=" + cache);
-    String name = "rclone full, kernel ahead " + kernelAheadKib + " KiB";
-    return new MountedBy(name, directory, command, kernelAheadKib, cache).start();
+    return new MountedBy(
+        work,
+        options.length == 0 ? "blockring" : "blockring " + options[0],
+        "./cachectl mount /models DIRECTORY --foreground --node %s %s"
+            .formatted(node.controlAddress(), String.join(" ", options)));
   }
 
-  private static List<String> rclone(LocalNode node, Path directory, String cacheMode) {
-    String command =
-        "rclone mount :s3,provider=Other,endpoint='%s':models %s --config= --read-only --vfs-cache-mode=%s"
-            .formatted(node.s3Endpoint(), directory, cacheMode);
-    return new ArrayList<>(List.of(command.split(" ")));
+  static MountedBy withCopies(Path work, LocalNode node) throws IOException, InterruptedException {
+    return blockring(work, node, "--local-dir", "CACHE", "--local-size", "1TiB");
   }
 
-  private MountedBy start() throws IOException, InterruptedException {
+  /** A program that does not see this process's settings for S3. */
+  static ProcessBuilder program(String command) {
     ProcessBuilder builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolveSibling(directory.getFileName() + ".log").toFile());
-    // rclone takes these for settings of its own; a bundle of authorities keeps it from starting.
-    builder.environment().keySet().removeIf(key -> key.matches("(AWS|RCLONE)_.*"));
-    Process started = builder.start();
-    process = started;
+        new ProcessBuilder(command.strip().split(" +")).redirectErrorStream(true);
+    builder.environment().keySet().removeIf(key -> key.matches("(?i)(AWS|RCLONE)_.*|.*_proxy"));
+    return builder;
+  }
+
+  private Process start() throws IOException {
+    return program(command.replace("DIRECTORY", "" + directory).replace("CACHE", "" + cache))
+        .redirectOutput(Path.of(directory + ".log").toFile())
+        .start();
+  }
+
+  private void awaitMounted() throws IOException, InterruptedException {
     try {
-      Await.until(name + " is mounted", START, () -> notMounted(started));
-      if (kernelAheadKib > 0) {
-        readAhead();
+      Await.until(
+          name + " is mounted",
+          START,
+          () -> isMounted() || !process.isAlive() ? null : "it is not");
+      if (!isMounted() || !Files.isDirectory(directory)) {
+        throw new IOException(name + " ended: " + Files.readString(Path.of(directory + ".log")));
       }
-      return this;
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
     }
   }
 
-  private @Nullable String notMounted(Process started) throws IOException {
-    if (!started.isAlive()) {
-      throw new IllegalStateException(
-          name + " ended with " + started.exitValue() + "; see " + directory + ".log");
-    }
-    return device() != null ? null : "not in the table of mounts";
-  }
-
-  /** {@code major:minor} of what is mounted. */
-  private @Nullable String device() throws IOException {
-    for (String line : Files.readAllLines(Path.of("/proc/self/mountinfo"))) {
-      String[] fields = line.split(" ", -1);
-      if (fields[4].equals(directory.toString())) {
-        return fields[2];
-      }
-    }
-    return null;
-  }
-
-  private void readAhead() throws IOException {
-    Path setting = Path.of("/sys/class/bdi", device() + "", "read_ahead_kb");
-    Files.writeString(setting, kernelAheadKib + "\n");
+  private boolean isMounted() throws IOException {
+    return Files.readString(Path.of("/proc/self/mountinfo")).contains(" " + directory + " ");
   }
 
   String name() {
@@ -129,13 +92,47 @@ final class MountedBy implements AutoCloseable {
     return directory.resolve(key);
   }
 
-  /** The next read finds nothing of the file in the page cache, nor in a cache of the program. */
-  void forget(Path file) throws IOException, InterruptedException {
-    if (cache != null) {
-      close();
-      Programs.run("rm", "-rf", cache.toString());
-      start();
+  boolean isOurs() {
+    return name.startsWith("blockring");
+  }
+
+  /** Returns when a file that was read is on the disk, if the program keeps files there. */
+  void awaitCopy(String key) throws IOException, InterruptedException {
+    if (command.contains("--local-dir")) {
+      Await.until(
+          "the copy is complete",
+          START,
+          () -> {
+            byte[] value = (byte[]) Files.getAttribute(file(key), "user:blockring.local");
+            String percent = new String(value, StandardCharsets.US_ASCII);
+            return percent.equals("100") ? null : percent + " %";
+          });
     }
+  }
+
+  /** The next read finds nothing of the file in the page cache, nor in a cache of the program. */
+  void forget(String key) throws IOException, InterruptedException {
+    if (isOurs()) {
+      // Our process stays, because a JVM's speed depends on its age.
+      dropPages(key);
+      Programs.run("find", "" + cache, "-name", "*.data", "-delete");
+    } else {
+      close();
+      Programs.run("find", "" + cache, "-mindepth", "1", "-delete");
+      process = start();
+      awaitMounted();
+    }
+  }
+
+  /** Drops a file of our mount, and its copy, from the page cache. */
+  void dropPages(String key) throws IOException {
+    for (String copy : Programs.run("find", "" + cache, "-name", "*.data").lines().toList()) {
+      dropPages(Path.of(copy));
+    }
+    dropPages(file(key));
+  }
+
+  static void dropPages(Path file) throws IOException {
     Programs.run("dd", "status=none", "if=" + file, "iflag=nocache", "count=0");
     String resident = Programs.run("fincore", "-bnro", "RES", file.toString()).strip();
     if (Long.parseLong(resident) != 0) {
@@ -143,27 +140,59 @@ final class MountedBy implements AutoCloseable {
     }
   }
 
-  /** Processor time of the serving process so far, in steps of 10 ms. */
+  /** Processor time of the program's processes so far, in steps of 10 ms. */
   double cpuSeconds() {
-    if (process == null) {
-      throw new IllegalStateException(name + " does not run");
+    return processes().stream()
+        .mapToDouble(one -> one.info().totalCpuDuration().orElse(Duration.ZERO).toMillis() / 1e3)
+        .sum();
+  }
+
+  /** The sum of each process's highest RSS. */
+  double peakRssMib() throws IOException {
+    double kib = 0;
+    for (ProcessHandle one : processes()) {
+      for (String line : Files.readAllLines(Path.of("/proc/" + one.pid() + "/status"))) {
+        kib += line.startsWith("VmHWM") ? Double.parseDouble(line.replaceAll("\\D", "")) : 0;
+      }
     }
-    return process.info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+    return kib / 1024;
+  }
+
+  private List<ProcessHandle> processes() {
+    return Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
   }
 
   @Override
   public void close() throws IOException, InterruptedException {
-    Process running = process;
-    if (running == null) {
-      return;
+    if (isMounted()) {
+      Programs.run("umount", "-l", directory.toString());
     }
-    process = null;
-    running.destroy();
-    if (!running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-      running.destroyForcibly();
+    if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+      processes().forEach(ProcessHandle::destroyForcibly);
     }
-    if (device() != null) {
-      new ProcessBuilder("umount", "-l", directory.toString()).start().waitFor();
+  }
+
+  /** Mounts that are closed together. */
+  record Group(List<MountedBy> all) implements AutoCloseable {
+    Group() {
+      this(new ArrayList<>());
+    }
+
+    MountedBy add(MountedBy mount) {
+      all.add(mount);
+      return mount;
+    }
+
+    /** There and back, so that no mount always follows the same neighbour. */
+    List<MountedBy> inRound(int round) {
+      return round % 2 == 0 ? all : all.reversed();
+    }
+
+    @Override
+    public void close() throws IOException, InterruptedException {
+      for (MountedBy mount : all) {
+        mount.close();
+      }
     }
   }
 }
