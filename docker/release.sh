@@ -42,6 +42,7 @@ link_runtime() {
   (($(od -An -j18 -N1 -tu1 "$home/runtime/bin/java") == ELF_MACHINE[$arch])) || fail 65 "JMODS=$JMODS has no modules for $arch"
   # These archives are for heaps above 32 GiB and for compact object headers.
   rm -f "$home"/runtime/lib/server/classes_*.jsa
+  find "$home/runtime" -name "*.debuginfo" -delete
 }
 
 copy_programs() {
