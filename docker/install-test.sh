@@ -157,12 +157,21 @@ test_one() {
     sudo dpkg -i blockring_*_$(dpkg --print-architecture).deb; [ -d /proc/$node ]
     sudo systemctl stop blockring; [ $(systemctl show -P Result blockring) = success ]; sudo systemctl start blockring'
   check_hit single http://127.0.0.1:7070
+  check single "a mount of /etc/fstab works, and lets other users in when asked" '
+    [ ! -r /mnt/models/sd/unet.bin ]; sudo mkdir /mnt/sd
+    echo "blockring:/models/sd /mnt/sd fuse.blockring _netdev,nofail,allow_other 0 0" | sudo tee -a /etc/fstab
+    sudo systemctl daemon-reload; sudo systemctl start mnt-sd.mount; sudo mount -a
+    cmp unet.bin /mnt/sd/unet.bin; sudo umount /mnt/sd'
+  check single "an open file outlives a reload of the mount" '
+    sudo sh -ec "exec </mnt/models/sd/unet.bin; systemctl reload blockring-mount@models
+      until journalctl -u blockring-mount@models | grep -q took.over; do sleep 1; done
+      dd iflag=nocache count=0; cmp unet.bin -"'
   check single "node and mount come back after SIGKILL" '
     for unit in blockring blockring-mount@models; do
       sudo kill -KILL $(systemctl show -P MainPID $unit)
       until [ $(systemctl show -P NRestarts $unit) -gt 0 ] && systemctl -q is-active $unit; do sleep 1; done
     done
-    cmp unet.bin /mnt/models/sd/unet.bin'
+    sudo cmp unet.bin /mnt/models/sd/unet.bin'
   on single "sudo journalctl --no-pager -o cat -u 'blockring*'"
   follow single purge
   check single "no file, mount or process is left" '
@@ -176,7 +185,7 @@ test_several() {
   follow desk deb
   follow desk several
   await on desk 'cachectl status | grep "4 of 4 alive"'
-  check gpu-04 "the mount has the right bytes" 'cmp unet.bin /mnt/models/sd/unet.bin'
+  check gpu-04 "the mount has the right bytes" 'sudo cmp unet.bin /mnt/models/sd/unet.bin'
   check_hit desk https://gpu-03:7070 '--cacert blockring-config/ca.pem'
   check desk "metrics.token gets metrics" '
     curl -fsS --cacert blockring-config/ca.pem --oauth2-bearer $(cat blockring-config/metrics.token) https://gpu-02:7073/metrics | grep -c ^blockring_'
@@ -191,7 +200,7 @@ test_trusted() {
     $INIT --bucket-key bucket.key --trusted-network --members lan-01,lan-02 >printed
     eval \"\$(grep '^  tar' printed)\""
   await on lan-01 'cachectl status | grep "2 of 2 alive"'
-  check lan-01 "the mount has the right bytes" 'cmp unet.bin /mnt/models/sd/unet.bin'
+  check lan-01 "the mount has the right bytes" 'sudo cmp unet.bin /mnt/models/sd/unet.bin'
   check_hit lan-01 http://lan-02:7070
   power_off lan-0{1,2}
 }

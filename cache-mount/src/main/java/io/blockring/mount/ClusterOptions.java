@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.credentials.ContextException;
 import io.blockring.client.credentials.ContextFile;
 import io.blockring.client.credentials.PeerCredentials;
@@ -23,6 +24,7 @@ import picocli.CommandLine.Option;
 /** How a mount reaches its cluster: addresses and credentials. */
 final class ClusterOptions {
   private static final int CONTROL_PORT = 7072;
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
   /**
@@ -196,12 +198,7 @@ final class ClusterOptions {
           return client;
         }
       } catch (IOException e) {
-        if (e instanceof ControlException failure && failure.isAboutCredentials()) {
-          throw new MountFailure(
-              MountFailure.DENIED,
-              advice() + ": " + String.valueOf(e.getMessage()).lines().findFirst().orElse(""),
-              e);
-        }
+        checkCredentials(e);
         problem = e.getMessage();
       }
       if (System.nanoTime() - start >= longestWait.toNanos()) {
@@ -219,6 +216,23 @@ final class ClusterOptions {
     }
   }
 
+  private void checkCredentials(IOException failure) throws MountFailure {
+    if (failure instanceof ControlException call && call.isAboutCredentials()) {
+      Throwable cause = call;
+      while (cause.getCause() != null) {
+        cause = cause.getCause();
+      }
+      throw new MountFailure(MountFailure.DENIED, advice() + ": " + cause.getMessage(), failure);
+    }
+    for (ControlAddress node : nodes()) {
+      if (mtlsCertificate == null && TlsProbe.speaksTls(node, PROBE_TIMEOUT)) {
+        throw new MountFailure(
+            MountFailure.DENIED,
+            node + " asks for a reader's --mtls-certificate, --mtls-key and --mtls-ca");
+      }
+    }
+  }
+
   private String advice() {
     if (tokenFile != null) {
       return "the cluster does not accept --token-file " + tokenFile;
@@ -227,7 +241,7 @@ final class ClusterOptions {
         ? "the cluster does not accept --mtls-certificate "
             + mtlsCertificate
             + ", or has another --mtls-ca"
-        : "the cluster asks for a reader's --token-file or --mtls-certificate";
+        : "the cluster asks for a reader's --token-file (cachectl token issue --role reader NAME)";
   }
 
   List<ControlAddress> nodes() throws MountFailure {

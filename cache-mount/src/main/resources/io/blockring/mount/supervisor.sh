@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # supervisor.sh DIRECTORY DAEMON…
 # Holds /dev/fuse as descriptor 3, so that the mount outlives its daemon, and starts the daemon again (ADR 0037).
-# SIGTERM unmounts. SIGHUP replaces the daemon with the installed version.
+# SIGTERM unmounts. SIGUSR1 replaces the daemon with the installed version (a shell under nohup could not trap SIGHUP).
 # A running supervisor is never upgraded: later daemons must keep to its options and files (see MountState).
 state=${0%/*}
 directory=$1
@@ -14,16 +14,24 @@ say() { printf 'cachectl: %s\n' "$1" >&2; }
 export CACHECTL_WORKING_DIRECTORY="$PWD"
 cd / || exit 70
 
+daemon=
 is_stopping=false
 is_reloading=false
 trap 'rm -rf "$state"' EXIT
-trap 'is_stopping=true' INT TERM
-trap 'is_reloading=true' HUP
+trap 'is_stopping=true; kill "$daemon" 2>/dev/null' HUP INT TERM
+trap 'is_reloading=true' USR1
 
 if ! command exec 3<>/dev/fuse; then
   say "FUSE is not permitted here: /dev/fuse cannot be opened; it takes /dev/fuse and root (CAP_SYS_ADMIN)"
   exit 72
 fi
+
+# The lock lasts while this script or its daemon lives. State without a holder belongs to a mount that was killed whole.
+exec 4>"$state/lock"
+flock 4
+for lock in "${state%/*}"/blockring-mount-*/lock; do
+  if [ -e "${lock%/*}/resumable" ]; then flock -n "$lock" rm -rf "${lock%/*}" 2>/dev/null; fi
+done
 
 # Waits until the daemon has ended, and sets status.
 watch_daemon() {

@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.TokenAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
@@ -91,6 +96,37 @@ class MountOptionsTest {
         .isInstanceOf(MountFailure.class)
         .hasMessageContaining("--token-file: ")
         .hasMessageContaining("no.secret");
+  }
+
+  @Test
+  void a_context_gives_hosts_and_a_readers_token_unless_options_do(@TempDir Path home)
+      throws Exception {
+    TokenAuthority tokens = new TokenAuthority(home);
+    tokens.init();
+    Path reader = tokens.issueReader("r", Instant.now().plusSeconds(86_400));
+    Files.writeString(
+        Files.createDirectory(home.resolve("blockring")).resolve("config.yaml"),
+        """
+        current: prod
+        contexts:
+          prod: {addresses: ["https://a:7073/", "[::1]"], tokenFile: /key, readerTokenFile: /reader}
+          admin: {addresses: [b], tokenFile: /key}
+          job: {addresses: [c], tokenFile: "%s"}
+        """
+            .formatted(reader));
+    assertThat(filledIn(home, "--zone=z")).isEqualTo("--token-file=/reader --node=a,[::1]");
+    assertThat(filledIn(home, "--token-file=t")).isEqualTo("--node=a,[::1]");
+    assertThat(filledIn(home, "--context=admin")).isEqualTo("--node=b");
+    assertThat(filledIn(home, "--context=job")).isEqualTo("--token-file=" + reader + " --node=c");
+    assertThat(filledIn(home, "--node=x")).isEmpty();
+    assertThatThrownBy(() -> filledIn(home, "--context=no"))
+        .isInstanceOf(MountFailure.class)
+        .hasMessageContaining("no context is called 'no'");
+  }
+
+  private static String filledIn(Path home, String option) throws MountFailure {
+    return String.join(
+        " ", parse("/m", "/mnt", option).cluster.fillIn(Map.of("XDG_CONFIG_HOME", "" + home)));
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.blockring.chaos.MountedDirectory.Ended;
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;
+import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
 import io.blockring.demo.SampleFiles;
 import java.io.IOException;
@@ -27,8 +28,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -36,10 +40,13 @@ import org.junit.jupiter.api.io.TempDir;
  * nothing, and read on when the node they came by dies.
  */
 @Order(2)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MountIT {
+  private static final int AFTER_THE_OTHERS = Order.DEFAULT + 1;
   private static final SampleFiles SAMPLES = new SampleFiles(5, 0.02);
   private static final SampleFile BIG = SampleFile.ofBytes("big.bin", (72L << 20) + 4_321, 6);
   private static final SampleFile LIVE = SampleFile.ofBytes("live.bin", (6 << 20) + 77, 7);
+  private static final SampleFile WEIGHTS = SampleFile.ofBytes("sd/weights.bin", (9 << 20) + 5, 9);
   private static final Duration WITHIN = Duration.ofSeconds(60);
 
   private static final String READ_TENSORS =
@@ -65,6 +72,20 @@ class MountIT {
       print("locked")
       """;
 
+  private static final String DEAD_MOUNT =
+      "mount -i -t fuse.blockring -o fd=3,rootmode=40000,user_id=0,group_id=0 blockring:/ $0 3<>/dev/fuse";
+
+  private static final String READ_AS =
+      """
+      import os, sys
+      os.chdir(sys.argv[3])
+      os.setgroups([])
+      os.setgid(int(sys.argv[2]))
+      os.setuid(int(sys.argv[1]))
+      open("model_index.json", "rb").read()
+      print("read")
+      """;
+
   @TempDir private static Path home;
   private static Stage stage;
   private static MountedDirectory mounted;
@@ -73,7 +94,7 @@ class MountIT {
   static void start() throws Exception {
     MountedDirectory.assumePermitted();
     List<SampleFile> files = new ArrayList<>(SAMPLES.all());
-    files.addAll(List.of(BIG, LIVE));
+    files.addAll(List.of(BIG, LIVE, WEIGHTS));
     stage =
         Stage.open(
             home,
@@ -85,7 +106,16 @@ class MountIT {
                         .with("freshness", "always")),
             1,
             1);
-    mounted = MountedDirectory.mount("/models", directory("models"), stage.node(1));
+    mounted =
+        MountedDirectory.mount(
+            "/models",
+            directory("models"),
+            stage.node(1),
+            "--read-ahead=4MiB",
+            "--allow-other",
+            "--uid=1234",
+            "--gid=2345",
+            "--mode=0440");
   }
 
   @AfterAll
@@ -101,7 +131,7 @@ class MountIT {
   @Test
   void find_and_cp_and_sha256sum_see_every_file_as_it_is() throws Exception {
     Ended found = MountedDirectory.run("find", mounted.path("").toString(), "-type", "f");
-    assertThat(found.output().lines()).hasSize(SAMPLES.all().size() + 2);
+    assertThat(found.output().lines()).hasSize(SAMPLES.all().size() + 3);
     Path copy = home.resolve("copy");
     for (String top : List.of("sd", "datasets")) {
       Ended copied =
@@ -189,6 +219,7 @@ class MountIT {
       assertThat(LIVE.firstDifference(0, map.slice(0, 4096))).isEqualTo(-1);
       SampleFile next = LIVE.withVersion(2);
       stage.bucket().put(LIVE.path(), next);
+      mounted.killDaemon();
 
       try (FileChannel fresh = FileChannel.open(path)) {
         MappedByteBuffer newMap = fresh.map(FileChannel.MapMode.READ_ONLY, 0, LIVE.size());
@@ -228,15 +259,17 @@ class MountIT {
   }
 
   @Test
+  @Order(AFTER_THE_OTHERS)
   void reading_goes_on_without_an_error_when_the_local_node_is_killed() throws Exception {
     LocalNode local = stage.node(1);
-    try (MountedDirectory other =
-        MountedDirectory.mount("/models", directory("other"), local, "--read-ahead", "4MiB")) {
-      try (FileChannel file = FileChannel.open(other.path(BIG.path()))) {
+    try {
+      try (FileChannel file = FileChannel.open(mounted.path(BIG.path()))) {
         ByteBuffer chunk = ByteBuffer.allocateDirect(1 << 20);
         for (long at = 0; at < BIG.size(); at += chunk.capacity()) {
           if (at == 8L << 20) {
             local.kill();
+            // The next daemon cannot reach the only node on its command line.
+            mounted.killDaemon();
           }
           chunk.clear();
           int count = file.read(chunk, at);
@@ -244,48 +277,134 @@ class MountIT {
           assertThat(BIG.firstDifference(at, chunk.flip())).as("at " + at).isEqualTo(-1);
         }
       }
-      try (Stream<Path> names = Files.list(other.path("sd"))) {
+      try (Stream<Path> names = Files.list(mounted.path("sd"))) {
         assertThat(names).isNotEmpty();
       }
-      Path config = other.path("sd/model_index.json");
+      Path config = mounted.path("sd/model_index.json");
       assertThat(Files.size(config)).isEqualTo(SAMPLES.file("sd/model_index.json").size());
     } finally {
       local.start();
-      stage.awaitOneRing();
     }
   }
 
   @Test
-  void a_dead_mount_is_taken_away_by_the_next_and_sigterm_leaves_none() throws Exception {
-    Path directory = directory("dying");
-    MountedDirectory dead = MountedDirectory.mount("/models/sd", directory, stage.node(2));
-    assertThat(Files.exists(dead.path("model_index.json"))).isTrue();
-    dead.kill();
-    assertThat(dead.isMounted()).isTrue();
-    try (MountedDirectory next = MountedDirectory.mount("/", directory, stage.node(2))) {
-      assertThat(Files.exists(next.path("models/sd/model_index.json"))).isTrue();
-      assertThat(next.said()).contains("a dead mount at " + directory + " was taken away");
-      next.terminate();
-      assertThat(next.isMounted()).isFalse();
+  @Order(AFTER_THE_OTHERS + 1)
+  void a_mount_waits_for_its_node_lets_only_root_in_and_ends_on_sigterm() throws Exception {
+    // The test before has just started this node again.
+    try (MountedDirectory early = MountedDirectory.mount("/", directory("early"), stage.node(1))) {
+      assertThat(readAs(0, 0, early.path("models/sd"))).isEqualTo("read");
+      assertThat(readAs(9, 9, early.path("models/sd"))).contains("Permission denied");
+      early.terminate();
+      assertThat(early.isMounted()).isFalse();
     }
   }
 
   @Test
-  void umount_ends_the_process_and_says_no_while_a_file_is_open() throws Exception {
+  void readers_and_a_pod_go_on_when_the_daemon_is_killed_or_upgraded() throws Exception {
+    assumeTrue(mounted.outlivesDaemon(), "a takeover needs Linux 6.9");
+    runReaders("kills", 1, mounted);
+  }
+
+  @Test
+  void processes_that_map_one_file_together_never_hang() throws Exception {
+    runReaders("loads", 3, mounted);
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "blockring.chaos.kills", matches = ".+")
+  void kills_and_loads_do_no_harm_to_local_copies() throws Exception {
+    try (MountedDirectory copying =
+        MountedDirectory.mount(
+            "/models",
+            directory("copying"),
+            stage.node(2),
+            "--local-dir=" + directory("copies"),
+            "--local-size=1GiB")) {
+      runReaders("kills", 1, copying);
+      runReaders("loads", 1, copying);
+    }
+  }
+
+  /** {@code chaos-tests/run MountIT --kills 100 --loads 1000} sets other counts. */
+  private static void runReaders(String work, int usualCount, MountedDirectory mount)
+      throws Exception {
+    Path copy = Files.createTempDirectory(home, work);
+    for (SampleFile file : SAMPLES.all()) {
+      Path path = copy.resolve(file.path());
+      if (file.path().startsWith("sd/")) {
+        Files.createDirectories(path.getParent());
+        Files.copy(file.open(), path);
+      }
+    }
+    Files.copy(WEIGHTS.open(), copy.resolve(WEIGHTS.path()));
+    int count = Integer.getInteger("blockring.chaos." + work, usualCount);
+    Ended ended =
+        MountedDirectory.run(
+            WITHIN.multipliedBy(count + 3L),
+            "python3",
+            "src/test/resources/mount_readers.py",
+            work,
+            "" + count,
+            "" + mount.path("sd"),
+            "" + copy.resolve("sd"),
+            "" + mount.supervisorPid());
+    System.out.println(ended.output());
+    assertThat(ended.status()).as(ended.output()).isZero();
+  }
+
+  @Test
+  void owner_and_group_may_read_and_other_users_may_not() throws Exception {
+    Path folder = mounted.path("sd");
+    assertThat(
+            MountedDirectory.run("stat", "-c%u %g %a", "" + folder, folder + "/model_index.json")
+                .output()
+                .lines())
+        .containsExactly("1234 2345 550", "1234 2345 440");
+    assertThat(readAs(1234, 9, folder)).isEqualTo("read");
+    assertThat(readAs(9, 2345, folder)).isEqualTo("read");
+    assertThat(readAs(9, 9, folder)).contains("Permission denied");
+  }
+
+  private static String readAs(int user, int group, Path folder) throws Exception {
+    return MountedDirectory.run("python3", "-c", READ_AS, "" + user, "" + group, "" + folder)
+        .output();
+  }
+
+  @Test
+  void a_new_daemon_finds_a_cached_file_by_its_name_while_the_bucket_is_away() throws Exception {
+    SampleFile file = SAMPLES.file("sd/text_encoder/model.safetensors");
+    Path path = mounted.path(file.path());
+    byte[] before = Files.readAllBytes(path);
+    stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(500, "InternalError"));
+    try {
+      mounted.killDaemon();
+      MountedDirectory.run("dd", "if=" + path, "iflag=nocache", "count=0");
+      assertThat(Files.readAllBytes(path)).isEqualTo(before);
+    } finally {
+      stage.bucket().proxy().heal();
+      stage.awaitBucket();
+    }
+  }
+
+  @Test
+  void a_dead_mount_is_replaced_and_umount_says_no_while_a_file_is_open() throws Exception {
     Path directory = directory("short");
-    MountedDirectory mount = MountedDirectory.mount("/models", directory, stage.node(2));
-    ErrorsPage errors = ErrorsPage.read();
-    Ended twice = MountedDirectory.cachectl("mount", "/models", directory.toString());
-    errors.assertTells("already mounted", twice.output(), "exit " + twice.status());
-    try (FileChannel open = FileChannel.open(mount.path("sd/model_index.json"))) {
-      Ended busy = MountedDirectory.cachectl("umount", directory.toString());
-      errors.assertTells("unmounting what is in use", busy.output(), "exit " + busy.status());
-      assertThat(open.size()).isPositive();
+    assertThat(MountedDirectory.run("sh", "-c", DEAD_MOUNT, "" + directory).status()).isZero();
+    try (MountedDirectory mount = MountedDirectory.mount("/models", directory, stage.node(2))) {
+      assertThat(mount.said()).contains("a dead mount at " + directory + " was taken away");
+      ErrorsPage errors = ErrorsPage.read();
+      Ended twice = MountedDirectory.cachectl("mount", "/models", directory.toString());
+      errors.assertTells("already mounted", twice.output(), "exit " + twice.status());
+      try (FileChannel open = FileChannel.open(mount.path("sd/model_index.json"))) {
+        Ended busy = MountedDirectory.cachectl("umount", directory.toString());
+        errors.assertTells("unmounting what is in use", busy.output(), "exit " + busy.status());
+        assertThat(open.size()).isPositive();
+      }
+      assertThat(MountedDirectory.cachectl("umount", directory.toString()).status()).isZero();
+      mount.awaitEnd();
+      Ended again = MountedDirectory.cachectl("umount", directory.toString());
+      errors.assertTells("nothing to unmount", again.output(), "exit " + again.status());
     }
-    assertThat(MountedDirectory.cachectl("umount", directory.toString()).status()).isZero();
-    mount.awaitEnd();
-    Ended again = MountedDirectory.cachectl("umount", directory.toString());
-    errors.assertTells("nothing to unmount", again.output(), "exit " + again.status());
   }
 
   @Test
@@ -301,7 +420,7 @@ class MountIT {
     errors.assertTells("no directory to mount on", missing.output(), "exit " + missing.status());
     Ended silent =
         MountedDirectory.cachectl(
-            "mount", "/models", "" + directory, "--node=127.0.0.1:1", "--wait=0s");
+            "mount", "/models", "" + directory, "--node=127.0.0.1:1", "--wait=0s", "--no-restart");
     errors.assertTells("no node answers the mount", silent.output(), "exit " + silent.status());
     boolean canDrop = MountedDirectory.run("sh", "-c", "command -v setpriv").status() == 0;
     if (!canDrop) {
@@ -310,7 +429,8 @@ class MountIT {
     assumeTrue(canDrop, "setpriv, which takes a capability away, is missing");
     List<String> command = new ArrayList<>(List.of("setpriv", "--bounding-set=-sys_admin"));
     command.addAll(MountedDirectory.javaCommand());
-    command.addAll(List.of("mount", "/models", directory.toString(), "--node", node));
+    command.addAll(
+        List.of("mount", "/models", directory.toString(), "--node", node, "--foreground"));
     Ended forbidden = MountedDirectory.run(command.toArray(String[]::new));
     errors.assertTells(
         "mounting is not permitted", forbidden.output(), "exit " + forbidden.status());

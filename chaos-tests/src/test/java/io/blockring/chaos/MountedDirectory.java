@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -76,6 +75,10 @@ final class MountedDirectory implements AutoCloseable {
 
   /** Runs any program; its standard output and error are one. */
   static Ended run(String... command) throws IOException, InterruptedException {
+    return run(SLOW, command);
+  }
+
+  static Ended run(Duration within, String... command) throws IOException, InterruptedException {
     Path output = Files.createTempFile("mount-it", ".out");
     try {
       Process started =
@@ -84,9 +87,9 @@ final class MountedDirectory implements AutoCloseable {
               .redirectInput(Path.of("/dev/null").toFile())
               .redirectOutput(output.toFile())
               .start();
-      if (!started.waitFor(SLOW.toSeconds(), TimeUnit.SECONDS)) {
+      if (!started.waitFor(within)) {
         started.destroyForcibly();
-        throw new IOException(String.join(" ", command) + " did not end within " + SLOW);
+        throw new IOException(String.join(" ", command) + " did not end within " + within);
       }
       return new Ended(
           started.exitValue(),
@@ -113,15 +116,24 @@ final class MountedDirectory implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** SIGKILL for supervisor and daemon: what was mounted stays behind. */
-  void kill() throws InterruptedException {
-    List<ProcessHandle> daemons = process.children().toList();
-    process.destroyForcibly();
-    awaitEnd();
-    for (ProcessHandle daemon : daemons) {
-      daemon.destroyForcibly();
-      awaitEnd(daemon);
+  long supervisorPid() {
+    return process.pid();
+  }
+
+  boolean outlivesDaemon() {
+    return !said.contains("a restart needs Linux 6.9");
+  }
+
+  /** SIGKILL for the daemon; does nothing on a kernel where that would end the mount. */
+  void killDaemon() throws IOException, InterruptedException {
+    if (!outlivesDaemon()) {
+      return;
     }
+    // Waits until a daemon answers.
+    run("stat", "-f", directory.toString());
+    ProcessHandle daemon = process.children().findFirst().orElseThrow();
+    daemon.destroyForcibly();
+    awaitEnd(daemon);
   }
 
   /** SIGTERM. */
@@ -144,7 +156,8 @@ final class MountedDirectory implements AutoCloseable {
   @Override
   public void close() throws IOException, InterruptedException {
     if (isMounted()) {
-      run("umount", "-l", directory.toString());
+      // -f aborts the connection, so that no reader of a failed test waits for ever.
+      run("umount", "-flc", directory.toString());
     }
     // Files that this JVM maps until it collects them keep the mount, and with it the process.
     process.destroy();

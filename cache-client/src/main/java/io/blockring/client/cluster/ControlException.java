@@ -3,12 +3,18 @@ package io.blockring.client.cluster;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.ProtocolException;
+import java.util.Set;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** A node's control port did not answer a call. Says nothing about any object. */
 public final class ControlException extends IOException {
   private static final long serialVersionUID = 1L;
+
+  private static final Set<String> TLS_REFUSALS =
+      Set.of("SSLHandshakeException", "NotSslRecordException");
 
   /** What the caller does about it. */
   public enum Kind {
@@ -31,7 +37,10 @@ public final class ControlException extends IOException {
     this.kind = kind;
   }
 
-  /** Whether a node was reached, but one side did not accept the other's credentials. */
+  /**
+   * Whether a node was reached, but one side did not accept the other's credentials. A TLS port
+   * tells a caller without TLS nothing; see {@link TlsProbe}.
+   */
   public boolean isAboutCredentials() {
     return isAboutCredentials(this);
   }
@@ -39,6 +48,9 @@ public final class ControlException extends IOException {
   private static boolean isAboutCredentials(@Nullable Throwable failure) {
     return switch (failure) {
       case null -> false;
+      case ProtocolException _ -> true;
+      // Not every SSLException: a handshake may be merely slow.
+      case SSLException tls when TLS_REFUSALS.contains(tls.getClass().getSimpleName()) -> true;
       case StatusRuntimeException call
           when call.getStatus().getCode() == Status.Code.UNAUTHENTICATED ->
           true;

@@ -75,7 +75,10 @@ public final class TokenNegotiator implements InternalProtocolNegotiator.Protoco
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
       context.fireExceptionCaught(
-          Status.UNAVAILABLE.withDescription(cause.getMessage()).asRuntimeException());
+          Status.UNAVAILABLE
+              .withDescription(cause.getMessage())
+              .withCause(cause)
+              .asRuntimeException());
     }
   }
 }

@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -16,10 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a {@link TokenHandshake} on a connected Netty channel, and then leaves the pipeline. A
- * handshake that fails or takes more than 10 s closes the channel.
+ * handshake that fails or takes more than 10 s closes the channel. A caller gets a {@link
+ * ProtocolException} when the tokens do not match.
  */
 public final class TokenHandshakeHandler extends ByteToMessageDecoder {
   private static final int TIMEOUT_SECONDS = 10;
+
+  private static final String TOO_SLOW = "no token handshake within " + TIMEOUT_SECONDS + " s";
 
   private final TokenHandshake handshake;
   private final Consumer<@Nullable Role> onEnd;
@@ -39,7 +43,7 @@ public final class TokenHandshakeHandler extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    Runnable giveUp = () -> fail(context, "no token handshake within " + TIMEOUT_SECONDS + " s");
+    Runnable giveUp = () -> fail(context, new IOException(TOO_SLOW));
     timeout = context.executor().schedule(giveUp, TIMEOUT_SECONDS, TimeUnit.SECONDS);
     send(context, handshake.greeting());
   }
@@ -65,7 +69,8 @@ public final class TokenHandshakeHandler extends ByteToMessageDecoder {
       }
     } catch (IOException e) {
       in.skipBytes(in.readableBytes());
-      fail(context, String.valueOf(e.getMessage()));
+      String reason = String.valueOf(e.getMessage());
+      fail(context, reason.endsWith(TOO_SLOW) ? e : new ProtocolException(reason));
     }
     if (handshake.role() != null) {
       end(context);
@@ -90,11 +95,11 @@ public final class TokenHandshakeHandler extends ByteToMessageDecoder {
     context.pipeline().remove(this);
   }
 
-  private void fail(ChannelHandlerContext context, String reason) {
+  private void fail(ChannelHandlerContext context, IOException reason) {
     if (isNode) {
-      send(context, TokenHandshake.REFUSED + reason);
+      send(context, TokenHandshake.REFUSED + reason.getMessage());
     } else {
-      context.fireExceptionCaught(new IOException(reason));
+      context.fireExceptionCaught(reason);
     }
     context.close();
   }

@@ -5,10 +5,13 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.PeerAdmission;
@@ -174,6 +177,30 @@ class RolesTest {
     assertThat(allowedMethods(mode.node, mode.reader))
         .containsExactlyInAnyOrder("GetTopology", "Open", "List");
     assertThat(allowedMethods(mode.node, mode.member)).contains("ExchangeState", "OfferBlocks");
+  }
+
+  @Test
+  void a_client_can_tell_refused_credentials_from_a_node_that_is_away(@TempDir Path other)
+      throws Exception {
+    PeerCredentials token = PeerCredentials.ofToken(new TokenAuthority(other).init());
+    CertificateAuthority foreign = new CertificateAuthority(other);
+    Path ca = foreign.init(TOMORROW.plusSeconds(60));
+    PeerCredentials certificate =
+        PeerCredentials.ofCertificate(
+            foreign.issue(Role.READER, "r", List.of(), TOMORROW), foreign.key("r"), ca);
+    for (PeerCredentials wrong : List.of(PeerCredentials.none(), token, certificate)) {
+      assertThat(failure(wrong, new ControlAddress(HOST, 1)).isAboutCredentials()).isFalse();
+      assertThat(failure(wrong, byToken.node.control()).isAboutCredentials()).isTrue();
+    }
+    assertThat(failure(certificate, byCertificate.node.control()).isAboutCredentials()).isTrue();
+    assertThat(TlsProbe.speaksTls(byCertificate.node.control(), DEADLINE)).isTrue();
+    assertThat(TlsProbe.speaksTls(byToken.node.control(), DEADLINE)).isFalse();
+  }
+
+  private static ControlException failure(PeerCredentials credentials, ControlAddress node) {
+    try (ControlClient client = new ControlClient(credentials)) {
+      return catchThrowableOfType(ControlException.class, () -> client.topology(node, DEADLINE));
+    }
   }
 
   private static List<String> allowedMethods(RunningNode node, PeerCredentials credentials) {
