@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.namespace.Version;
+import io.blockring.client.object.CacheClient;
+import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterStatus;
@@ -26,8 +30,10 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -56,9 +62,6 @@ class WeekIT {
   private static final Duration PATIENCE = Duration.ofMinutes(3).plus(LENGTH.dividedBy(5));
   private static final Duration PAUSE = Duration.ofMillis(150);
 
-  /** Nodes that stand still for longer take each other for away, and rightly ask the bucket. */
-  private static final Duration STALL = Duration.ofSeconds(5);
-
   private static final int READS = 5;
   private static final List<SampleFile> FILES =
       IntStream.range(0, 60)
@@ -68,12 +71,15 @@ class WeekIT {
                       "set-" + i % 4 + "/" + i, i % 12 == 0 ? (5L << 20) + i : 5_000L * i, i))
           .toList();
 
+  /** Of one block each. Nobody reads them during the drain, so no fill can hide a loss. */
+  private static final List<SampleFile> RESTING =
+      IntStream.range(0, 32).mapToObj(i -> SampleFile.ofBytes("resting/" + i, 100_000, i)).toList();
+
   private final Seed seed = Seed.of("WeekIT");
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final List<RangeReader> readers = new ArrayList<>();
   private final List<String> unproved = new ArrayList<>();
   private Stage stage;
-  private long longestNanos;
 
   @TempDir Path directory;
 
@@ -162,9 +168,13 @@ class WeekIT {
     }
   }
 
-  /** No byte that some node has is read from the bucket again. */
+  /**
+   * No block is lost. The long form also allows no byte from the bucket, so it needs a quiet
+   * machine: nodes that stand still for 5 s take each other for away, and rightly ask the bucket.
+   */
   private void joinAndDrain(LocalNode joining, LocalNode leaving) throws Exception {
     Residency.readEverything(stage, FILES);
+    List<Version> resting = storeResting();
     OriginTraffic before = stage.settledTraffic();
     under(
         joining.name() + " gets its weight",
@@ -180,12 +190,40 @@ class WeekIT {
           Storm.read(readers, 4, 1, FILES);
         });
     long fetched = stage.settledTraffic().since(before).bytes(Operation.GET);
-    if (fetched > 0 && longestNanos > STALL.toNanos()) {
-      unproved.add(
-          "the machine stalled during the drain, and the bucket sent " + fetched + " bytes");
-    } else {
+    System.out.printf("WeekIT: the bucket sent %,d bytes during the join and the drain%n", fetched);
+    if (IS_LONG) {
       assertThat(fetched).as("bytes from the bucket").isZero();
     }
+    try (ControlClient control = new ControlClient()) {
+      for (Version version : resting) {
+        int copies = 0;
+        for (LocalNode node : allBut(leaving)) {
+          copies += control.residency(node.controlAddress(), version, PATIENCE).getCardinality();
+        }
+        assertThat(copies).as("copies of %s", version).isPositive();
+      }
+    }
+  }
+
+  /** Returns those resting files that have reached their owner's SSD; at least half of them. */
+  private List<Version> storeResting() throws Exception {
+    stage.bucket().putAll("", RESTING, _ -> {});
+    Set<String> stored = new HashSet<>();
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    while (stored.size() < RESTING.size() / 2) {
+      assertThat(end - System.nanoTime()).as("time left; owners have %s", stored).isPositive();
+      Residency.readEverything(stage, RESTING);
+      Residency.ofNodes(stage, RESTING).forEach(node -> stored.addAll(node.own()));
+    }
+    List<Version> versions = new ArrayList<>();
+    try (CacheClient cache = JavaReads.connect(stage.nodes())) {
+      for (String block : stored) {
+        String path = "/models/" + block.substring(0, block.indexOf(' '));
+        ReadScope scope = ReadScope.forReader(PATIENCE.toMillis());
+        versions.add(Objects.requireNonNull(cache.open(path, scope).version()));
+      }
+    }
+    return versions;
   }
 
   private void replace(LocalNode node) throws Exception {
@@ -310,7 +348,6 @@ class WeekIT {
       load.awaitMore(READS, PATIENCE);
       load.stop();
       long longest = load.samples().stream().mapToLong(Load.Sample::nanos).max().orElseThrow();
-      longestNanos = Math.max(longestNanos, longest);
       System.out.printf(
           "WeekIT: %-44s %4.0f s, %,6d reads, the longest %4.1f s%n",
           name, (System.nanoTime() - start) / 1e9, load.samples().size(), longest / 1e9);
