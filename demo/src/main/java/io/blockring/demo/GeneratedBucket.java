@@ -14,6 +14,7 @@ import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -26,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A bucket whose objects are computed as they are read, so that hundreds of thousands cost no
  * upload and no disk, and serving one costs a small part of what reading it does. Answers
- * ListObjectsV2 without delimiter, HEAD, and GET with a range and {@code If-Match}; believes every
- * signature. Counts what it is asked. Loopback only; safe for many threads.
+ * ListObjectsV2, HEAD, and GET with a range and {@code If-Match}; believes every signature. Counts
+ * what it is asked. Loopback only; safe for many threads.
  */
 public final class GeneratedBucket implements CountedBucket {
   private static final int MOST_KEYS = 1000;
@@ -193,18 +194,22 @@ public final class GeneratedBucket implements CountedBucket {
         query.getOrDefault("continuation-token", query.getOrDefault("start-after", prefix));
     int most = Math.min(MOST_KEYS, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
     boolean isEncoded = "url".equals(query.get("encoding-type"));
-    List<SampleFile> found =
-        files.tailMap(after, after.equals(prefix)).values().stream()
-            .takeWhile(file -> file.path().startsWith(prefix))
-            .limit(most + 1)
-            .toList();
+    List<String> found = names(prefix, query.getOrDefault("delimiter", ""), after, most + 1);
     boolean isMore = found.size() > most;
     StringBuilder contents = new StringBuilder();
-    for (SampleFile file : found.subList(0, Math.min(most, found.size()))) {
-      String key = file.path();
+    for (String key : found.subList(0, Math.min(most, found.size()))) {
+      SampleFile file = files.get(key);
+      String shown = isEncoded ? URLEncoder.encode(key, StandardCharsets.UTF_8) : key;
+      if (file == null) {
+        contents
+            .append("<CommonPrefixes><Prefix>")
+            .append(shown)
+            .append("</Prefix></CommonPrefixes>");
+        continue;
+      }
       contents
           .append("<Contents><Key>")
-          .append(isEncoded ? URLEncoder.encode(key, StandardCharsets.UTF_8) : key)
+          .append(shown)
           .append("</Key><LastModified>" + MODIFIED + "</LastModified><ETag>")
           .append(etag(file).replace("\"", "&quot;"))
           .append("</ETag><Size>")
@@ -222,16 +227,29 @@ public final class GeneratedBucket implements CountedBucket {
             isEncoded ? "<EncodingType>url</EncodingType>" : "",
             isMore,
             isMore
-                ? "<NextContinuationToken>"
-                    + found.get(most - 1).path()
-                    + "</NextContinuationToken>"
+                ? "<NextContinuationToken>" + found.get(most - 1) + "</NextContinuationToken>"
                 : "",
             contents);
   }
 
+  /** Keys and common prefixes. */
+  private List<String> names(String prefix, String delimiter, String after, int most) {
+    List<String> names = new ArrayList<>();
+    String key = after.equals(prefix) ? files.ceilingKey(after) : files.higherKey(after);
+    while (key != null && key.startsWith(prefix) && names.size() < most) {
+      int end = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
+      String name = end < 0 ? key : key.substring(0, end + delimiter.length());
+      if (end < 0 || !name.equals(after)) {
+        names.add(name);
+      }
+      key = files.higherKey(end < 0 ? key : name + Character.toString(Character.MAX_CODE_POINT));
+    }
+    return names;
+  }
+
   /** As of an object that came in parts: no MD5 of the bytes, which begin with what names them. */
   public static String etag(SampleFile file) {
-    ByteBuffer first = ByteBuffer.allocate((int) Math.min(16, file.size()));
+    ByteBuffer first = ByteBuffer.allocate(16).limit((int) Math.min(16, file.size()));
     file.read(0, first);
     return "\"" + HexFormat.of().formatHex(first.array()) + "-1\"";
   }

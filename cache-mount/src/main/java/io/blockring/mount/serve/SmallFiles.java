@@ -35,7 +35,7 @@ final class SmallFiles {
   private static final long MOST_BYTES = 8 << 20;
   private static final int OVERHEAD_BYTES = 1 << 10;
 
-  private record Content(OpenObject object, ByteBuffer bytes) {}
+  private record Content(OpenObject object, ByteBuffer bytes, long listedNanos) {}
 
   private record Fetch(Stamp stamp, Request<Content> request) {}
 
@@ -65,11 +65,12 @@ final class SmallFiles {
     }
     OpenObject bound = inodes.bound(file, mount);
     if (bound != null) {
-      return versions.isCurrent(mount, file, page) ? bound : null;
+      // Size and time alone could hide an overwrite for ever.
+      return file.stamp().etagIdentity() != null ? bound : null;
     }
     fetchAhead(mount, page, page.indexOf(file.key()), scope);
     Content content = content(new ObjectName(mount.id(), file.key()));
-    return content == null ? null : current(content, file, page);
+    return content == null ? null : current(content, file);
   }
 
   /**
@@ -81,19 +82,18 @@ final class SmallFiles {
   @Nullable OpenObject open(Namespace.Mount mount, Inode.File file, ReadScope scope)
       throws ErrnoException {
     Page page = pageOf(mount, file);
-    if (page == null
-        || !versions.isCurrent(mount, file, page)
-        || inodes.bound(file, mount) != null) {
+    if (page == null || inodes.bound(file, mount) != null) {
+
       return null;
     }
     ObjectName name = new ObjectName(mount.id(), file.key());
     Request<Content> own = new Request<>(file.key());
     Request<Content> request = join(name, new Fetch(file.stamp(), own));
     if (request.equals(own)) {
-      own.run(() -> fetch(mount, file.key(), file.stamp(), scope));
+      own.run(() -> fetch(mount, file.key(), file.stamp(), page, scope));
     }
     try {
-      return current(request.await(scope.deadlineNanos()), file, page);
+      return current(request.await(scope.deadlineNanos()), file);
     } catch (ErrnoException e) {
       remove(name);
       if (e.errno() == Errno.ESTALE) {
@@ -117,19 +117,16 @@ final class SmallFiles {
     return content.bytes().slice(from, count);
   }
 
-  /** The fresh page that lists a small file, else null. */
+  /** The fresh page that lists this version of a small file, else null. */
   private @Nullable Page pageOf(Namespace.Mount mount, Inode.File file) {
     Page page = file.stamp().size() > LARGEST_BYTES ? null : listings.before(mount, file.key());
-    return page != null
-            && versions.isFresh(mount, page.asOfNanos())
-            && page.indexOf(file.key()) >= 0
-        ? page
-        : null;
+    return page != null && versions.isCurrent(mount, file, page) ? page : null;
   }
 
-  private @Nullable OpenObject current(Content content, Inode.File file, Page page) {
+  private @Nullable OpenObject current(Content content, Inode.File file) {
     OpenObject object = content.object();
-    return file.stamp().matches(Stamp.of(object)) && versions.isCurrent(object.mount(), file, page)
+    return file.stamp().matches(Stamp.of(object))
+            && versions.isFresh(object.mount(), content.listedNanos())
         ? object
         : null;
   }
@@ -143,13 +140,13 @@ final class SmallFiles {
     }
     for (ListPage.Entry entry : ahead) {
       if (entry.size() > 0 && entry.size() <= LARGEST_BYTES && fetchesAhead.tryAcquire()) {
-        start(mount, entry.name(), Stamp.of(entry), scope);
+        start(mount, entry.name(), Stamp.of(entry), page, scope);
       }
     }
   }
 
   /** Releases the caller's permit when the fetch has ended. */
-  private void start(Namespace.Mount mount, String key, Stamp stamp, ReadScope scope) {
+  private void start(Namespace.Mount mount, String key, Stamp stamp, Page page, ReadScope scope) {
     Request<Content> own = new Request<>(key);
     if (!join(new ObjectName(mount.id(), key), new Fetch(stamp, own)).equals(own)) {
       fetchesAhead.release();
@@ -158,14 +155,14 @@ final class SmallFiles {
     own.start(
         () -> {
           try {
-            return fetch(mount, key, stamp, scope);
+            return fetch(mount, key, stamp, page, scope);
           } finally {
             fetchesAhead.release();
           }
         });
   }
 
-  private Content fetch(Namespace.Mount mount, String key, Stamp stamp, ReadScope scope)
+  private Content fetch(Namespace.Mount mount, String key, Stamp stamp, Page page, ReadScope scope)
       throws ReadException, IOException {
     OpenObject object = versions.listed(mount, key, stamp);
     if (object == null) {
@@ -178,7 +175,7 @@ final class SmallFiles {
     if (all.hasRemaining()) {
       cluster.read(object, 0, object.size(), new ByteSink.IntoBuffer(all), scope);
     }
-    return new Content(object, all.flip());
+    return new Content(object, all.flip(), page.asOfNanos());
   }
 
   /** Returns the request of an earlier fetch of the same version, else adds this fetch. */

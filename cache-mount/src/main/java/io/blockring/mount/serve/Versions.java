@@ -76,11 +76,10 @@ final class Versions {
         : null;
   }
 
-  /** Whether a page proves by a strong ETag that a file is current. */
+  /** Whether a page is fresh and has a file's stamp. */
   boolean isCurrent(Namespace.Mount mount, Inode.File file, Page page) {
     Stamp stamp = page.stampOf(file.key());
     return stamp != null
-        && stamp.etagIdentity() != null
         && stamp.matches(file.stamp())
         && isFresh(mount, page.asOfNanos())
         && !isReplaced(mount, file.key());
