@@ -5,6 +5,8 @@
 #     model      safetensors' load_file, the first and the second time; needs python3 with safetensors and numpy
 #     complete   a complete local copy beside the native file
 #     crowd      8 mounts start one file together, from the bucket
+#     small      10,000 files of 10 KB, read by 16 threads, and ls -lR
+#     tools      find, cp, rsync, tar, git and sha256sum on 200,000 files in one directory; needs rsync and git
 # All mounts read from the same two nodes, the others through the S3 endpoint. Each part ends with its "goal:" lines.
 # Needs root, /dev/fuse, fio, rclone and fusermount3 (Debian: fio, rclone, fuse3), 15 times MIB of disk, and a JDK 25.
 . "$(dirname "$0")/java.sh"

@@ -133,7 +133,7 @@ final class LargeFileRows implements AutoCloseable {
     if (cluster == null) {
       Path source = Files.createDirectories(folder.resolve("source"));
       writeModel();
-      cluster = new WarmCluster(folder, source);
+      cluster = new WarmCluster(folder, source, List.of());
     }
     return cluster;
   }

@@ -21,6 +21,8 @@ public final class MountBenchmark {
           .with("model", large::model)
           .with("complete", large::complete)
           .with("crowd", work -> MountCrowd.run(work, mib))
+          .with("small", work -> SmallFileRows.run(work, Integer.parseInt(arguments[2])))
+          .with("tools", LargeDirectory::run)
           .run(folder, List.of(arguments).subList(3, arguments.length));
     }
   }

@@ -2,9 +2,12 @@ package io.blockring.benchmarks.mount;
 
 import io.blockring.benchmarks.Fleet;
 import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
+import io.blockring.demo.SampleFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,27 +22,37 @@ final class WarmCluster implements AutoCloseable {
   private final String juiceMetadata;
 
   /**
-   * @param source becomes the origin, and gets a folder {@code jfs}
+   * @param source has the files
+   * @param objects the same files for an S3 origin; if empty, the source is the origin
    */
-  WarmCluster(Path work, Path source) throws IOException, InterruptedException {
+  WarmCluster(Path work, Path source, List<SampleFile> objects)
+      throws IOException, InterruptedException {
+    Path chunks = Files.createDirectories(work.resolve("chunks"));
     this.juiceMetadata = "sqlite3://" + work.resolve("juicefs.db");
     if (isInstalled("juicefs")) {
       String load =
           """
           juicefs format --storage file --bucket "$1/" --access-key any --secret-key any "$0" jfs
           jfs=$0 juicefs sync --no-agent "$2/" jfs://jfs/
-          mv "$1/jfs" "$2"
           """;
-      Programs.run("sh", "-ec", load, juiceMetadata, "" + work.resolve("chunks"), "" + source);
+      Programs.run("sh", "-ec", load, juiceMetadata, "" + chunks, "" + source);
     }
     // Nodes cache a file only when it has not changed for some time.
-    Programs.run("find", "" + source, "-exec", "touch", "-d", "yesterday", "{}", "+");
-    var origin = new ClusterPlan.MountPlan("file://" + source, Map.of("freshness", "immutable"));
-    this.fleet =
-        Fleet.open(
-            work, List.of(), Fleet.nodes(2).withStoreBudget("4GiB").withMount(Fleet.MOUNT, origin));
+    Programs.run("find", "" + source, "" + chunks, "-exec", "touch", "-d", "yesterday", "{}", "+");
+    ClusterPlan plan = Fleet.nodes(2).withStoreBudget("4GiB").withMount("chunks", origin(chunks));
+    if (objects.isEmpty()) {
+      plan = plan.withMount(Fleet.MOUNT, origin(source));
+    }
+    this.fleet = Fleet.open(work, objects, plan, GeneratedBucket.start("bench", objects), 2);
     fleet.warmUp();
+    if (isInstalled("juicefs")) {
+      fleet.cachectl("warmup", "/chunks", "--wait").orFail();
+    }
     Programs.run("sync", "-f", "" + work);
+  }
+
+  private static ClusterPlan.MountPlan origin(Path directory) {
+    return new ClusterPlan.MountPlan("file://" + directory, Map.of("freshness", "immutable"));
   }
 
   LocalNode node() {
@@ -59,7 +72,7 @@ final class WarmCluster implements AutoCloseable {
     commands.put(
         "juicefs",
         "juicefs mount --read-only --no-usage-report --no-agent --no-syslog --storage minio"
-            + " --bucket ENDPOINT/models --cache-dir CACHE "
+            + " --bucket ENDPOINT/chunks --cache-dir CACHE "
             + juiceMetadata
             + " DIRECTORY");
     for (Map.Entry<String, String> other : commands.entrySet()) {

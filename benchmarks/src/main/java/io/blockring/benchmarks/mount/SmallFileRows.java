@@ -1,0 +1,162 @@
+package io.blockring.benchmarks.mount;
+
+import io.blockring.benchmarks.Fleet;
+import io.blockring.benchmarks.Goal;
+import io.blockring.demo.Programs;
+import io.blockring.demo.SampleFile;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+/**
+ * 10,000 files of 10 KB in 10 folders, listed and read in turns through each mount. Each round has
+ * its own files, so every mount is cold without a restart. In the first round all mounts are young.
+ */
+final class SmallFileRows {
+  private static final int FILES = 10_000;
+  private static final int BYTES = 10_000;
+  private static final int THREADS = 16;
+
+  /** A slower mount is judged by the files that it has read in this time. */
+  private static final Duration LONGEST_READ = Duration.ofSeconds(5);
+
+  private record Result(
+      MountedBy mount, int round, double cold, double again, double listSeconds) {}
+
+  private record Pass(int files, double perSecond) {}
+
+  private SmallFileRows() {}
+
+  static void run(Path work, int rounds) throws Exception {
+    List<SampleFile> all = new ArrayList<>();
+    for (int round = 0; round < rounds; round++) {
+      all.addAll(files("read/" + round, BYTES));
+      all.addAll(files("list/" + round, 0));
+    }
+    write(all, work.resolve("source"));
+    List<Result> results = new ArrayList<>();
+    try (WarmCluster cluster = new WarmCluster(work, work.resolve("source"), all);
+        MountedBy.Group mounts = new MountedBy.Group()) {
+      // The nodes' own compilers warm up on a mount that is not measured.
+      try (MountedBy first = MountedBy.blockring(work.resolve("first"), cluster.node())) {
+        for (int round = 0; round < rounds; round++) {
+          read(first, files("read/" + round, BYTES));
+        }
+      }
+      mounts.add(MountedBy.blockring(work, cluster.node()));
+      cluster.mountOthers(work, mounts);
+      for (int round = 0; round < rounds; round++) {
+        for (MountedBy mount : mounts.inRound(round)) {
+          results.add(measure(mount, round));
+        }
+      }
+      goals("young", results.stream().filter(one -> one.round() == 0).toList());
+      goals("old", results.stream().filter(one -> one.round() == rounds - 1).toList());
+      Goal.atMost("small: peak RSS, MiB", mounts.all().getFirst().peakRssMib(), 250);
+    }
+  }
+
+  static void write(List<SampleFile> files, Path folder) throws IOException {
+    for (SampleFile file : files) {
+      Path path = folder.resolve(file.path());
+      if (!Files.isDirectory(path.getParent())) {
+        Files.createDirectories(path.getParent());
+      }
+      ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+      file.read(0, bytes);
+      Files.write(path, bytes.array());
+    }
+  }
+
+  private static List<SampleFile> files(String folder, int bytes) {
+    return IntStream.range(0, FILES)
+        .mapToObj(
+            i -> SampleFile.ofBytes("%s/%d/%05d.jpeg".formatted(folder, i / 1_000, i), bytes, i))
+        .toList();
+  }
+
+  private static Result measure(MountedBy mount, int round) throws Exception {
+    List<SampleFile> files = files("read/" + round, BYTES);
+    double cpuBefore = mount.cpuSeconds();
+    Pass cold = read(mount, files);
+    double cpuMillis = 1e3 * (mount.cpuSeconds() - cpuBefore) / cold.files();
+    Pass again = read(mount, files.subList(0, cold.files()));
+    long start = System.nanoTime();
+    String count =
+        "timeout %d ls -lR $0 | grep -c jpeg || true".formatted(LONGEST_READ.toSeconds());
+    boolean isListed =
+        Programs.run("sh", "-c", count, "" + mount.file("list/" + round)).equals(FILES + "\n");
+    double listSeconds = isListed ? (System.nanoTime() - start) / 1e9 : Double.POSITIVE_INFINITY;
+    System.out.printf(
+        Locale.ROOT,
+        "round %d %-18s cold %6.0f files/s (%.2f CPU-ms each), again %6.0f files/s, ls -lR %.2f s%n",
+        round + 1,
+        mount.name(),
+        cold.perSecond(),
+        cpuMillis,
+        again.perSecond(),
+        listSeconds);
+    return new Result(mount, round, cold.perSecond(), again.perSecond(), listSeconds);
+  }
+
+  /** The threads take the files in order. The bytes are checked after the clock has stopped. */
+  private static Pass read(MountedBy mount, List<SampleFile> files) throws Exception {
+    AtomicInteger next = new AtomicInteger();
+    byte[][] contents = new byte[files.size()][BYTES];
+    System.gc();
+    long start = System.nanoTime();
+    Callable<Integer> reader =
+        () -> {
+          int done = 0;
+          for (int i;
+              System.nanoTime() - start < LONGEST_READ.toNanos()
+                  && (i = next.getAndIncrement()) < files.size();
+              done++) {
+            try (InputStream in = new FileInputStream(mount.file(files.get(i).path()).toFile())) {
+              in.readNBytes(contents[i], 0, BYTES);
+            }
+          }
+          return done;
+        };
+    int count = 0;
+    try (ExecutorService threads = Executors.newFixedThreadPool(THREADS)) {
+      for (Future<Integer> done : threads.invokeAll(Collections.nCopies(THREADS, reader))) {
+        count += done.get();
+      }
+    }
+    Pass pass = new Pass(count, count * 1e9 / (System.nanoTime() - start));
+    for (int i = 0; i < count; i++) {
+      Fleet.check(files.get(i), 0, ByteBuffer.wrap(contents[i]));
+    }
+    return pass;
+  }
+
+  private static void goals(String age, List<Result> round) {
+    Result ours = round.stream().filter(one -> one.mount().isOurs()).findAny().orElseThrow();
+    List<Result> others = round.stream().filter(one -> !one.mount().isOurs()).toList();
+    String name = "small, " + age + " mount: ";
+    Goal.atLeast(
+        name + "cold / best other",
+        ours.cold() / others.stream().mapToDouble(Result::cold).max().orElseThrow(),
+        10);
+    Goal.atLeast(
+        name + "again / best other",
+        ours.again() / others.stream().mapToDouble(Result::again).max().orElseThrow(),
+        2);
+    Goal.atMost(name + "ls -lR, s", ours.listSeconds(), 0.5);
+  }
+}
