@@ -229,6 +229,7 @@ final class Daemon {
 
   private static void awaitUnmount(KernelSession session, MountState.Mounted mounted)
       throws MountFailure, InterruptedException {
+    SmallHeap.start();
     session.awaitEnd();
     if (session.isBroken()) {
       throw new MountFailure(MountFailure.INTERNAL, "the daemon cannot read the kernel's requests");

@@ -66,9 +66,12 @@ final class SmallFiles {
     OpenObject bound = inodes.bound(file, mount);
     if (bound != null) {
       // Size and time alone could hide an overwrite for ever.
-      return file.stamp().etagIdentity() != null ? bound : null;
+      return file.stamp().etagIdentity() != null && versions.isReadable(mount) ? bound : null;
     }
     fetchAhead(mount, page, page.indexOf(file.key()), scope);
+    if (file.stamp().size() == 0) {
+      return versions.listed(mount, file.key(), file.stamp());
+    }
     Content content = content(new ObjectName(mount.id(), file.key()));
     return content == null ? null : current(content, file);
   }
@@ -82,7 +85,7 @@ final class SmallFiles {
   @Nullable OpenObject open(Namespace.Mount mount, Inode.File file, ReadScope scope)
       throws ErrnoException {
     Page page = pageOf(mount, file);
-    if (page == null || inodes.bound(file, mount) != null) {
+    if (page == null || file.stamp().size() == 0 || inodes.bound(file, mount) != null) {
 
       return null;
     }
@@ -172,9 +175,7 @@ final class SmallFiles {
       throw new ReadException(ReadException.Kind.CHANGED, key + " has changed since it was listed");
     }
     ByteBuffer all = ByteBuffer.allocate((int) object.size());
-    if (all.hasRemaining()) {
-      cluster.read(object, 0, object.size(), new ByteSink.IntoBuffer(all), scope);
-    }
+    cluster.read(object, 0, object.size(), new ByteSink.IntoBuffer(all), scope);
     return new Content(object, all.flip(), page.asOfNanos());
   }
 

@@ -29,8 +29,10 @@ final class Versions {
   private final Listings listings;
   private final LongSupplier nanoTime;
 
-  /** The mounts whose last resolved identity was an ETag, with the time of that answer. */
-  private final Map<MountId, Long> etagSeenNanos = new ConcurrentHashMap<>();
+  /** The last version that a resolver named in a mount. */
+  private record Resolved(boolean isEtag, long nanos) {}
+
+  private final Map<MountId, Resolved> lastResolved = new ConcurrentHashMap<>();
 
   /** The listing index may repeat an old entry, so only the resolver answers for these keys. */
   private final Cache<ObjectName, Boolean> replaced;
@@ -52,7 +54,7 @@ final class Versions {
   OpenObject resolve(Namespace.Mount mount, String key, Namespace.Intent intent, ReadScope scope)
       throws ReadException {
     Page page = listings.before(mount, key);
-    if (page != null && etagSeenNanos.containsKey(mount.id())) {
+    if (page != null) {
       OpenObject last = byEtag(mount, key, page.stampOf(key));
       if (last != null) {
         cluster.noteLastKnown(last, page.asOfNanos());
@@ -60,20 +62,21 @@ final class Versions {
     }
     OpenObject object = cluster.open(mount, key, intent, scope);
     Version version = object.version();
-    if (version != null && version.identity().kind() == Identity.Kind.ETAG) {
-      etagSeenNanos.put(mount.id(), nanoTime.getAsLong());
-    } else {
-      etagSeenNanos.remove(mount.id());
-    }
+    boolean isEtag = version != null && version.identity().kind() == Identity.Kind.ETAG;
+    lastResolved.put(mount.id(), new Resolved(isEtag, nanoTime.getAsLong()));
     return object;
   }
 
   /** The version that a listed file has. Null unless the mount's identities are ETags. */
   @Nullable OpenObject listed(Namespace.Mount mount, String key, Stamp stamp) {
-    Long seen = etagSeenNanos.get(mount.id());
-    return seen != null && nanoTime.getAsLong() - seen < Listings.LONGEST_LIFETIME.toNanos()
-        ? byEtag(mount, key, stamp)
-        : null;
+    return isReadable(mount) ? byEtag(mount, key, stamp) : null;
+  }
+
+  /** A bucket may allow listing and deny reading, so one open per minute asks a resolver. */
+  boolean isReadable(Namespace.Mount mount) {
+    Resolved last = lastResolved.get(mount.id());
+    return last != null
+        && nanoTime.getAsLong() - last.nanos() < Listings.LONGEST_LIFETIME.toNanos();
   }
 
   /** Whether a page is fresh and has a file's stamp. */
@@ -108,7 +111,9 @@ final class Versions {
   }
 
   private @Nullable OpenObject byEtag(Namespace.Mount mount, String key, @Nullable Stamp stamp) {
-    Identity identity = stamp == null ? null : stamp.etagIdentity();
+    Resolved last = lastResolved.get(mount.id());
+    Identity identity =
+        stamp == null || last == null || !last.isEtag() ? null : stamp.etagIdentity();
     return stamp == null || identity == null || isReplaced(mount, key)
         ? null
         : stamp.object(mount, key, identity);

@@ -28,11 +28,12 @@ public final class InodeTable {
   private static final int LOOKUPS = 8;
   private static final int MODIFIED_MILLIS = 16;
   private static final int IDENTITY = 24;
-  private static final int IS_RETIRED = 28;
+  private static final int MOUNT_ID = 28;
+  private static final int IS_RETIRED = 36;
   // The rest is the inode's name: size (-1 for a directory), seconds, "mount/key\0etag".
-  private static final int SIZE = 29;
-  private static final int SECONDS = 37;
-  private static final int TEXT = 45;
+  private static final int SIZE = 37;
+  private static final int SECONDS = 45;
+  private static final int TEXT = 53;
 
   // Values at IDENTITY. Any other value is the address of a record with the identity's text.
   private static final int UNBOUND = 0;
@@ -148,18 +149,19 @@ public final class InodeTable {
     }
     Identity identity = version.identity();
     if (record.getInt(IDENTITY) == UNBOUND) {
+      record.putLong(MOUNT_ID, object.mount().id().digest().low());
       record.putInt(
           IDENTITY,
           identity.equals(file.stamp().etagIdentity())
               ? BOUND_TO_ETAG
               : records.add(("\0".repeat(Integer.BYTES) + identity).getBytes(UTF_8)));
     }
-    return identity.equals(identity(file));
+    return identity.equals(identity(file, object.mount()));
   }
 
   /** The version that an inode is bound to; null before the inode's first open. */
   public @Nullable OpenObject bound(Inode.File file, Namespace.Mount mount) {
-    Identity identity = identity(file);
+    Identity identity = identity(file, mount);
     return identity == null ? null : file.stamp().object(mount, file.key(), identity);
   }
 
@@ -173,9 +175,13 @@ public final class InodeTable {
     return size + 1;
   }
 
-  private synchronized @Nullable Identity identity(Inode.File file) {
+  /** An identity means nothing after the mount's name was given to another origin. */
+  private synchronized @Nullable Identity identity(Inode.File file, Namespace.Mount mount) {
     ByteBuffer record = record(file.id());
-    int identity = record == null ? UNBOUND : record.getInt(IDENTITY);
+    int identity =
+        record == null || record.getLong(MOUNT_ID) != mount.id().digest().low()
+            ? UNBOUND
+            : record.getInt(IDENTITY);
     return switch (identity) {
       case UNBOUND -> null;
       case BOUND_TO_ETAG -> file.stamp().etagIdentity();

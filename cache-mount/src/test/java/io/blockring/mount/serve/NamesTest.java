@@ -134,6 +134,16 @@ class NamesTest {
   }
 
   @Test
+  void a_bucket_that_lists_but_denies_reading_stops_opens_within_a_minute() throws Exception {
+    put(2);
+    read(name(0), "e0");
+    cluster.isDenied = true;
+    pass(60);
+    assertThat(kernel.open(find(name(0))).errno()).isEqualTo(Errno.EACCES);
+    assertThat(kernel.open(find(name(1))).errno()).isEqualTo(Errno.EACCES);
+  }
+
+  @Test
   void version_ids_come_from_the_resolver() throws Exception {
     cluster.identities = Identity.Kind.VERSION_ID;
     put(2);

@@ -67,6 +67,8 @@ class InodeTableTest {
 
     InodeTable next = new InodeTable("models", "", folder.resolve("inodes"));
     assertThat(next.bound(file, mount)).isEqualTo(opened);
+    Namespace.Mount moved = new Namespace.Mount("models", MountId.parse("1".repeat(32)), 4096);
+    assertThat(next.bind(file, FIRST.object(moved, file.key(), Identity.parse("v:7")))).isFalse();
     assertThat(next.bind(file, FIRST.object(mount, file.key(), Identity.parse("v:8")))).isFalse();
     for (int i = 0; i < inodes.size(); i++) {
       boolean isKept = i % 2 == 0;
