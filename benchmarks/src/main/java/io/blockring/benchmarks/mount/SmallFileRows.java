@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -47,6 +48,7 @@ final class SmallFileRows {
       all.addAll(files("read/" + round, BYTES));
       all.addAll(files("list/" + round, 0));
     }
+    System.out.println("loading " + all.size() + " files takes some minutes");
     write(all, work.resolve("source"));
     List<Result> results = new ArrayList<>();
     try (WarmCluster cluster = new WarmCluster(work, work.resolve("source"), all);
@@ -73,8 +75,9 @@ final class SmallFileRows {
   static void write(List<SampleFile> files, Path folder) throws IOException {
     for (SampleFile file : files) {
       Path path = folder.resolve(file.path());
-      if (!Files.isDirectory(path.getParent())) {
-        Files.createDirectories(path.getParent());
+      Path parent = Objects.requireNonNull(path.getParent());
+      if (!Files.isDirectory(parent)) {
+        Files.createDirectories(parent);
       }
       ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
       file.read(0, bytes);

@@ -33,7 +33,7 @@ final class WarmCluster implements AutoCloseable {
       String load =
           """
           juicefs format --storage file --bucket "$1/" --access-key any --secret-key any "$0" jfs
-          jfs=$0 juicefs sync --no-agent "$2/" jfs://jfs/
+          jfs=$0 juicefs sync --no-agent --inplace --threads 100 "$2/" jfs://jfs/
           """;
       Programs.run("sh", "-ec", load, juiceMetadata, "" + chunks, "" + source);
     }
