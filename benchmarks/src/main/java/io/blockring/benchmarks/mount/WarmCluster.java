@@ -18,6 +18,7 @@ import java.util.Map;
  * has its own format, so the nodes also have the same files as its chunks; its names are in SQLite.
  */
 final class WarmCluster implements AutoCloseable {
+  private final GeneratedBucket bucket;
   private final Fleet fleet;
   private final String juiceMetadata;
 
@@ -43,7 +44,8 @@ final class WarmCluster implements AutoCloseable {
     if (objects.isEmpty()) {
       plan = plan.withMount(Fleet.MOUNT, origin(source));
     }
-    this.fleet = Fleet.open(work, objects, plan, GeneratedBucket.start("bench", objects), 2);
+    this.bucket = GeneratedBucket.start("bench", objects);
+    this.fleet = Fleet.open(work, objects, plan, bucket, 2);
     fleet.warmUp();
     if (isInstalled("juicefs")) {
       fleet.cachectl("warmup", "/chunks", "--wait").orFail();
@@ -53,6 +55,11 @@ final class WarmCluster implements AutoCloseable {
 
   private static ClusterPlan.MountPlan origin(Path directory) {
     return new ClusterPlan.MountPlan("file://" + directory, Map.of("freshness", "immutable"));
+  }
+
+  /** Adds an object to the S3 origin alone. */
+  void put(SampleFile object) {
+    bucket.put(object);
   }
 
   LocalNode node() {
