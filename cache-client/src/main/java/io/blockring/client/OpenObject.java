@@ -6,6 +6,7 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.read.ReadScope;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param size bytes of the whole object
  * @param lastModifiedEpochMillis 0 when unknown
  * @param etag with quotes, empty when there is none
- * @param contentType empty when unknown
+ * @param headers see {@link ObjectMetadata#headers}
  * @param versionId the bucket's own name of this version, empty when it has none
  */
 public record OpenObject(
@@ -27,7 +28,7 @@ public record OpenObject(
     long size,
     long lastModifiedEpochMillis,
     String etag,
-    String contentType,
+    Map<String, String> headers,
     String versionId) {
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -42,8 +43,13 @@ public record OpenObject(
         metadata.size(),
         metadata.lastModifiedEpochMillis(),
         metadata.etag(),
-        metadata.contentType(),
+        metadata.headers(),
         identity != null && identity.kind() == Identity.Kind.VERSION_ID ? identity.value() : "");
+  }
+
+  /** Empty when unknown. */
+  public String contentType() {
+    return headers.getOrDefault("content-type", "");
   }
 
   /**

@@ -91,9 +91,9 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
         new S3Settings(
             security.keys(),
             settings.security().insecure(),
-            "",
-            "us-east-1",
-            hostNames(),
+            settings.s3().domain(),
+            settings.s3().region(),
+            hostNames().withDomain(settings.s3().domain()),
             S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
     S3Endpoint endpoint = closeables.add(new S3Endpoint(s3, security.tls(), namespace));
     EdgeMeters.bindS3(metrics, endpoint.counters());

@@ -265,7 +265,7 @@ class ReplicatorTest {
             said,
             found.lastModifiedEpochMillis(),
             found.etag(),
-            found.contentType(),
+            found.headers(),
             "");
       } catch (OriginException e) {
         throw new ReadException(ReadException.Kind.UNAVAILABLE, "" + e.getMessage());

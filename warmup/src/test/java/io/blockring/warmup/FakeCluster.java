@@ -181,7 +181,7 @@ class FakeCluster implements WarmupCluster {
         throw new ReadException(Kind.NOT_FOUND, path + " is not there");
       }
       Version named = weak.contains(path) ? null : version;
-      return new OpenObject(MODELS, version.name(), named, version.size(), 0, "", "", "");
+      return new OpenObject(MODELS, version.name(), named, version.size(), 0, "", Map.of(), "");
     }
   }
 

@@ -16,6 +16,7 @@ import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -115,7 +116,8 @@ class SmallObjectsTest {
             Version listed = current(path);
             Identity id = new Identity(Identity.Kind.VERSION_ID, "v" + listed.identity().value());
             Version named = new Version(listed.name(), id, listed.size(), BLOCK);
-            return new OpenObject(open.mount(), open.name(), named, open.size(), 0, "", "", "");
+            return new OpenObject(
+                open.mount(), open.name(), named, open.size(), 0, "", Map.of(), "");
           }
 
           @Override

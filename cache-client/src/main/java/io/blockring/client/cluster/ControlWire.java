@@ -66,7 +66,7 @@ public final class ControlWire {
         .setSize(metadata.size())
         .setLastModifiedEpochMillis(metadata.lastModifiedEpochMillis())
         .setEtag(metadata.etag())
-        .setContentType(metadata.contentType());
+        .putAllHeaders(metadata.headers());
   }
 
   /**
@@ -92,7 +92,7 @@ public final class ControlWire {
         wire.getSize(),
         wire.getLastModifiedEpochMillis(),
         wire.getEtag(),
-        wire.getContentType());
+        wire.getHeadersMap());
   }
 
   public static OriginTrouble wire(OriginException trouble) {

@@ -54,7 +54,11 @@ public final class Opens {
   private static final Duration REOPEN_DEADLINE = Duration.ofSeconds(5);
 
   private final Cache<ObjectName, LastAnswer> lastAnswers =
-      Caffeine.newBuilder().maximumSize(MOST_REMEMBERED).executor(Runnable::run).build();
+      Caffeine.newBuilder()
+          .maximumWeight(MOST_REMEMBERED)
+          .weigher((ObjectName _, LastAnswer last) -> last.metadata().weight())
+          .executor(Runnable::run)
+          .build();
   private final Routes routes;
   private final ControlClient control;
   private final @Nullable Self self;
@@ -136,7 +140,7 @@ public final class Opens {
             object.size(),
             object.lastModifiedEpochMillis(),
             object.etag(),
-            object.contentType());
+            object.headers());
     lastAnswers
         .asMap()
         .merge(

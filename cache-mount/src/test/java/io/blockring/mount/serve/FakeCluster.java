@@ -116,7 +116,7 @@ final class FakeCluster implements Namespace {
         stored.etag().startsWith("W/")
             ? null
             : new Version(name, new Identity(identities, stored.etag()), stored.size(), BLOCK);
-    return new OpenObject(mount, name, version, stored.size(), 1_000, stored.etag(), "", "");
+    return new OpenObject(mount, name, version, stored.size(), 1_000, stored.etag(), Map.of(), "");
   }
 
   @Override

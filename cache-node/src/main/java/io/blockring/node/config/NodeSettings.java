@@ -20,6 +20,7 @@ public record NodeSettings(
     Member node,
     ClusterSettings cluster,
     PortSettings ports,
+    S3 s3,
     SecuritySettings security,
     BlockStoreSettings store,
     Memory memory,
@@ -56,6 +57,19 @@ public record NodeSettings(
           weight.equals("auto")
               || (weight.matches("\\d{1,7}") && Integer.parseInt(weight) <= MOST_WEIGHT);
       check(isWeight, "weight", "'" + weight + "'", "auto or between 0 and " + MOST_WEIGHT);
+    }
+  }
+
+  /** Section {@code s3}: how the S3 port presents itself to clients. */
+  public record S3(String domain, String region) {
+
+    public S3 {
+      check(
+          domain.matches("([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?)?"),
+          "domain",
+          "'" + domain + "'",
+          "a host name without a port");
+      check(region.matches("[\\w-]+"), "region", "'" + region + "'", "a name such as us-east-1");
     }
   }
 
@@ -178,6 +192,7 @@ public record NodeSettings(
         node,
         cluster,
         ports,
+        s3,
         security,
         store,
         memory,

@@ -3,6 +3,7 @@ package io.blockring.node.port;
 import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * name lead to a node (DNS rebinding). Such a name is registered in the public DNS, so addresses,
  * names without a dot and names in private domains are safe.
  *
- * @param names further names of this node
+ * @param names further names of this node; a name that starts with a dot stands for all below it
  */
 public record HostNames(List<String> names) {
   public static final HostNames PRIVATE_ONLY = new HostNames(List.of());
@@ -20,6 +21,13 @@ public record HostNames(List<String> names) {
 
   public HostNames {
     names = names.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+  }
+
+  /** Also allows a domain and all names in it. An empty domain adds nothing. */
+  public HostNames withDomain(String domain) {
+    return domain.isEmpty()
+        ? this
+        : new HostNames(Stream.concat(names.stream(), Stream.of(domain, "." + domain)).toList());
   }
 
   /**
@@ -37,6 +45,7 @@ public record HostNames(List<String> names) {
         host.indexOf('.') < 0
             || NetUtil.isValidIpV4Address(host)
             || names.contains(host)
+            || names.stream().anyMatch(name -> name.startsWith(".") && host.endsWith(name))
             || PRIVATE_DOMAINS.stream().anyMatch(host::endsWith);
     return isKnown
         ? null

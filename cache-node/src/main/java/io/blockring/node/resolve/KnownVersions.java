@@ -84,7 +84,11 @@ public final class KnownVersions {
   record OwnOpen(OpenObject object, long untilNanos, Ring ring) {}
 
   private final Cache<ObjectName, Known> known =
-      Caffeine.newBuilder().maximumSize(MOST_KEYS).build();
+      Caffeine.newBuilder()
+          .maximumWeight(MOST_KEYS)
+          .weigher(
+              (ObjectName _, Known one) -> one.metadata() == null ? 1 : one.metadata().weight())
+          .build();
   private final List<Consumer<Entry>> listeners = new CopyOnWriteArrayList<>();
   private final Consumer<MountId> onReplaced;
   private final LongSupplier nanoTime;

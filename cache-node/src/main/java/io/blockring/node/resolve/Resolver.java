@@ -264,7 +264,7 @@ public final class Resolver {
     }
     ObjectMetadata listed = listed(name, page);
     if (known != null && isSame(known.metadata(), listed)) {
-      return known; // The index has neither version ids nor content types.
+      return known; // The index has neither version ids nor headers.
     }
     boolean isUnknown =
         (known == null && listed == null) || versions.isReplacedSince(name, page.asOfEpochMillis());

@@ -61,6 +61,15 @@ ports:
   # Admin HTTP: API, metrics, health, for people and tools.
   admin: 7073                   # 0 to 65535
 
+# How the S3 port presents itself to clients.
+s3:
+  # MOUNT.DOMAIN is a virtual-host address of a mount; your DNS must lead *.DOMAIN to the nodes. A host name without
+  # a port. Path-style addresses always work. Empty: path style only.
+  domain: ""
+
+  # The region that HeadBucket and GetBucketLocation name. Signatures of any region are accepted.
+  region: us-east-1
+
 # Who may ask, what is encrypted, what may leave loopback.
 security:
   # File of API keys for the S3 and admin ports, with permissions 0600 or 0640, see section keys.

@@ -6,6 +6,10 @@ import io.blockring.client.namespace.Identity;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.origin.ObjectMetadata;
 import java.time.DateTimeException;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
@@ -14,6 +18,23 @@ import software.amazon.awssdk.utils.DateUtils;
 
 /** Takes identities from the headers of responses, as a mount's identity mode demands. */
 record S3Identities(IdentityMode mode) {
+  /** Headers that describe an object and hold for any range of it, besides user metadata. */
+  private static final Set<String> OBJECT_HEADERS =
+      Set.of(
+          "cache-control",
+          "content-disposition",
+          "content-encoding",
+          "content-language",
+          "content-type",
+          "expires",
+          "x-amz-expiration",
+          "x-amz-missing-meta",
+          "x-amz-restore",
+          "x-amz-server-side-encryption",
+          "x-amz-server-side-encryption-aws-kms-key-id",
+          "x-amz-storage-class",
+          "x-amz-tagging-count",
+          "x-amz-website-redirect-location");
 
   /** What the headers of a HEAD or GET say about an object of this size. */
   ObjectMetadata metadata(SdkHttpResponse response, long size) {
@@ -40,7 +61,19 @@ record S3Identities(IdentityMode mode) {
         && epochMillis(response, "Date") - modified >= Identity.SETTLED.toMillis()) {
       identity = weak(response, size);
     }
-    return new ObjectMetadata(identity, size, modified, etag, header(response, "Content-Type"));
+    return new ObjectMetadata(identity, size, modified, etag, objectHeaders(response));
+  }
+
+  private static Map<String, String> objectHeaders(SdkHttpResponse response) {
+    Map<String, String> headers = new HashMap<>();
+    response.forEachHeader(
+        (given, values) -> {
+          String name = given.toLowerCase(Locale.ROOT);
+          if (OBJECT_HEADERS.contains(name) || name.startsWith("x-amz-meta-")) {
+            headers.put(name, String.join(",", values));
+          }
+        });
+    return headers;
   }
 
   /** The weak identity in these headers, whatever the object's age. */

@@ -28,6 +28,9 @@ class S3MetadataTest extends ScriptedBucketTests {
     Map<String, String> headers = headers(0, 4096, 4096);
     headers.put("Last-Modified", "Wed, 21 Oct 2015 07:28:00 GMT");
     headers.put("Content-Type", "text/plain");
+    headers.put("Content-Encoding", "gzip");
+    headers.put("X-Amz-Meta-Mode", "41471");
+    headers.put("Set-Cookie", "for=the-node");
     bucket.then(answer(206, headers, slice(0, 4096)));
 
     try (Origin.Body body = origin.getFirst("key", 4096, in(60_000))) {
@@ -35,7 +38,15 @@ class S3MetadataTest extends ScriptedBucketTests {
       assertThat(body.metadata().identity()).isEqualTo(IDENTITY);
       assertThat(body.metadata().size()).isEqualTo(OBJECT.length);
       assertThat(body.metadata().lastModifiedEpochMillis()).isEqualTo(1445412480000L);
-      assertThat(body.metadata().contentType()).isEqualTo("text/plain");
+      assertThat(body.metadata().headers())
+          .isEqualTo(
+              Map.of(
+                  "content-type",
+                  "text/plain",
+                  "content-encoding",
+                  "gzip",
+                  "x-amz-meta-mode",
+                  "41471"));
     }
     ScriptedBucket.Request request = bucket.requests().getFirst();
     assertThat(bucket.requests()).hasSize(1);

@@ -65,6 +65,8 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
         case FAILED -> throw preconditionFailed(object);
         case NOT_MODIFIED -> {
           describe(object, reply.begin(304));
+          reply.header("Cache-Control", object.headers().getOrDefault("cache-control", ""));
+          reply.header("Expires", object.headers().getOrDefault("expires", ""));
           reply.end();
           return;
         }
@@ -87,9 +89,10 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
       case ByteRange.Unsatisfiable _ -> throw invalidRange(request, object);
     }
     describe(object, reply);
-    reply.header(
-        "Content-Type",
-        object.contentType().isEmpty() ? "binary/octet-stream" : object.contentType());
+    if (object.contentType().isEmpty()) {
+      reply.header("Content-Type", "binary/octet-stream");
+    }
+    object.headers().forEach(reply::header);
     if (!request.parameters().isEmpty()) {
       override(request, reply);
     }

@@ -5,7 +5,6 @@ import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKeys;
 import java.time.Duration;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * How the S3 endpoint serves.
@@ -25,17 +24,6 @@ public record S3Settings(
     String region,
     HostNames hostNames,
     Limits limits) {
-  private static final Pattern DOMAIN = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?");
-
-  public S3Settings {
-    if (!domain.isEmpty() && !DOMAIN.matcher(domain).matches()) {
-      throw new IllegalArgumentException(
-          "the S3 domain is a host name without port, not '" + domain + "'");
-    }
-    if (region.isEmpty()) {
-      throw new IllegalArgumentException("the S3 region is empty; us-east-1 is the usual one");
-    }
-  }
 
   /** No authentication, loopback only, path style, the default limits. */
   public static S3Settings loopback() {

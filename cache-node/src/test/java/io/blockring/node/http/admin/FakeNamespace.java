@@ -14,6 +14,7 @@ import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -74,7 +75,7 @@ final class FakeNamespace implements Namespace {
         size,
         1_795_000_000_000L,
         isWithoutIdentity ? "" : "\"9b2cf5\"",
-        "application/octet-stream",
+        Map.of("content-type", "application/octet-stream"),
         "");
   }
 

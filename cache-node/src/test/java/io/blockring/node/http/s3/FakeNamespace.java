@@ -55,7 +55,7 @@ final class FakeNamespace implements Namespace {
         implements Fault {}
   }
 
-  private record Stored(long size, String version, String contentType) {}
+  private record Stored(long size, String version, Map<String, String> headers) {}
 
   private final Map<String, Mount> mounts = new TreeMap<>();
   private final Map<Mount, TreeMap<String, Stored>> objects = new ConcurrentHashMap<>();
@@ -88,9 +88,18 @@ final class FakeNamespace implements Namespace {
   }
 
   Cells put(String mount, String key, long size, String version, String contentType) {
+    return put(
+        mount,
+        key,
+        size,
+        version,
+        contentType.isEmpty() ? Map.of() : Map.of("content-type", contentType));
+  }
+
+  Cells put(String mount, String key, long size, String version, Map<String, String> headers) {
     synchronized (this) {
       Objects.requireNonNull(objects.get(mounts.get(mount)))
-          .put(key, new Stored(size, version, contentType));
+          .put(key, new Stored(size, version, headers));
     }
     return new Cells(mount, key, version);
   }
@@ -139,7 +148,7 @@ final class FakeNamespace implements Namespace {
         stored.size(),
         LAST_MODIFIED,
         etag(stored.version()),
-        stored.contentType(),
+        stored.headers(),
         "");
   }
 
