@@ -60,7 +60,7 @@ final class Rules {
                   "io.blockring.node.control",
                   // It makes an array of the services there.
                   "io.blockring.node.Listeners"),
-          "io.vertx", List.of("io.blockring.node.http"),
+          "io.vertx", List.of("io.blockring.node.http.admin", "io.blockring.node.http.HttpServers"),
           "io.netty",
               List.of(
                   "io.blockring.node.blockport",
@@ -70,8 +70,8 @@ final class Rules {
                   // See ADR 0032.
                   "io.blockring.node.port",
                   "io.blockring.node.http.HttpServers",
-                  // See ADR 0006.
-                  "io.blockring.node.http.s3.Netty",
+                  // See ADR 0039.
+                  "io.blockring.node.http.s3",
                   // gRPC takes Netty's settings of TLS, and no others that say version and session.
                   "io.blockring.node.control.ControlServer"),
           "io.micrometer", List.of("io.blockring.node.metrics"),

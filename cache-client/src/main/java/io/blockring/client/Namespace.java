@@ -62,6 +62,15 @@ public interface Namespace {
    */
   OpenObject open(Mount mount, String key, Intent intent, ReadScope scope) throws ReadException;
 
+  /** Like {@link #open}, for event loops: returns null where that method would have to wait. */
+  default @Nullable OpenObject openAtOnce(Mount mount, String key) {
+    return null;
+  }
+
+  /** Like {@link #read}, for event loops: delivers all bytes without waiting, or none. */
+  default void readAtOnce(
+      OpenObject object, long offset, int length, ByteSink sink, ReadScope scope) {}
+
   /** Like {@link #open} for metadata; a node asks the bucket, however fresh its knowledge is. */
   default OpenObject openAnew(Mount mount, String key, ReadScope scope) throws ReadException {
     return open(mount, key, Intent.STAT, scope);

@@ -4,7 +4,12 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpHead {
   /** Fields of one head at most. */
-  public static final int MAX_FIELDS = 64;
+  public static final int MAX_FIELDS = 256;
 
   private static final int OFFSETS = 5;
   private static final int MOST_DIGITS = 18;
@@ -86,10 +91,20 @@ public final class HttpHead {
    * @param end as {@link #end} returned it
    */
   public static HttpHead parse(byte[] bytes, int end) throws MalformedHeadException {
-    int lineEnd = lineEnd(bytes, 0);
+    return parse(bytes, end, false);
+  }
+
+  /**
+   * Like {@link #parse(byte[], int)}.
+   *
+   * @param isLatin1 whether bytes beyond ASCII pass: S3 clients send them in keys and metadata
+   */
+  public static HttpHead parse(byte[] bytes, int end, boolean isLatin1)
+      throws MalformedHeadException {
+    int lineEnd = lineEnd(bytes, 0, isLatin1);
     HttpHead head = new HttpHead(bytes, lineEnd);
     for (int start = lineEnd + 2; start < end - 2; start = lineEnd + 2) {
-      lineEnd = lineEnd(bytes, start);
+      lineEnd = lineEnd(bytes, start, isLatin1);
       head.addField(start, lineEnd);
     }
     return head;
@@ -98,6 +113,46 @@ public final class HttpHead {
   /** The first line without its CRLF. */
   public String startLine() {
     return text(0, startLineEnd);
+  }
+
+  /** The three parts of a request's first line. */
+  public record RequestLine(String method, String target, String version) {}
+
+  /** Splits the first line of a request. The caller checks the version. */
+  public RequestLine requestLine() throws MalformedHeadException {
+    String line = startLine();
+    int first = line.indexOf(' ');
+    int second = line.indexOf(' ', first + 1);
+    if (first < 1 || second < first + 2 || line.indexOf(' ', second + 1) >= 0) {
+      throw new MalformedHeadException("the request line is not a method, a path and HTTP/1.1");
+    }
+    return new RequestLine(
+        line.substring(0, first), line.substring(first + 1, second), line.substring(second + 1));
+  }
+
+  /** Whether this message is the last one on its connection. */
+  public boolean asksToClose() throws MalformedHeadException {
+    String connection = value("connection");
+    return connection != null && connection.toLowerCase(Locale.ROOT).contains("close");
+  }
+
+  /** The names of all fields, in lower case and in the order they were sent. */
+  public Set<String> names() {
+    Set<String> names = new LinkedHashSet<>();
+    for (int at = 0; at < fields * OFFSETS; at += OFFSETS) {
+      names.add(text(offsets[at], offsets[at + 1]).toLowerCase(Locale.ROOT));
+    }
+    return names;
+  }
+
+  /** The values of all fields with this name, which may be in any case. */
+  public List<String> getAll(String name) {
+    String lower = name.toLowerCase(Locale.ROOT);
+    List<String> values = new ArrayList<>(0);
+    for (int field = next(0, lower); field >= 0; field = next(field + 1, lower)) {
+      values.add(text(offsets[field * OFFSETS + 2], offsets[field * OFFSETS + 3]));
+    }
+    return values;
   }
 
   /** How many fields have this name (lower case). */
@@ -202,10 +257,11 @@ public final class HttpHead {
     return true;
   }
 
-  /** The index of the CR that ends this line; every byte before it is printable ASCII or a tab. */
-  private static int lineEnd(byte[] bytes, int start) throws MalformedHeadException {
+  /** The index of the CR that ends this line; every byte before it is printable or a tab. */
+  private static int lineEnd(byte[] bytes, int start, boolean isLatin1)
+      throws MalformedHeadException {
     int i = start;
-    while (bytes[i] >= ' ' && bytes[i] != 0x7f || bytes[i] == '\t') {
+    while (bytes[i] >= ' ' && bytes[i] != 0x7f || bytes[i] == '\t' || isLatin1 && bytes[i] < 0) {
       i++;
     }
     if (bytes[i] != '\r' || bytes[i + 1] != '\n') {
@@ -234,7 +290,7 @@ public final class HttpHead {
   }
 
   private String text(int start, int end) {
-    return new String(bytes, start, end - start, StandardCharsets.US_ASCII);
+    return new String(bytes, start, end - start, StandardCharsets.ISO_8859_1);
   }
 
   /** Bytes that are not the head of an HTTP/1.1 message as this port reads it. */

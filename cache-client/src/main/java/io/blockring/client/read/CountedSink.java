@@ -29,6 +29,16 @@ public final class CountedSink implements ByteSink {
   @Override
   public void commit(int bytes, TierName tier) throws IOException {
     reader.commit(bytes, tier);
+    count(bytes, tier);
+  }
+
+  /** The sink that gets the bytes. */
+  public ByteSink reader() {
+    return reader;
+  }
+
+  /** Counts bytes that a source gave to the {@link #reader} directly. */
+  public void count(int bytes, TierName tier) {
     delivered += bytes;
     deepest = deepest.deeper(tier);
   }

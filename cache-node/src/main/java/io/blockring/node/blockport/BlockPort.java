@@ -5,49 +5,31 @@ import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.read.ReadLog;
 import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.EventLoops;
-import io.netty.bootstrap.ServerBootstrap;
+import io.blockring.node.port.HttpPort;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The server side of the block port. Bind it once; it answers until it is closed. What it serves is
  * the {@link BlockService}'s business.
  */
 public final class BlockPort implements AutoCloseable {
-  private static final int BACKLOG = 1024;
-  // A request's head is a few hundred bytes; an adaptive buffer would shrink to 64 and read twice.
-  private static final int READ_BYTES = 4096;
-
   private final BlockPortSettings settings;
   private final BlockPortCounters counters = new BlockPortCounters();
-  private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private final ThreadPoolExecutor verifier;
   private final PortContext context;
-
-  private final ByteBufAllocator allocator;
-  private final EventLoops loops;
-  private @Nullable Channel listener;
+  private final HttpPort<Connection> http;
 
   /**
    * @param admission what readers must show
@@ -78,7 +60,6 @@ public final class BlockPort implements AutoCloseable {
       Consumer<String> otherRing,
       boolean isEpoll,
       ByteBufAllocator allocator) {
-    this.allocator = allocator;
     this.settings = settings;
     this.verifier =
         new ThreadPoolExecutor(
@@ -101,7 +82,13 @@ public final class BlockPort implements AutoCloseable {
             new ReadLog(),
             ringFingerprint,
             otherRing);
-    this.loops = new EventLoops("blockport", settings.eventLoops(), isEpoll);
+    this.http =
+        new HttpPort<>(
+            new EventLoops("blockport", settings.eventLoops(), isEpoll),
+            context.connections(),
+            allocator,
+            settings.sendBufferBytes(),
+            this::accept);
   }
 
   /**
@@ -112,47 +99,21 @@ public final class BlockPort implements AutoCloseable {
    * @throws IOException when it is taken, or the host is not this machine's
    */
   public int bind(String host, int port) throws IOException {
-    ChannelFuture bound = bootstrap().bind(host, port).awaitUninterruptibly();
-    Throwable cause = bound.cause();
-    if (cause != null) {
-      throw new IOException(
-          "block port cannot listen on " + host + ":" + port + ": " + cause.getMessage(), cause);
-    }
-    listener = bound.channel();
-    return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+    return http.bind(host, port);
   }
 
-  private ServerBootstrap bootstrap() {
-    return new ServerBootstrap()
-        .group(loops.group())
-        .channelFactory(context.connections().guard(loops::newListener))
-        .option(ChannelOption.SO_BACKLOG, BACKLOG)
-        .option(ChannelOption.SO_REUSEADDR, true)
-        .childOption(ChannelOption.ALLOCATOR, allocator)
-        .childOption(ChannelOption.TCP_NODELAY, true)
-        .childOption(ChannelOption.SO_SNDBUF, settings.sendBufferBytes())
-        .childOption(
-            ChannelOption.RECVBUF_ALLOCATOR,
-            new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(1))
-        .childOption(
-            ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(64 * 1024, 256 * 1024))
-        .childHandler(
-            new ChannelInitializer<SocketChannel>() {
-              @Override
-              protected void initChannel(SocketChannel accepted) {
-                if (context.admission() instanceof PeerAdmission.ByCertificate(PeerTls tls)) {
-                  SslHandler handler = new SslHandler(tls.serverEngine());
-                  handler.setHandshakeTimeoutMillis(settings.headTimeout().toMillis());
-                  accepted.pipeline().addLast(handler);
-                }
-                accepted.pipeline().addLast(new Connection(context, connections, accepted));
-              }
-            });
+  private Connection accept(SocketChannel accepted) {
+    if (context.admission() instanceof PeerAdmission.ByCertificate(PeerTls tls)) {
+      SslHandler handler = new SslHandler(tls.serverEngine());
+      handler.setHandshakeTimeoutMillis(settings.headTimeout().toMillis());
+      accepted.pipeline().addLast(handler);
+    }
+    return new Connection(context, accepted);
   }
 
   /** For health checks. */
   public List<Executor> eventLoops() {
-    return loops.executors();
+    return http.eventLoops();
   }
 
   public BlockPortCounters counters() {
@@ -161,7 +122,7 @@ public final class BlockPort implements AutoCloseable {
 
   /** Those that are open, for tests. */
   List<Connection> connections() {
-    return List.copyOf(connections);
+    return http.connections();
   }
 
   /**
@@ -170,24 +131,7 @@ public final class BlockPort implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (listener != null) {
-      listener.close().awaitUninterruptibly();
-    }
-    connections.forEach(Connection::drain);
-    boolean isDrained = awaitEmpty(settings.drain().toNanos());
-    if (!isDrained) {
-      connections.forEach(connection -> connection.channel().close());
-      awaitEmpty(TimeUnit.SECONDS.toNanos(1));
-    }
+    http.close(settings.drain());
     verifier.shutdown(); // No interrupt: it would close the store's file.
-    loops.close();
-  }
-
-  private boolean awaitEmpty(long nanos) {
-    long end = System.nanoTime() + nanos;
-    return connections.stream()
-        .map(connection -> connection.channel().closeFuture())
-        .allMatch(
-            closed -> closed.awaitUninterruptibly(end - System.nanoTime(), TimeUnit.NANOSECONDS));
   }
 }

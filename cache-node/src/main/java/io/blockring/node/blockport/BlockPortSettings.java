@@ -1,6 +1,8 @@
 package io.blockring.node.blockport;
 
+import io.blockring.client.peer.BlockWire;
 import io.blockring.node.port.HostNames;
+import io.blockring.node.port.HttpConnection;
 import java.time.Duration;
 
 /**
@@ -72,6 +74,11 @@ public record BlockPortSettings(
         256,
         Duration.ofSeconds(5),
         hostNames);
+  }
+
+  HttpConnection.Limits ofConnection() {
+    return new HttpConnection.Limits(
+        BlockWire.MAX_HEAD_BYTES, idleTimeout, headTimeout, stallTimeout);
   }
 
   private static void requireAtLeast(String name, int value, int least) {

@@ -12,7 +12,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.http.ByteRange;
 import java.time.Duration;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,16 +59,13 @@ record BlockRequest(
   private static BlockRequest parseFields(
       HttpHead head, Duration defaultDeadline, @Nullable NamedVersion previous)
       throws RefusedException, HttpHead.MalformedHeadException {
-    String line = head.startLine();
-    int methodEnd = line.indexOf(' ');
-    int targetEnd = line.indexOf(' ', methodEnd + 1);
-    requireFraming(head, line, methodEnd, targetEnd);
-    String target = line.substring(methodEnd + 1, targetEnd);
+    HttpHead.RequestLine line = head.requestLine();
+    requireFraming(head, line.version());
+    String target = line.target();
     NamedBlock block =
         target.startsWith(BlockWire.HELD_PATH) ? held(target, head) : block(target, head, previous);
     Kind kind = block.named().isHeld() ? Kind.PEEK : kind(head);
-    boolean isHead = isHead(line.substring(0, methodEnd), kind);
-    String connection = head.value("connection");
+    boolean isHead = isHead(line.method(), kind);
     return new BlockRequest(
         isHead,
         block.named(),
@@ -81,7 +77,7 @@ record BlockRequest(
         token(head, BlockWire.RING),
         member(head),
         "1".equals(head.value(BlockWire.SUSPECT)),
-        connection != null && connection.toLowerCase(Locale.ROOT).contains("close"));
+        head.asksToClose());
   }
 
   private record NamedBlock(NamedVersion named, int index) {}
@@ -173,13 +169,10 @@ record BlockRequest(
   }
 
   /** What leaves doubt where this request ends. */
-  private static void requireFraming(HttpHead head, String line, int methodEnd, int targetEnd)
+  private static void requireFraming(HttpHead head, String version)
       throws RefusedException, HttpHead.MalformedHeadException {
-    if (methodEnd < 1 || targetEnd < methodEnd + 2 || line.indexOf(' ', targetEnd + 1) >= 0) {
-      throw malformed("the request line is not a method, a path and HTTP/1.1");
-    }
-    if (!line.endsWith("HTTP/1.1") || line.length() - targetEnd != 1 + "HTTP/1.1".length()) {
-      throw line.startsWith("HTTP/", targetEnd + 1)
+    if (!version.equals("HTTP/1.1")) {
+      throw version.startsWith("HTTP/")
           ? new RefusedException(Refusal.HTTP_VERSION, "only HTTP/1.1 is spoken here")
           : malformed("the request line does not end in HTTP/1.1");
     }

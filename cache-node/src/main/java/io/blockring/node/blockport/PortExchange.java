@@ -8,7 +8,6 @@ import io.blockring.client.read.TierName;
 import io.blockring.node.blockport.BlockRequest.RefusedException;
 import io.blockring.node.store.BlockLease;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.ChannelFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -35,11 +34,6 @@ final class PortExchange {
   private boolean isHeadSent;
   private boolean isOver;
   private boolean isLast;
-  private int writesUnderWay;
-  private boolean hasMoved;
-  private long movedNanos = startedNanos;
-  private long lastTransferred;
-  private ResidentReply.@Nullable BlockRegion regionUnderWay;
 
   PortExchange(Connection connection, PortContext port, BlockRequest request) {
     this.connection = connection;
@@ -256,27 +250,11 @@ final class PortExchange {
    * @param end called with true when the kernel has it all, false when the connection died
    */
   void write(Object message, boolean isFlushed, Consumer<Boolean> end) {
-    if (writesUnderWay++ == 0) {
-      hasMoved = true;
-    }
-    if (message instanceof ResidentReply.BlockRegion region) {
-      regionUnderWay = region;
-      lastTransferred = 0;
-    }
-    ChannelFuture written =
-        isFlushed
-            ? connection.channel().writeAndFlush(message)
-            : connection.channel().write(message);
-    written.addListener(done -> written(message, done.isSuccess(), end));
+    connection.write(message, isFlushed, end);
   }
 
-  private void written(Object message, boolean isSuccess, Consumer<Boolean> end) {
-    writesUnderWay--;
-    hasMoved = true;
-    if (message == regionUnderWay) {
-      regionUnderWay = null;
-    }
-    end.accept(isSuccess);
+  Connection connection() {
+    return connection;
   }
 
   void flush() {
@@ -284,17 +262,7 @@ final class PortExchange {
   }
 
   /** Called periodically: a slow reader is not waited for without end. */
-  void tick(long now) {
-    if (regionUnderWay != null && regionUnderWay.transferred() != lastTransferred) {
-      lastTransferred = regionUnderWay.transferred();
-      hasMoved = true;
-    }
-    if (hasMoved) {
-      hasMoved = false;
-      movedNanos = now;
-    }
-    boolean isStalled =
-        writesUnderWay > 0 && now - movedNanos > port.settings().stallTimeout().toNanos();
+  void tick(long now, boolean isStalled) {
     boolean isTooLong =
         request.isVerified()
             ? isHeadSent && now - request.scope().deadlineNanos() > 0
@@ -319,7 +287,7 @@ final class PortExchange {
       return;
     }
     close();
-    connection.replied(isLast);
+    connection.exchangeEnded(isLast);
   }
 
   /** Like {@link #end}, of a reply that is short: nothing may follow it on this connection. */

@@ -7,13 +7,11 @@ import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
+import io.blockring.node.port.BlockTransfer;
 import io.blockring.node.store.BlockLease;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.DefaultFileRegion;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -22,10 +20,9 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reply from the store. Up to 64 KiB leave as one copy in one write; more by sendfile, a chunk at
- * a time, or as copies too where they must be encrypted or are stored compressed. Cold bytes are
- * brought in by the disk's own threads first. Holds the lease until the last byte is with the
- * kernel, and as long as another thread works with it.
+ * A reply from the store. Up to 64 KiB leave as one copy in one write; more by a {@link
+ * BlockTransfer}. Cold bytes are brought in by the disk's own threads first. Holds the lease until
+ * the last byte is with the kernel, and as long as another thread works with it.
  */
 final class ResidentReply implements PortExchange.Body {
   /** Up to here one write of a copy is cheaper than a head and a sendfile. */
@@ -50,7 +47,6 @@ final class ResidentReply implements PortExchange.Body {
   // Another thread or the kernel uses the lease.
   private boolean isInUse;
   private int sent;
-  private int chunk;
 
   ResidentReply(
       PortExchange exchange,
@@ -80,6 +76,8 @@ final class ResidentReply implements PortExchange.Body {
       send(true);
     } else if (isCopied) {
       send(false);
+    } else if (!request.isSuspect() && lease.isProved(range.offset(), range.length())) {
+      sendInOrder();
     } else if (lease.isInPageCache(range.offset(), range.length())) {
       loaded();
     } else {
@@ -216,7 +214,15 @@ final class ResidentReply implements PortExchange.Body {
       exchange.write(out, true, this::copied);
     } else {
       exchange.write(out, false, written -> {});
-      sendChunk();
+      isInUse = true;
+      new BlockTransfer(
+              exchange.connection(),
+              lease,
+              port.settings().chunkBytes(),
+              isProvedHere(),
+              this::chunkSent,
+              this::transferred)
+          .send(range.offset(), range.length());
     }
   }
 
@@ -254,15 +260,11 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   private boolean copy(ByteBuffer target, boolean isLoaded) throws IOException {
-    if (!isLoaded) {
-      return lease.readAtOnce(range.offset(), target, isProvedHere());
+    boolean isRead = lease.readAtOnce(range.offset(), target, isProvedHere());
+    if (!isRead && isLoaded) {
+      throw new IOException("block " + range.key() + " left the page cache right after its load");
     }
-    if (isProvedHere()) {
-      lease.readVerified(range.offset(), target);
-    } else {
-      read(target, range.offset());
-    }
-    return true;
+    return isRead;
   }
 
   /** The next bytes of the buffer, for somebody else to write. */
@@ -272,21 +274,6 @@ final class ResidentReply implements PortExchange.Body {
     return room;
   }
 
-  private void read(ByteBuffer target, int offset) throws IOException {
-    if (!lease.isPlain()) {
-      lease.readVerified(offset, target);
-      return;
-    }
-    long position = lease.position() + offset;
-    while (target.hasRemaining()) {
-      int read = lease.channel().read(target, position);
-      if (read < 0) {
-        throw new EOFException("the store's file ends within block " + range.key());
-      }
-      position += read;
-    }
-  }
-
   private void copied(boolean isWritten) {
     if (isWritten) {
       port.sent(request, tier, request.isHead() ? 0 : range.length());
@@ -294,43 +281,7 @@ final class ResidentReply implements PortExchange.Body {
     }
   }
 
-  private void sendChunk() {
-    if (isAbandoned) {
-      release();
-      return;
-    }
-    isInUse = true;
-    chunk = Math.min(port.settings().chunkBytes(), range.length() - sent);
-    if (port.isEncrypted() || !lease.isPlain()) {
-      sendCopy();
-    } else {
-      BlockRegion region =
-          new BlockRegion(lease.channel(), lease.position() + range.offset() + sent, chunk);
-      exchange.write(region, true, this::chunkSent);
-    }
-  }
-
-  /** The bytes were in the page cache a moment ago, so reading them here waits for no disk. */
-  private void sendCopy() {
-    ByteBuf copy = exchange.buffer(chunk);
-    try {
-      read(room(copy, chunk), range.offset() + sent);
-    } catch (IOException e) {
-      copy.release();
-      isInUse = false;
-      release();
-      exchange.reset();
-      return;
-    }
-    exchange.write(copy, true, this::chunkSent);
-  }
-
-  private void chunkSent(boolean isWritten) {
-    isInUse = false;
-    if (!isWritten) {
-      release();
-      return;
-    }
+  private void chunkSent(int chunk) {
     sent += chunk;
     port.sent(request, tier, chunk);
     if (ticket != null) {
@@ -339,11 +290,15 @@ final class ResidentReply implements PortExchange.Body {
         port.queue().copied(range.key(), request.member());
       }
     }
-    if (sent < range.length()) {
-      exchange.yieldThen(this::sendChunk);
-    } else {
-      release();
+  }
+
+  private void transferred(boolean isWhole) {
+    isInUse = false;
+    release();
+    if (isWhole) {
       exchange.end();
+    } else if (exchange.connection().channel().isActive()) {
+      exchange.reset();
     }
   }
 
@@ -367,18 +322,6 @@ final class ResidentReply implements PortExchange.Body {
       if (ticket != null) {
         ticket.close();
       }
-    }
-  }
-
-  /** A chunk of a store's file for sendfile. The file stays open: it belongs to the store. */
-  static final class BlockRegion extends DefaultFileRegion {
-    BlockRegion(FileChannel file, long position, long bytes) {
-      super(file, position, bytes);
-    }
-
-    @Override
-    protected void deallocate() {
-      // The parent would close the file.
     }
   }
 }

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** How the S3 and admin ports set up Vert.x. They speak TLS 1.3, and 1.2 for old tools. */
+/** How the admin port sets up Vert.x. It speaks TLS 1.3, and 1.2 for old tools. */
 public final class HttpServers {
   private static final Set<String> PROTOCOLS = Set.of("TLSv1.3", "TLSv1.2");
   private static final long HANDSHAKE_SECONDS = 10;
@@ -42,7 +42,7 @@ public final class HttpServers {
           .setEnabledSecureTransportProtocols(PROTOCOLS)
           .setSslHandshakeTimeout(HANDSHAKE_SECONDS)
           .setSslHandshakeTimeoutUnit(TimeUnit.SECONDS)
-          // Otherwise HTTP/2 is offered, which these ports do not speak.
+          // Otherwise HTTP/2 is offered, which this port does not speak.
           .setUseAlpn(false);
     }
     return options

@@ -37,6 +37,14 @@ public interface BlockLease extends AutoCloseable {
   boolean isInPageCache(int offset, int length);
 
   /**
+   * Whether these bytes of a plain block were proved and have stayed in the page cache since, so
+   * that sendfile may send them. Asks the kernel each time. Callable on an event loop.
+   */
+  default boolean isProved(int offset, int length) {
+    return false;
+  }
+
+  /**
    * Whether these bytes are worth waiting for where they can be had elsewhere: they lie in the page
    * cache, or on a disk that has left nobody waiting for the last seconds.
    */

@@ -49,6 +49,7 @@ final class FakeLease implements BlockLease {
   final AtomicInteger closings = new AtomicInteger();
   private final Script script;
   private final Runnable drop;
+  private volatile boolean isLoaded;
 
   FakeLease(Script script, Runnable drop) {
     this.script = script;
@@ -85,7 +86,7 @@ final class FakeLease implements BlockLease {
     if (script.isThrowing) {
       throw new IllegalStateException("scripted");
     }
-    return !script.isCold;
+    return !script.isCold || isLoaded;
   }
 
   @Override
@@ -101,7 +102,7 @@ final class FakeLease implements BlockLease {
     if (script.isLoadThrowing) {
       throw new IllegalStateException("scripted");
     }
-    return script.loading;
+    return script.loading.thenRun(() -> isLoaded = true);
   }
 
   @Override

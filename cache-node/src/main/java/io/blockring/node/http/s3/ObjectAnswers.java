@@ -39,6 +39,13 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
 
   void answer(Mount mount, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
+    if (reply.isOnEventLoop()) {
+      OpenObject known = namespace.openAtOnce(mount, request.key());
+      if (known != null) {
+        answer(known, request, reply);
+      }
+      return;
+    }
     Intent intent = request.isHead() ? Intent.STAT : Intent.READ;
     for (int opens = 1; ; opens++) {
       OpenObject object = namespace.open(mount, request.key(), intent, newScope(reply));
@@ -106,6 +113,12 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
 
   private void send(OpenObject object, long offset, long length, S3Reply reply)
       throws ReadException, IOException {
+    if (reply.isOnEventLoop()) {
+      if (length <= S3Reply.CHUNK_BYTES) {
+        namespace.readAtOnce(object, offset, (int) length, reply, newScope(reply));
+      }
+      return;
+    }
     // Without an identity, a second read could bring the bytes of another version.
     boolean isResumable = object.version() != null;
     while (reply.committed() < length) {

@@ -2,32 +2,31 @@ package io.blockring.node.http.s3;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.credentials.TlsIdentity;
-import io.blockring.node.http.HttpServers;
 import io.blockring.node.port.ConnectionLimit;
-import io.vertx.core.DeploymentOptions;
-import io.vertx.core.Future;
-import io.vertx.core.VerticleBase;
-import io.vertx.core.Vertx;
-import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.HttpServerOptions;
+import io.blockring.node.port.EventLoops;
+import io.blockring.node.port.HttpPort;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the mounts of a namespace as S3 buckets over HTTP/1.1. Event loops only move bytes; every
- * request is answered by a virtual thread of its own.
+ * Serves the mounts of a namespace as S3 buckets over HTTP/1.1. {@link RequestHandler} says which
+ * thread answers a request.
  *
  * <p>Bounds: connections and requests at once as {@link S3Settings.Limits} says (and so send
  * buffers); a request waits at most its queue timeout, without progress a read ends at its deadline
@@ -35,21 +34,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class S3Endpoint implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(S3Endpoint.class);
-  private static final Duration LISTEN_DEADLINE = Duration.ofSeconds(30);
-  private static final Duration CLOSE_DEADLINE = Duration.ofSeconds(5);
   private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(5);
 
-  /** Vert.x takes a negative port as: any, but the same for all that give this number. */
-  private static final int ANY_SHARED_PORT = -1;
-
   private final S3Settings settings;
-  private final @Nullable TlsIdentity tls;
+  private final @Nullable SSLContext tls;
   private final S3Counters counters = new S3Counters();
   private final RequestHandler requests;
-  private final AtomicBoolean isClosed = new AtomicBoolean();
-  private final List<HttpServer> servers = new CopyOnWriteArrayList<>();
-  private final List<Executor> eventLoops = new CopyOnWriteArrayList<>();
-  private final Vertx vertx;
+  private final HttpPort<S3Connection> http;
 
   /**
    * An endpoint that does not listen yet. Its event loops are its own: close it always.
@@ -58,18 +49,24 @@ public final class S3Endpoint implements AutoCloseable {
    */
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
     this.settings = settings;
-    this.tls = tls;
+    this.tls = tls == null ? null : contextOf(tls);
     ConnectionLimit connections =
         new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
-    this.vertx = HttpServers.start(settings.limits().eventLoops(), connections);
     this.requests =
         new RequestHandler(
             new S3Service(settings, namespace, connections), settings.limits(), counters);
+    this.http =
+        new HttpPort<>(
+            new EventLoops("s3", settings.limits().eventLoops(), Epoll.isAvailable()),
+            connections,
+            PooledByteBufAllocator.DEFAULT,
+            settings.limits().sendBufferBytes(),
+            channel -> accept(channel, connections));
   }
 
   /** For health checks. */
   public List<Executor> eventLoops() {
-    return List.copyOf(eventLoops);
+    return http.eventLoops();
   }
 
   public S3Counters counters() {
@@ -78,7 +75,7 @@ public final class S3Endpoint implements AutoCloseable {
 
   /** Send buffers that are allocated and not in use, each of 128 KiB. */
   public int idleSegments() {
-    return requests.idleSegments();
+    return requests.idleSegments.size();
   }
 
   /**
@@ -97,26 +94,7 @@ public final class S3Endpoint implements AutoCloseable {
               + host
               + " without keys: set security.keysFile, listen on 127.0.0.1, or say --insecure");
     }
-    int shared = port == 0 ? ANY_SHARED_PORT : port;
-    Future<?> deployed =
-        vertx.deployVerticle(
-            () -> new Acceptor(address.getHostAddress(), shared),
-            new DeploymentOptions().setInstances(settings.limits().eventLoops()));
-    try {
-      await(deployed, LISTEN_DEADLINE);
-    } catch (ExecutionException | TimeoutException e) {
-      Throwable cause = e.getCause() != null ? e.getCause() : e;
-      throw new IOException(
-          "the S3 endpoint cannot listen on "
-              + host
-              + ":"
-              + port
-              + ": "
-              + cause.getMessage()
-              + " (is another node running here, or another process on that port?)",
-          cause);
-    }
-    return servers.getFirst().actualPort();
+    return http.bind(address.getHostAddress(), port);
   }
 
   private static InetAddress resolve(String host) throws IOException {
@@ -127,51 +105,24 @@ public final class S3Endpoint implements AutoCloseable {
     }
   }
 
-  private static void await(Future<?> future, Duration deadline)
-      throws IOException, ExecutionException, TimeoutException {
+  private static SSLContext contextOf(TlsIdentity identity) {
     try {
-      future
-          .toCompletionStage()
-          .toCompletableFuture()
-          .get(deadline.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(new KeyManager[] {identity}, new TrustManager[0], null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JVM has no TLS", e);
     }
   }
 
-  /** One server per event loop; the first binds the socket for all. */
-  private final class Acceptor extends VerticleBase {
-    private final String host;
-    private final int port;
-
-    Acceptor(String host, int port) {
-      this.host = host;
-      this.port = port;
+  private S3Connection accept(SocketChannel channel, ConnectionLimit connections) {
+    if (tls != null) {
+      SSLEngine engine = tls.createSSLEngine();
+      engine.setUseClientMode(false);
+      engine.setEnabledProtocols(new String[] {"TLSv1.3", "TLSv1.2"});
+      channel.pipeline().addLast(new SslHandler(engine));
     }
-
-    @Override
-    public Future<?> start() {
-      HttpServer server =
-          vertx
-              .createHttpServer(options())
-              .connectionHandler(requests::accept)
-              .requestHandler(requests::handle)
-              .invalidRequestHandler(requests::refuse)
-              .exceptionHandler(e -> LOG.debug("connection failed before a request", e));
-      servers.add(server);
-      eventLoops.add(task -> context.runOnContext(_ -> task.run()));
-      return server.listen(port, host);
-    }
-  }
-
-  private HttpServerOptions options() {
-    S3Settings.Limits limits = settings.limits();
-    long idleSeconds = limits.requestDeadline().plus(limits.stallDeadline()).toSeconds() + 15;
-    HttpServerOptions options = HttpServers.options(tls, limits.maxHeaderBytes());
-    options.setIdleTimeout((int) idleSeconds).setIdleTimeoutUnit(TimeUnit.SECONDS);
-    options.setSendBufferSize(limits.sendBufferBytes());
-    return options.setTcpNoDelay(true);
+    return new S3Connection(channel, settings, connections, requests);
   }
 
   /** Goes on serving, but closes each connection after its next response, and says so in it. */
@@ -190,14 +141,8 @@ public final class S3Endpoint implements AutoCloseable {
    * call does nothing.
    */
   public void close(Duration drain) {
-    if (isClosed.getAndSet(true)) {
-      return;
-    }
-    requests.drain(drain);
-    try {
-      await(vertx.close(), CLOSE_DEADLINE);
-    } catch (IOException | ExecutionException | TimeoutException e) {
-      LOG.warn("the S3 endpoint's event loops did not end within {}", CLOSE_DEADLINE, e);
+    if (!http.close(drain)) {
+      LOG.warn("some S3 responses did not end within {}: reset", drain);
     }
   }
 }

@@ -1,54 +1,80 @@
 package io.blockring.node.http.s3;
 
-import io.blockring.client.read.ByteSink;
+import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.node.http.HttpServers;
-import io.vertx.core.Future;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
+import io.blockring.node.port.BlockTransfer;
+import io.blockring.node.port.LeaseSink;
+import io.blockring.node.port.RequestBody;
+import io.blockring.node.store.BlockLease;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.time.Duration;
-import java.util.Locale;
-import java.util.Queue;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response to one request, written by that request's virtual thread: {@link #begin} and headers
- * first, then one of the {@code end} methods, or {@link #body} and the bytes of an object.
+ * The response to one request, written on the event loop or by the request's virtual thread: {@link
+ * #begin} and headers first, then one of the {@code end} methods, or {@link #body} and the bytes of
+ * an object.
  *
  * <p>The head leaves with the first bytes. Until then any other answer may begin instead, and
  * afterwards a failure can only be a reset. The bytes of an object gather in a segment of direct
  * memory: sources write into it and the kernel reads from it, nothing is copied in between. A full
  * segment, or the last, goes to the socket.
  *
- * <p>Writes complete on the event loop, which touches {@code window}, {@code isReaderGone} and
- * {@code idleSegments} only.
+ * <p>On the event loop nothing waits, and the whole response is one write. A handler that would
+ * have to wait there returns without an answer, and is called again on a thread.
  */
-final class S3Reply implements ByteSink {
+final class S3Reply implements LeaseSink {
   static final int SEGMENT_BYTES = 128 * 1024;
 
   /** Segments of one response: one that is being filled, the others on their way. */
   static final int WINDOW = 4;
 
-  private static final Pattern TRACE_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+  /** The largest range that is answered on the event loop, and the chunk of larger ranges. */
+  static final int CHUNK_BYTES = 256 * 1024;
 
-  private final HttpServerRequest request;
-  private final HttpServerResponse response;
-  private final boolean isLast;
-  private final Duration stallDeadline;
-  private final Queue<ByteBuffer> idleSegments;
-  private final S3Counters counters;
+  /** Up to this size, one write of a proved copy is cheaper than a head and a sendfile. */
+  private static final int COPY_BYTES = 16 * 1024;
+
+  /** The policy keeps an HTML file in a bucket from reading other files through a browser. */
+  private static final String FIXED_HEADERS =
+      "\r\nServer: Blockring\r\nContent-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff";
+
+  private static final HexFormat REQUEST_IDS = HexFormat.of().withUpperCase();
+
+  private final S3Connection connection;
+  private final RequestHandler handler;
+  private final HttpHead.RequestLine line;
+  private final @Nullable RequestBody requestBody;
   private final String traceId;
-  private final String requestId = ReadScope.newTraceId().toUpperCase(Locale.ROOT);
+  private final String requestId = REQUEST_IDS.toHexDigits(ThreadLocalRandom.current().nextLong());
   private final Semaphore window = new Semaphore(WINDOW - 1);
+
+  /** Names and values in turn. */
+  private final List<String> headers = new ArrayList<>(24);
+
+  private @Nullable Thread thread;
   private volatile boolean isReaderGone;
+  private volatile boolean isStalled;
+  private boolean isLast;
   private boolean isBegun;
+  private boolean isReset;
+  private int status;
 
   private long length;
   private long committed;
@@ -57,25 +83,55 @@ final class S3Reply implements ByteSink {
   private TierName deepest = TierName.MEMORY;
 
   /**
+   * @param trace the client's {@code x-blockring-trace}
    * @param isLast whether the connection closes after this response
-   * @param stallDeadline how long the reader may take no byte
-   * @param idleSegments segments that nobody uses, for all responses
    */
   S3Reply(
-      HttpServerRequest request,
-      boolean isLast,
-      Duration stallDeadline,
-      Queue<ByteBuffer> idleSegments,
-      S3Counters counters) {
-    this.request = request;
-    this.response = request.response();
+      S3Connection connection,
+      RequestHandler handler,
+      HttpHead.RequestLine line,
+      @Nullable String trace,
+      @Nullable RequestBody requestBody,
+      boolean isLast) {
+    this.connection = connection;
+    this.handler = handler;
+    this.line = line;
+    this.requestBody = requestBody;
     this.isLast = isLast;
-    this.stallDeadline = stallDeadline;
-    this.idleSegments = idleSegments;
-    this.counters = counters;
-    String given = request.getHeader("x-blockring-trace");
-    this.traceId =
-        given != null && TRACE_ID.matcher(given).matches() ? given : ReadScope.newTraceId();
+    this.traceId = trace != null && BlockWire.isToken(trace) ? trace : ReadScope.newTraceId();
+  }
+
+  /** Leaves the event loop. The connection takes its next request when the work has returned. */
+  void continueOnThread(Runnable work) {
+    thread =
+        Thread.ofVirtual()
+            .name("s3-" + traceId)
+            .unstarted(
+                () -> {
+                  work.run();
+                  if (!isReset) {
+                    connection.onLoop(() -> connection.replied(isLast));
+                  }
+                });
+    thread.start();
+  }
+
+  boolean isOnEventLoop() {
+    return thread == null;
+  }
+
+  S3Connection connection() {
+    return connection;
+  }
+
+  /** The request's path without its query, which may hold a signature. */
+  String resource() {
+    return line.target().split("\\?", 2)[0];
+  }
+
+  /** See {@link RequestBody}. The connection is kept only if the body is read to its end. */
+  InputStream requestBody() {
+    return requestBody == null ? InputStream.nullInputStream() : requestBody;
   }
 
   /** What {@code x-blockring-trace} says. */
@@ -92,51 +148,79 @@ final class S3Reply implements ByteSink {
   S3Reply begin(int status) {
     // A source that was interrupted might still write into the segment: it is not used again.
     segment = null;
-    response.headers().clear();
-    response.setStatusCode(status);
-    if (isLast) {
-      header("Connection", "close");
-    }
-    return header("Server", "Blockring")
-        // An HTML file in a bucket must not read other files through a browser.
-        .header("Content-Security-Policy", "sandbox")
-        .header("X-Content-Type-Options", "nosniff")
-        .header("Date", Netty.date(System.currentTimeMillis()))
-        .header("x-amz-request-id", requestId)
-        .header("x-blockring-trace", traceId);
+    this.status = status;
+    headers.clear();
+    return this;
   }
 
-  /** Leaves out what is empty or cannot stand in a header: origins give us any text. */
+  /** Leaves out values that cannot stand in a header, and empty values except user metadata. */
   S3Reply header(String name, String value) {
     for (int i = 0; i < value.length(); i++) {
-      if (value.charAt(i) < 0x20 || value.charAt(i) >= 0x7F) {
+      if (value.charAt(i) < 0x20 || value.charAt(i) == 0x7F || value.charAt(i) > 0xFF) {
         return this;
       }
     }
-    if (!value.isEmpty()) {
-      response.headers().set(name, value);
+    if (!value.isEmpty() || name.startsWith("x-amz-meta-")) {
+      int index = indexOf(name);
+      if (index < 0) {
+        headers.add(name);
+        headers.add(value);
+      } else {
+        headers.set(index + 1, value);
+      }
     }
     return this;
   }
 
+  private int indexOf(String name) {
+    for (int i = 0; i < headers.size(); i += 2) {
+      if (headers.get(i).equalsIgnoreCase(name)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** Encodes the head. No other answer can begin afterwards. */
+  private ByteBuf head() {
+    isBegun = true;
+    isLast |=
+        connection.isDraining()
+            || !handler.keepsConnections()
+            || (requestBody != null && !requestBody.isComplete());
+    StringBuilder head = new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ');
+    head.append(HttpResponseStatus.valueOf(status).reasonPhrase()).append(FIXED_HEADERS);
+    head.append("\r\nDate: ").append(Netty.date(System.currentTimeMillis()));
+    head.append("\r\nx-amz-request-id: ").append(requestId);
+    head.append("\r\nx-blockring-trace: ").append(traceId);
+    for (int i = 0; i < headers.size(); i += 2) {
+      head.append("\r\n").append(headers.get(i)).append(": ").append(headers.get(i + 1));
+    }
+    head.append(isLast ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
+    return Unpooled.wrappedBuffer(head.toString().getBytes(StandardCharsets.ISO_8859_1));
+  }
+
   /** Ends a response without a body, or one to HEAD. */
   void end() throws IOException {
-    write(Buffer.buffer(), true, null);
+    if (status != 204 && status != 304 && indexOf("Content-Length") < 0) {
+      body(0);
+    }
+    write(Unpooled.EMPTY_BUFFER, null);
     finish();
   }
 
   /** Ends a response with an XML document; HEAD gets its length only. */
   void end(byte[] document) throws IOException {
-    header("Content-Type", "application/xml");
-    header("Content-Length", Integer.toString(document.length));
-    boolean isHead = request.method().name().equals("HEAD");
-    write(isHead ? Buffer.buffer() : Buffer.buffer(document), true, null);
+    header("Content-Type", "application/xml").body(document.length);
+    write(
+        line.method().equals("HEAD") ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(document),
+        null);
     finish();
   }
 
   /** An error document; headers only for HEAD. */
   void end(S3Exception error) throws IOException {
-    counters.add(error.code());
+    handler.counters.add(error.code());
     begin(error.code().status());
     error.headers().forEach(this::header);
     Xml xml =
@@ -145,11 +229,9 @@ final class S3Reply implements ByteSink {
             .element("Code", error.code().text())
             .element("Message", String.valueOf(error.getMessage()));
     error.details().forEach(xml::element);
-    String uri = request.uri();
-    int question = uri.indexOf('?');
-    xml.element("Resource", question < 0 ? uri : uri.substring(0, question));
+    xml.element("Resource", resource());
     xml.element("RequestId", requestId).element("TraceId", traceId);
-    end(request.method().name().equals("HEAD") ? new byte[0] : xml.toBytes());
+    end(line.method().equals("HEAD") ? new byte[0] : xml.toBytes());
   }
 
   /** Announces a body: exactly this many bytes are to be committed, unless HEAD asks. */
@@ -168,7 +250,7 @@ final class S3Reply implements ByteSink {
     }
     ByteBuffer room = segment;
     if (room == null) {
-      room = idleSegments.poll();
+      room = handler.idleSegments.poll();
       room = room != null ? room.clear() : ByteBuffer.allocateDirect(SEGMENT_BYTES);
       segment = room;
     }
@@ -192,8 +274,74 @@ final class S3Reply implements ByteSink {
         header("x-cache", deepest.label());
       }
       segment = null;
-      Buffer piece = Netty.wrap(filled.slice(0, filled.position()));
-      write(piece, committed == length, filled);
+      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled);
+    }
+  }
+
+  private boolean isForSendfile(BlockLease lease, BlockRange range) {
+    return range.length() > COPY_BYTES
+        && !connection.isEncrypted()
+        && lease.isProved(range.offset(), range.length());
+  }
+
+  @Override
+  public int transfer(BlockLease lease, BlockRange range, TierName tier) throws IOException {
+    if (!isForSendfile(lease, range)) {
+      return 0;
+    }
+    ByteBuffer filled = segment;
+    if (filled != null && filled.position() > 0) {
+      segment = null;
+      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled);
+    }
+    ByteBuf head = isBegun ? Unpooled.EMPTY_BUFFER : header("x-cache", tier.label()).head();
+    long before = committed;
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    connection.onLoop(() -> transfer(head, lease, range, ended::complete));
+    // No interrupt ends this wait: the lease must outlive the transfer, which a stall resets.
+    ended.join();
+    return (int) (committed - before);
+  }
+
+  private void transfer(ByteBuf head, BlockLease lease, BlockRange range, Consumer<Boolean> end) {
+    connection.write(head, false, _ -> {});
+    new BlockTransfer(connection, lease, CHUNK_BYTES, true, bytes -> committed += bytes, end)
+        .send(range.offset(), range.length());
+  }
+
+  @Override
+  public boolean sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier) {
+    if (isForSendfile(lease, range)) {
+      transfer(
+          header("x-cache", tier.get().label()).head(),
+          lease,
+          range,
+          isWhole -> {
+            lease.close();
+            endOnLoop(isWhole);
+          });
+      return true;
+    }
+    ByteBuf copy = connection.channel().alloc().directBuffer(range.length());
+    try (lease) {
+      if (lease.readAtOnce(range.offset(), copy.nioBuffer(0, range.length()), true)) {
+        header("x-cache", tier.get().label());
+        write(copy.writerIndex(range.length()).retain(), null);
+      }
+      return isBegun;
+    } catch (IOException e) {
+      return false; // The store has dropped the block, so the next attempt is a miss.
+    } finally {
+      copy.release();
+    }
+  }
+
+  private void endOnLoop(boolean isWhole) {
+    if (isWhole) {
+      connection.replied(isLast);
+    } else {
+      countLoss();
+      reset();
     }
   }
 
@@ -203,7 +351,7 @@ final class S3Reply implements ByteSink {
 
   /** Waits until the kernel has every byte. */
   void finish() throws IOException {
-    for (int i = 1; i < WINDOW; i++) {
+    for (int i = 1; i < WINDOW && !isOnEventLoop(); i++) {
       awaitReader();
     }
   }
@@ -211,46 +359,66 @@ final class S3Reply implements ByteSink {
   /**
    * @param lent is given back when the write has completed
    */
-  private void write(Buffer piece, boolean isEnd, @Nullable ByteBuffer lent) throws IOException {
+  private void write(ByteBuf piece, @Nullable ByteBuffer lent) throws IOException {
+    if (isOnEventLoop()) {
+      connection.channel().write(head(), connection.channel().voidPromise());
+      connection.write(piece, true, this::endOnLoop);
+      return;
+    }
     awaitReader();
-    isBegun = true;
-    Future<Void> write = isEnd ? response.end(piece) : response.write(piece);
-    write.onComplete(
-        done -> {
-          if (done.failed()) {
-            isReaderGone = true;
+    ByteBuf head = isBegun ? null : head();
+    connection.onLoop(
+        () -> {
+          if (head != null) {
+            connection.write(head, false, _ -> {});
           }
-          if (lent != null) {
-            // Either way Netty has let go of the memory.
-            idleSegments.offer(lent);
-          }
-          window.release();
+          connection.write(piece, true, isWritten -> written(isWritten, lent));
         });
   }
 
-  /** Waits until one more write may be under way. */
+  private void written(boolean isWritten, @Nullable ByteBuffer lent) {
+    if (!isWritten) {
+      isReaderGone = true;
+    }
+    if (lent != null) {
+      // Either way Netty has let go of the memory.
+      handler.idleSegments.offer(lent);
+    }
+    window.release();
+  }
+
+  /** Waits until one more write may be under way. The connection resets a reader that stalls. */
   private void awaitReader() throws ReaderGoneException {
     try {
-      if (!window.tryAcquire(stallDeadline.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new ReaderGoneException(
-            "the reader took no bytes for %s, it has been given %s of %s"
-                .formatted(stallDeadline, committed, length),
-            true);
-      }
+      window.acquire();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       isReaderGone = true;
     }
     if (isReaderGone) {
+      String what =
+          isStalled
+              ? "took no bytes for " + handler.limits.stallDeadline()
+              : "closed its connection";
       throw new ReaderGoneException(
-          "the reader closed its connection, it had been given %s of %s bytes"
-              .formatted(committed, length),
-          false);
+          "the reader %s, it had been given %s of %s bytes".formatted(what, committed, length));
     }
   }
 
-  void readerLeft() {
+  /** Called on the event loop. */
+  void readerLeft(boolean hasStalled) {
+    if (hasStalled) {
+      isStalled = true;
+    }
     isReaderGone = true;
+    if (thread != null) {
+      thread.interrupt();
+    }
+  }
+
+  /** Counts a response that its reader did not take. */
+  void countLoss() {
+    (isStalled ? handler.counters.stalledReaders : handler.counters.disconnects).increment();
   }
 
   boolean isReaderGone() {
@@ -259,7 +427,9 @@ final class S3Reply implements ByteSink {
 
   /** Gives the response up: its connection is reset. */
   void reset() {
-    HttpServers.reset(request.connection());
+    isBegun = true;
+    isReset = true;
+    connection.reset();
   }
 
   /**
@@ -268,15 +438,8 @@ final class S3Reply implements ByteSink {
   static final class ReaderGoneException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private final boolean isStalled;
-
-    ReaderGoneException(String message, boolean isStalled) {
+    ReaderGoneException(String message) {
       super(message);
-      this.isStalled = isStalled;
-    }
-
-    boolean isStalled() {
-      return isStalled;
     }
   }
 }

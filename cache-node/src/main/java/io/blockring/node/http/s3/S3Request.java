@@ -1,11 +1,10 @@
 package io.blockring.node.http.s3;
 
-import io.vertx.core.MultiMap;
+import io.blockring.client.peer.HttpHead;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +19,15 @@ record S3Request(
     String method,
     String path,
     List<Parameter> parameters,
-    MultiMap headers,
+    HttpHead headers,
     String bucket,
     String key) {
 
   /** Amazon's limit, in bytes of UTF-8. */
   static final int MAX_KEY_BYTES = 1024;
+
+  private static final List<String> CONDITIONS =
+      List.of("if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range");
 
   /** A part of the query; {@code ?acl} has an empty value. */
   record Parameter(String name, String value) {}
@@ -34,7 +36,7 @@ record S3Request(
    * @param target origin form or absolute form
    * @param domain where {@code <bucket>.<domain>} is a virtual host; empty for path style only
    */
-  static S3Request parse(String method, String target, MultiMap headers, String domain)
+  static S3Request parse(String method, String target, HttpHead headers, String domain)
       throws S3Exception {
     String uri = target.startsWith("/") ? target : withoutAuthority(target);
     int question = uri.indexOf('?');
@@ -88,11 +90,8 @@ record S3Request(
     return parameters;
   }
 
-  private static String virtualHost(MultiMap headers, String domain) {
-    String host = headers.get("Host");
-    if (host == null) {
-      return "";
-    }
+  private static String virtualHost(HttpHead headers, String domain) {
+    String host = String.join(",", headers.getAll("host"));
     int colon = host.lastIndexOf(':');
     String name = (colon < 0 ? host : host.substring(0, colon)).toLowerCase(Locale.ROOT);
     String suffix = "." + domain.toLowerCase(Locale.ROOT);
@@ -120,8 +119,8 @@ record S3Request(
 
   /** Whether the answer depends on the client's own copy; most requests have no such header. */
   boolean isConditional() {
-    for (Map.Entry<String, String> header : headers) {
-      if (header.getKey().regionMatches(true, 0, "If-", 0, 3)) {
+    for (String name : CONDITIONS) {
+      if (headers.count(name) > 0) {
         return true;
       }
     }
@@ -131,7 +130,7 @@ record S3Request(
   /** All values of a header as one, as RFC 9110 joins them; null when it was not sent. */
   @Nullable String header(String name) {
     List<String> all = headers.getAll(name);
-    return all.isEmpty() ? null : String.join(",", all);
+    return all.isEmpty() ? null : all.size() == 1 ? all.getFirst() : String.join(",", all);
   }
 
   /** The first parameter of that name, null when there is none. */

@@ -3,13 +3,11 @@ package io.blockring.node.http.s3;
 import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.ReadException;
-import io.blockring.node.http.HttpServers;
 import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.FailedLogins;
 import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
-import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -62,7 +60,6 @@ final class S3Service {
   private final FailedLogins failedLogins = new FailedLogins("S3", System::nanoTime);
   private final HostNames hostNames;
   private final ConnectionLimit connections;
-  private final String domain;
   private final Namespace namespace;
   private final BucketAnswers buckets;
   private final ObjectAnswers objects;
@@ -71,7 +68,6 @@ final class S3Service {
     this.hostNames = settings.hostNames();
     this.connections = connections;
     this.keys = settings.keys();
-    this.domain = settings.domain();
     this.namespace = namespace;
     Duration deadline = settings.limits().requestDeadline();
     this.buckets = new BucketAnswers(namespace, settings.region(), deadline);
@@ -79,12 +75,11 @@ final class S3Service {
   }
 
   /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
-  void answer(HttpServerRequest http, S3Reply reply) throws S3Exception, IOException {
-    String method = http.method().name();
-    S3Request request = S3Request.parse(method, http.uri(), http.headers(), domain);
+  void answer(S3Request request, S3Reply reply) throws S3Exception, IOException {
+    String method = request.method();
     ApiKeys known = keys.get();
-    ApiKey asker = known.isEmpty() ? anyone(http) : login(http, request, known);
-    if (!HttpServers.admit(http.connection(), connections)) {
+    ApiKey asker = known.isEmpty() ? anyone(request) : login(reply.connection(), request, known);
+    if (!reply.connection().admit()) {
       throw new S3Exception(
               S3Code.SLOW_DOWN, "Please reduce your request rate: " + connections.refusal())
           .retryAfter(Duration.ofSeconds(1));
@@ -125,8 +120,8 @@ final class S3Service {
     }
   }
 
-  private ApiKey anyone(HttpServerRequest http) throws S3Exception {
-    String refusal = hostNames.refusal(http.getHeader("host"));
+  private ApiKey anyone(S3Request request) throws S3Exception {
+    String refusal = hostNames.refusal(request.header("host"));
     if (refusal != null) {
       throw new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + refusal);
     }
@@ -134,12 +129,12 @@ final class S3Service {
   }
 
   /** An address that keeps failing is no longer told whether a key id exists. */
-  private ApiKey login(HttpServerRequest http, S3Request request, ApiKeys known)
+  private ApiKey login(S3Connection connection, S3Request request, ApiKeys known)
       throws S3Exception {
     try {
       return signatures.check(request, known);
     } catch (S3Exception e) {
-      String address = http.remoteAddress().hostAddress();
+      String address = connection.address();
       throw failedLogins.add(address).isZero()
           ? e
           : new S3Exception(

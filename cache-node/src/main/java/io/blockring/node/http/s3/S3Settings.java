@@ -37,7 +37,7 @@ public record S3Settings(
    * @param maxConnections see {@link ConnectionLimit}
    * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
    * @param queueTimeout how long a request waits for a permit before it is answered 503
-   * @param maxHeaderBytes of the request line, and again of all headers together
+   * @param maxHeaderBytes of the request line and all headers together
    * @param requestDeadline without a byte from any tier before a request fails
    * @param stallDeadline without a byte taken by the reader before its connection is reset
    * @param eventLoops threads that move bytes between buffers and sockets

@@ -5,7 +5,6 @@ import static io.blockring.node.http.s3.Preconditions.MET;
 import static io.blockring.node.http.s3.Preconditions.NOT_MODIFIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.vertx.core.MultiMap;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -20,11 +19,11 @@ class PreconditionsTest {
   }
 
   private static S3Request headers(String... namesAndValues) {
-    MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+    Headers headers = new Headers();
     for (int i = 0; i < namesAndValues.length; i += 2) {
       headers.add(namesAndValues[i], namesAndValues[i + 1]);
     }
-    return new S3Request("GET", "/m/k", List.of(), headers, "m", "k");
+    return new S3Request("GET", "/m/k", List.of(), headers.head(), "m", "k");
   }
 
   @Test

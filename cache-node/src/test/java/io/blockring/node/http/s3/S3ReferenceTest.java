@@ -31,7 +31,7 @@ class S3ReferenceTest {
         .contains("| requests at work | " + limits.maxRequests() + " |")
         .contains("SlowDown after " + limits.queueTimeout().toMillis() + " ms")
         .contains(requestKib + " KiB a request, so " + requestKib * limits.maxRequests() / 1024)
-        .contains("| request line; headers | " + limits.maxHeaderBytes() + " bytes each |")
+        .contains("| request line and headers | " + limits.maxHeaderBytes() + " bytes |")
         .contains("| a read without any byte | " + limits.requestDeadline().toSeconds() + " s |")
         .contains("| a reader that takes no byte | " + limits.stallDeadline().toSeconds() + " s |")
         .contains("max-keys` (0 to " + ListObjects.Query.MAX_KEYS + ")")

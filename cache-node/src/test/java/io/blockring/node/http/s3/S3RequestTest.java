@@ -3,13 +3,12 @@ package io.blockring.node.http.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.vertx.core.MultiMap;
 import org.junit.jupiter.api.Test;
 
 class S3RequestTest {
 
   private static S3Request parse(String uri) throws S3Exception {
-    return S3Request.parse("GET", uri, MultiMap.caseInsensitiveMultiMap(), "");
+    return S3Request.parse("GET", uri, new Headers().head(), "");
   }
 
   @Test
@@ -68,12 +67,12 @@ class S3RequestTest {
 
   @Test
   void takes_the_bucket_from_a_virtual_host() throws S3Exception {
-    MultiMap headers = MultiMap.caseInsensitiveMultiMap().add("Host", "models.Cache.local:7070");
-    S3Request request = S3Request.parse("GET", "/a/b", headers, "cache.local");
+    Headers headers = new Headers().add("Host", "models.Cache.local:7070");
+    S3Request request = S3Request.parse("GET", "/a/b", headers.head(), "cache.local");
     assertThat(request.bucket()).isEqualTo("models");
     assertThat(request.key()).isEqualTo("a/b");
-    MultiMap bare = MultiMap.caseInsensitiveMultiMap().add("Host", "cache.local:7070");
-    assertThat(S3Request.parse("GET", "/a/b", bare, "cache.local").bucket()).isEqualTo("a");
+    Headers bare = new Headers().add("Host", "cache.local:7070");
+    assertThat(S3Request.parse("GET", "/a/b", bare.head(), "cache.local").bucket()).isEqualTo("a");
   }
 
   private static void assertRefused(String uri, S3Code code) {

@@ -8,7 +8,6 @@ import io.blockring.node.config.Secret;
 import io.blockring.node.http.s3.S3Request.Parameter;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
-import io.vertx.core.MultiMap;
 import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
@@ -88,13 +87,13 @@ class SigV4Test {
   }
 
   private static S3Request received(SdkHttpRequest request) throws S3Exception {
-    MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+    Headers headers = new Headers();
     request.headers().forEach((name, values) -> values.forEach(v -> headers.add(name, v)));
-    if (!headers.contains("Host")) {
+    if (headers.head().count("host") == 0) {
       headers.add("Host", request.host() + ":" + request.port());
     }
     String query = request.encodedQueryParameters().map(q -> "?" + q).orElse("");
-    return S3Request.parse("GET", request.encodedPath() + query, headers, "");
+    return S3Request.parse("GET", request.encodedPath() + query, headers.head(), "");
   }
 
   private void assertRefused(SdkHttpRequest request, S3Code code) throws S3Exception {
@@ -110,8 +109,8 @@ class SigV4Test {
   void agrees_with_the_example_that_amazon_publishes() throws S3Exception {
     SigV4 example = new SigV4(InstantSource.fixed(Instant.parse("2013-05-24T00:00:00Z")));
     ApiKey key = reader("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY");
-    MultiMap headers =
-        MultiMap.caseInsensitiveMultiMap()
+    Headers headers =
+        new Headers()
             .add("Host", "examplebucket.s3.amazonaws.com")
             .add("Range", "bytes=0-9")
             .add(
@@ -124,7 +123,7 @@ class SigV4Test {
                     + " Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request,"
                     + "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date,"
                     + "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
-    S3Request request = S3Request.parse("GET", "/test.txt", headers, "s3.amazonaws.com");
+    S3Request request = S3Request.parse("GET", "/test.txt", headers.head(), "s3.amazonaws.com");
     assertThat(example.check(request, ApiKeys.of(key))).isEqualTo(key);
   }
 
@@ -165,28 +164,25 @@ class SigV4Test {
         signed(reader("MALLORY", ALICE.secretAccessKey().reveal()), NOW),
         S3Code.INVALID_ACCESS_KEY_ID);
     assertRefused(signed(reader("ALICE", "another secret"), NOW), S3Code.SIGNATURE_DOES_NOT_MATCH);
-    assertRefused(
-        S3Request.parse("GET", "/m/k", MultiMap.caseInsensitiveMultiMap(), ""),
-        S3Code.ACCESS_DENIED);
+    assertRefused(S3Request.parse("GET", "/m/k", new Headers().head(), ""), S3Code.ACCESS_DENIED);
   }
 
   @Test
   void refuses_other_mechanisms_and_two_at_once() throws S3Exception {
-    MultiMap version2 = MultiMap.caseInsensitiveMultiMap().add("Authorization", "AWS ALICE:c2ln");
-    assertRefused(S3Request.parse("GET", "/m/k", version2, ""), S3Code.INVALID_REQUEST);
+    Headers version2 = new Headers().add("Authorization", "AWS ALICE:c2ln");
+    assertRefused(S3Request.parse("GET", "/m/k", version2.head(), ""), S3Code.INVALID_REQUEST);
     assertRefused(
-        S3Request.parse(
-            "GET", "/m/k?AWSAccessKeyId=ALICE&Signature=x", MultiMap.caseInsensitiveMultiMap(), ""),
+        S3Request.parse("GET", "/m/k?AWSAccessKeyId=ALICE&Signature=x", new Headers().head(), ""),
         S3Code.INVALID_REQUEST);
     S3Request presigned = received(presigned(NOW, Duration.ofMinutes(5)));
-    presigned.headers().add("Authorization", "AWS4-HMAC-SHA256 x");
+    presigned = Headers.with(presigned, "Authorization", "AWS4-HMAC-SHA256 x");
     assertRefused(presigned, S3Code.INVALID_ARGUMENT);
   }
 
   @Test
   void refuses_a_header_that_was_added_on_the_way() throws S3Exception {
     S3Request request = received(signed(ALICE, NOW));
-    request.headers().add("x-amz-security-token", "t");
+    request = Headers.with(request, "x-amz-security-token", "t");
     assertRefused(request, S3Code.ACCESS_DENIED);
   }
 
@@ -194,20 +190,21 @@ class SigV4Test {
   void malformed_claims_are_named_and_never_crash() throws S3Exception {
     for (String value :
         List.of(
-            "AWS4-HMAC-SHA256 ",
+            "AWS4-HMAC-SHA256 ,",
             "AWS4-HMAC-SHA256 Credential=,SignedHeaders=,Signature=",
             "AWS4-HMAC-SHA256 Credential=ALICE/20261120/x/ec2/aws4_request,SignedHeaders=host",
             "AWS4-HMAC-SHA256 Credential=ALICE/20261121/x/s3/aws4_request,SignedHeaders=host",
             "AWS4-HMAC-SHA256 Credential=ALICE/20261120/x/s3/aws4_request,SignedHeaders=range,"
                 + "Signature="
                 + "0".repeat(64))) {
-      MultiMap headers =
-          MultiMap.caseInsensitiveMultiMap()
+      Headers headers =
+          new Headers()
               .add("Authorization", value)
               .add("x-amz-date", "20261120T080000Z")
               .add("x-amz-content-sha256", "UNSIGNED-PAYLOAD");
       assertRefused(
-          S3Request.parse("GET", "/m/k", headers, ""), S3Code.AUTHORIZATION_HEADER_MALFORMED);
+          S3Request.parse("GET", "/m/k", headers.head(), ""),
+          S3Code.AUTHORIZATION_HEADER_MALFORMED);
     }
     for (Map.Entry<String, String> bad :
         Map.of("X-Amz-Expires", "0", "X-Amz-Date", "today", "X-Amz-Credential", "x").entrySet()) {
@@ -218,10 +215,7 @@ class SigV4Test {
               .replaceAll(bad.getKey() + "=[^&]*", bad.getKey() + "=" + bad.getValue());
       assertRefused(
           S3Request.parse(
-              "GET",
-              "/m/k?" + query,
-              MultiMap.caseInsensitiveMultiMap().add("Host", "node:7070"),
-              ""),
+              "GET", "/m/k?" + query, new Headers().add("Host", "node:7070").head(), ""),
           S3Code.AUTHORIZATION_QUERY_PARAMETERS_ERROR);
     }
   }
@@ -243,7 +237,7 @@ class SigV4Test {
 
   /** One character of the path, of every parameter or of one header made another. */
   private static S3Request mutated(S3Request good, SplittableRandom random) {
-    MultiMap headers = MultiMap.caseInsensitiveMultiMap();
+    Headers headers = new Headers();
     List<String> names = List.copyOf(good.headers().names());
     int victim = random.nextInt(names.size() + 2) - 2;
     for (int i = 0; i < names.size(); i++) {
@@ -257,12 +251,15 @@ class SigV4Test {
                 .map(p -> new Parameter(p.name(), changed(p.value(), random)))
                 .toList()
             : good.parameters();
-    return new S3Request("GET", path, parameters, headers, good.bucket(), good.key());
+    return new S3Request("GET", path, parameters, headers.head(), good.bucket(), good.key());
   }
 
   private static String changed(String value, SplittableRandom random) {
     int at = random.nextInt(value.length());
     char other = (char) (value.charAt(at) ^ (1 << random.nextInt(6)));
+    if (Character.isISOControl(other)) {
+      return changed(value, random); // The parser refuses such a head.
+    }
     return value.substring(0, at) + other + value.substring(at + 1);
   }
 

@@ -1,0 +1,99 @@
+package io.blockring.node.http.s3;
+
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.HttpHead.MalformedHeadException;
+import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.port.HttpConnection;
+import io.netty.channel.socket.SocketChannel;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** A connection of the S3 port: reads each request's line, and gives the request to the handler. */
+final class S3Connection extends HttpConnection {
+  private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Longer than the 60 s after which SDKs and load balancers drop an idle connection. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
+
+  private final RequestHandler handler;
+  private final S3Settings settings;
+  private final String address;
+  private @Nullable S3Reply reply;
+
+  S3Connection(
+      SocketChannel channel,
+      S3Settings settings,
+      ConnectionLimit connections,
+      RequestHandler handler) {
+    super(
+        channel,
+        new Limits(
+            settings.limits().maxHeaderBytes(),
+            IDLE_TIMEOUT,
+            HEAD_TIMEOUT,
+            settings.limits().stallDeadline()),
+        connections);
+    this.handler = handler;
+    this.settings = settings;
+    this.address = channel.remoteAddress().getAddress().getHostAddress();
+    handler.counters.connections.incrementAndGet();
+  }
+
+  /** The client's IP address. */
+  String address() {
+    return address;
+  }
+
+  @Override
+  protected void onRequest(byte[] bytes) throws MalformedHeadException {
+    HttpHead head = HttpHead.parse(bytes, bytes.length, true);
+    HttpHead.RequestLine line = head.requestLine();
+    boolean isLast = line.version().equals("HTTP/1.0");
+    if (!isLast && !line.version().equals("HTTP/1.1")) {
+      throw new MalformedHeadException("the request line does not end in HTTP/1.1");
+    }
+    String trace = head.value(BlockWire.TRACE);
+    S3Reply begun =
+        new S3Reply(this, handler, line, trace, openBody(head), isLast || head.asksToClose());
+    reply = begun;
+    try {
+      handler.handle(S3Request.parse(line.method(), line.target(), head, settings.domain()), begun);
+    } catch (S3Exception e) {
+      handler.refuse(e, begun);
+    }
+  }
+
+  @Override
+  protected void onBadHead(BadHead kind, String message) {
+    int most = settings.limits().maxHeaderBytes();
+    S3Exception refusal =
+        kind == BadHead.TOO_LARGE
+            ? new S3Exception(
+                    S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
+                    "Your request header and query parameters exceed the maximum allowed size of "
+                        + most
+                        + " bytes")
+                .detail("MaxSizeAllowed", Integer.toString(most))
+            : new S3Exception(
+                S3Code.INVALID_REQUEST, "the request is not well-formed HTTP/1.1: " + message);
+    reply = new S3Reply(this, handler, new HttpHead.RequestLine("", "", ""), null, null, true);
+    handler.refuse(refusal, reply);
+  }
+
+  @Override
+  protected void onTick(long nowNanos, boolean isStalled) {
+    if (isStalled && reply != null) {
+      reply.readerLeft(true);
+      reset();
+    }
+  }
+
+  @Override
+  protected void onClosed() {
+    handler.counters.connections.decrementAndGet();
+    if (reply != null) {
+      reply.readerLeft(false);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package io.blockring.node.port;
+
+import io.blockring.node.store.BlockLease;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.DefaultFileRegion;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a range of a resident block, for the S3 port and the block port. The event loop serves its
+ * other connections between two chunks. A chunk leaves by sendfile if it is stored plain, needs no
+ * TLS and needs no new proof. Other chunks are copied. See ADR 0039.
+ *
+ * <p>Use it on the connection's event loop, and keep the lease open until the transfer has ended.
+ *
+ * @param needsProof false when the client compares the checksums itself
+ * @param onChunk gets the size of each chunk that the kernel has taken
+ * @param onEnd gets false when the connection died or the block turned out unreadable
+ */
+public record BlockTransfer(
+    HttpConnection connection,
+    BlockLease lease,
+    int chunkBytes,
+    boolean needsProof,
+    IntConsumer onChunk,
+    Consumer<Boolean> onEnd) {
+
+  /** Sends bytes of the block, and flushes what was written before. */
+  public void send(int offset, int length) {
+    send(offset, length, false);
+  }
+
+  private void send(int offset, int length, boolean isLoaded) {
+    int bytes = Math.min(chunkBytes, length);
+    Object chunk;
+    try {
+      chunk = chunk(offset, bytes);
+    } catch (IOException | UncheckedIOException e) {
+      onEnd.accept(false);
+      return;
+    }
+    if (chunk != null) {
+      connection.write(chunk, true, isWritten -> written(isWritten, offset, length, bytes));
+    } else if (isLoaded) {
+      onEnd.accept(false);
+    } else {
+      lease
+          .load(offset, length)
+          .whenComplete((_, _) -> connection.onLoop(() -> send(offset, length, true)));
+    }
+  }
+
+  /** Returns null when the bytes have left the page cache. */
+  private @Nullable Object chunk(int offset, int bytes) throws IOException {
+    // Asked for every client: a missing page must end the proof before sendfile reads the page.
+    if (lease.isPlain()
+        && !connection.isEncrypted()
+        && (lease.isProved(offset, bytes) || !needsProof)) {
+      return new BlockRegion(lease.channel(), lease.position() + offset, bytes);
+    }
+    ByteBuf copy = connection.channel().alloc().directBuffer(bytes);
+    try {
+      boolean isRead = lease.readAtOnce(offset, copy.nioBuffer(0, bytes), needsProof);
+      return isRead ? copy.writerIndex(bytes).retain() : null;
+    } finally {
+      copy.release();
+    }
+  }
+
+  private void written(boolean isWritten, int offset, int length, int bytes) {
+    if (isWritten) {
+      onChunk.accept(bytes);
+    }
+    if (isWritten && bytes < length) {
+      connection.later(() -> send(offset + bytes, length - bytes), 0);
+    } else {
+      onEnd.accept(isWritten);
+    }
+  }
+
+  /** A chunk of a store's file for sendfile. The file stays open: it belongs to the store. */
+  private static final class BlockRegion extends DefaultFileRegion {
+    BlockRegion(FileChannel file, long position, long bytes) {
+      super(file, position, bytes);
+    }
+
+    @Override
+    protected void deallocate() {
+      // The parent would close the file.
+    }
+  }
+}
