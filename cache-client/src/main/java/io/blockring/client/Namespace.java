@@ -1,6 +1,7 @@
 package io.blockring.client;
 
 import io.blockring.client.namespace.MountId;
+import io.blockring.client.origin.BucketDetails;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
@@ -100,4 +101,14 @@ public interface Namespace {
   ListPage list(
       Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
       throws ReadException;
+
+  /**
+   * What else a mount's bucket can be asked. Does not block.
+   *
+   * @return null for a directory, and in a process that is not a node
+   * @throws ReadException while the bucket is known to be down
+   */
+  default @Nullable BucketDetails details(Mount mount) throws ReadException {
+    return null;
+  }
 }

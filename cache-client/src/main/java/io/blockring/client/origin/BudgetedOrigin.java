@@ -71,6 +71,11 @@ public final class BudgetedOrigin implements Origin {
   }
 
   @Override
+  public @Nullable BucketDetails details() {
+    return origin.details();
+  }
+
+  @Override
   public RetryBudget retries() {
     return origin.retries();
   }

@@ -81,6 +81,11 @@ public interface Origin extends AutoCloseable {
     return null;
   }
 
+  /** What else a bucket can be asked; null for a directory. */
+  default @Nullable BucketDetails details() {
+    return null;
+  }
+
   /**
    * Bounds retries. The origin and its readers share one budget, so that an outage is not paid for
    * twice.

@@ -9,6 +9,7 @@ import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.object.ObjectReads;
 import io.blockring.client.object.Opens;
+import io.blockring.client.origin.BucketDetails;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectMetadata;
 import io.blockring.client.origin.Origin;
@@ -150,6 +151,17 @@ public final class NodeNamespace implements Namespace {
     } catch (OriginException e) {
       throw Opens.refusal(mount, prefix, e);
     }
+  }
+
+  @Override
+  public @Nullable BucketDetails details(Mount mount) throws ReadException {
+    MountTable.Bound bound = bound(mount);
+    BucketDetails details = bound.origin().details();
+    OriginException outage = details == null ? null : bound.health().totalOutage();
+    if (outage != null) {
+      throw Opens.refusal(mount, "", outage);
+    }
+    return details;
   }
 
   /**

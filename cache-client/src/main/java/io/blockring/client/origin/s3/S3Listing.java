@@ -168,7 +168,7 @@ record S3Listing(
     return new OriginException(Kind.BROKEN, what() + ": " + detail);
   }
 
-  private static long millis(@Nullable Instant time) {
+  static long millis(@Nullable Instant time) {
     return time == null ? 0 : time.toEpochMilli();
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.client.origin.s3;
 
 import io.blockring.client.namespace.Identity;
+import io.blockring.client.origin.BucketDetails;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ObjectChecksum;
 import io.blockring.client.origin.ObjectChecksum.Algorithm;
@@ -166,9 +167,8 @@ public final class S3Origin implements Origin {
     String what = "HEAD " + address(key) + " after its last byte";
     Callable<HeadObjectResponse> send =
         () -> s3.headObject(h -> h.bucket(bucket).key(prefix + key));
-    var call = calls.ask(new S3Calls.Question<>(what, send, _ -> {}, true), deadlineNanos);
-    call.succeeded();
-    check(what).requireWeak(call.answer().sdkHttpResponse(), size(call.answer()), identity);
+    HeadObjectResponse head = ask(what, true, deadlineNanos, send);
+    check(what).requireWeak(head.sdkHttpResponse(), size(head), identity);
   }
 
   private static long size(HeadObjectResponse head) {
@@ -245,6 +245,11 @@ public final class S3Origin implements Origin {
   }
 
   @Override
+  public BucketDetails details() {
+    return new S3Details(this, bucket, prefix);
+  }
+
+  @Override
   public RetryBudget retries() {
     return retries;
   }
@@ -257,7 +262,13 @@ public final class S3Origin implements Origin {
 
   /** A whole answer without a body. */
   <A> A ask(String what, long deadlineNanos, Callable<A> send) throws OriginException {
-    OpenCall<A> call = calls.ask(new S3Calls.Question<>(what, send, _ -> {}, false), deadlineNanos);
+    return ask(what, false, deadlineNanos, send);
+  }
+
+  <A> A ask(String what, boolean isPinned, long deadlineNanos, Callable<A> send)
+      throws OriginException {
+    OpenCall<A> call =
+        calls.ask(new S3Calls.Question<>(what, send, _ -> {}, isPinned), deadlineNanos);
     call.succeeded();
     return call.answer();
   }

@@ -3,6 +3,10 @@ package io.blockring.node.http.s3;
 import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.ReadException;
+import io.blockring.client.origin.BucketDetails.ListedVersion;
+import io.blockring.client.origin.BucketDetails.Marker;
+import io.blockring.client.origin.BucketDetails.Owner;
+import io.blockring.client.origin.BucketDetails.VersionPage;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -13,11 +17,12 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * ListBuckets, HeadBucket, GetBucketLocation and ListObjects: documents of bounded size.
+ * ListBuckets, HeadBucket, GetBucketLocation, ListObjects and ListObjectVersions: documents of
+ * bounded size.
  *
  * @param deadline how long a listing may take
  */
-record BucketAnswers(Namespace namespace, String region, Duration deadline) {
+record BucketAnswers(Namespace namespace, Details details, String region, Duration deadline) {
 
   /**
    * The mounts that the asker may see. They have no date of creation, tools want one: it is always
@@ -26,7 +31,7 @@ record BucketAnswers(Namespace namespace, String region, Duration deadline) {
   byte[] listBuckets(S3Request request, ApiKey asker) {
     String prefix = request.parameterOr("prefix", "");
     Xml xml = Xml.ofS3("ListAllMyBucketsResult");
-    xml.open("Owner").element("ID", "blockring").element("DisplayName", "blockring").close();
+    ListObjects.writeOwner(xml, Details.BLOCKRING);
     xml.open("Buckets");
     for (Mount mount : namespace.mounts()) {
       if (mount.name().startsWith(prefix) && asker.maySee(mount.name())) {
@@ -49,7 +54,13 @@ record BucketAnswers(Namespace namespace, String region, Duration deadline) {
     } else {
       ReadScope scope =
           new ReadScope(reply.traceId(), TrafficClass.READ, System.nanoTime() + deadline.toNanos());
-      reply.begin(200).end(listObjects(mount, ListObjects.Query.parse(request), scope));
+      ListObjects.Query query = ListObjects.Query.parse(request);
+      reply
+          .begin(200)
+          .end(
+              request.parameter("versions") != null
+                  ? listVersions(mount, query, scope)
+                  : listObjects(mount, query, scope));
     }
   }
 
@@ -61,16 +72,69 @@ record BucketAnswers(Namespace namespace, String region, Duration deadline) {
 
   private byte[] listObjects(Mount mount, ListObjects.Query query, ReadScope scope)
       throws S3Exception, ReadException {
+    ListPage page = page(mount, query, query.startAfter(), scope);
+    boolean wantsOwner =
+        !query.isV2() || "true".equalsIgnoreCase(query.request().parameter("fetch-owner"));
+    Owner owner =
+        page.entries().stream()
+            .filter(entry -> wantsOwner && !entry.isPrefix())
+            .findFirst()
+            .map(entry -> details.owner(mount, entry.name()))
+            .orElse(Owner.UNKNOWN);
+    return ListObjects.of(mount.name(), query, page, owner);
+  }
+
+  private byte[] listVersions(Mount mount, ListObjects.Query query, ReadScope scope)
+      throws S3Exception, ReadException {
+    Marker after =
+        new Marker(
+            query.request().parameterOr("key-marker", ""),
+            query.request().parameterOr("version-id-marker", ""));
+    VersionPage page;
+    if (details.hasBucket(mount)) {
+      page =
+          details.ask(
+              mount,
+              query.prefix(),
+              bucket ->
+                  bucket.versions(
+                      query.prefix(),
+                      query.delimiter(),
+                      after,
+                      query.maxKeys(),
+                      scope.deadlineNanos()));
+    } else {
+      ListPage files = page(mount, query, after.key(), scope);
+      page =
+          new VersionPage(
+              files.entries().stream()
+                  .map(file -> new ListedVersion(file, "null", true, false, Details.BLOCKRING))
+                  .toList(),
+              new Marker(files.nextStartAfter(), "null"));
+    }
+    return ListObjects.ofVersions(mount.name(), query, after, page);
+  }
+
+  private ListPage page(Mount mount, ListObjects.Query query, String startAfter, ReadScope scope)
+      throws ReadException {
+    if (query.maxKeys() == 0) {
+      return new ListPage(List.of(), "");
+    }
     ListPage page =
-        query.maxKeys() == 0
-            ? new ListPage(List.of(), "")
-            : namespace.list(
-                mount,
-                query.prefix(),
-                query.delimiter(),
-                query.startAfter(),
-                query.maxKeys(),
-                scope);
-    return ListObjects.of(mount.name(), query, page);
+        namespace.list(
+            mount, query.prefix(), query.delimiter(), startAfter, query.maxKeys(), scope);
+    return new ListPage(
+        page.entries().stream().map(entry -> withEtag(mount, entry)).toList(),
+        page.nextStartAfter());
+  }
+
+  private ListPage.Entry withEtag(Mount mount, ListPage.Entry entry) {
+    if (entry.isPrefix()) {
+      return entry;
+    }
+    long modified = entry.lastModifiedEpochMillis();
+    String etag = details.etag(mount, entry.etag(), entry.size(), modified);
+    return new ListPage.Entry(
+        entry.name(), false, entry.size(), etag, modified, entry.storageClass());
   }
 }

@@ -1,5 +1,9 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.client.origin.BucketDetails.ListedVersion;
+import io.blockring.client.origin.BucketDetails.Marker;
+import io.blockring.client.origin.BucketDetails.Owner;
+import io.blockring.client.origin.BucketDetails.VersionPage;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.origin.ListPage.Entry;
 import java.nio.charset.StandardCharsets;
@@ -8,32 +12,86 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The wire format of ListObjects: reads the query, and writes a page of names. */
+/**
+ * The wire format of ListObjects and ListObjectVersions: reads the query, and writes a page of
+ * names.
+ */
 final class ListObjects {
   private final Query query;
-  private final Xml xml = Xml.ofS3("ListBucketResult");
+  private final Xml xml;
 
-  private ListObjects(Query query) {
+  private ListObjects(String root, String bucket, Query query) {
     this.query = query;
+    this.xml = Xml.ofS3(root).element("Name", bucket);
   }
 
-  static byte[] of(String bucket, Query query, ListPage page) throws S3Exception {
-    return new ListObjects(query).write(bucket, page);
+  static byte[] of(String bucket, Query query, ListPage page, Owner owner) throws S3Exception {
+    return new ListObjects("ListBucketResult", bucket, query).write(page, owner);
   }
 
-  private byte[] write(String bucket, ListPage page) throws S3Exception {
+  static byte[] ofVersions(String bucket, Query query, Marker after, VersionPage page)
+      throws S3Exception {
+    return new ListObjects("ListVersionsResult", bucket, query).writeVersions(after, page);
+  }
+
+  private byte[] writeVersions(Marker after, VersionPage page) throws S3Exception {
+    name("Prefix", query.prefix());
+    name("KeyMarker", after.key());
+    xml.element("VersionIdMarker", after.versionId());
+    boolean isTruncated = !page.next().key().isEmpty();
+    if (isTruncated) {
+      name("NextKeyMarker", page.next().key());
+      if (!page.next().versionId().isEmpty()) {
+        xml.element("NextVersionIdMarker", page.next().versionId());
+      }
+    }
+    writePaging(isTruncated);
+    for (ListedVersion version : page.versions()) {
+      if (!version.entry().isPrefix()) {
+        xml.open(version.isDeleteMarker() ? "DeleteMarker" : "Version");
+        writeObject(version.entry(), version.owner(), !version.isDeleteMarker());
+        xml.element("VersionId", version.versionId())
+            .element("IsLatest", version.isLatest())
+            .close();
+      }
+    }
+    return endWithPrefixes(page.versions().stream().map(ListedVersion::entry).toList());
+  }
+
+  private byte[] write(ListPage page, Owner owner) throws S3Exception {
     // A client of version 1 may give the last common prefix as its marker: that one is done.
     List<Entry> entries =
         page.entries().stream()
             .filter(e -> query.isV2() || !(e.isPrefix() && e.name().equals(query.startAfter())))
             .toList();
-    xml.element("Name", bucket);
-    name("Prefix", query.prefix());
+    // In version 1 some SDKs decode the prefix and boto3 does not. Plain text suits both where
+    // decoding changes nothing.
+    String prefix = query.prefix();
+    if (!query.isV2()
+        && !prefix.contains("%")
+        && !prefix.contains("+")
+        && Xml.firstUnwritable(prefix) < 0) {
+      xml.element("Prefix", prefix);
+    } else {
+      name("Prefix", prefix);
+    }
     if (query.isV2()) {
       writeV2(entries.size(), page);
     } else {
       writeV1(page);
     }
+    writePaging(!page.isLast());
+    for (Entry entry : entries) {
+      if (!entry.isPrefix()) {
+        xml.open("Contents");
+        writeObject(entry, owner, true);
+        xml.close();
+      }
+    }
+    return endWithPrefixes(entries);
+  }
+
+  private void writePaging(boolean isTruncated) throws S3Exception {
     xml.element("MaxKeys", query.maxKeys());
     if (!query.delimiter().isEmpty()) {
       name("Delimiter", query.delimiter());
@@ -41,12 +99,10 @@ final class ListObjects {
     if (query.isUrlEncoded()) {
       xml.element("EncodingType", "url");
     }
-    xml.element("IsTruncated", !page.isLast());
-    for (Entry entry : entries) {
-      if (!entry.isPrefix()) {
-        writeContents(entry);
-      }
-    }
+    xml.element("IsTruncated", isTruncated);
+  }
+
+  private byte[] endWithPrefixes(List<Entry> entries) throws S3Exception {
     for (Entry entry : entries) {
       if (entry.isPrefix()) {
         xml.open("CommonPrefixes");
@@ -79,15 +135,27 @@ final class ListObjects {
     }
   }
 
-  private void writeContents(Entry entry) throws S3Exception {
-    xml.open("Contents");
+  private void writeObject(Entry entry, Owner owner, boolean hasBytes) throws S3Exception {
     name("Key", entry.name());
     xml.element("LastModified", Instant.ofEpochMilli(entry.lastModifiedEpochMillis()));
     if (!entry.etag().isEmpty()) {
       xml.element("ETag", entry.etag());
     }
-    String storageClass = entry.storageClass().isEmpty() ? "STANDARD" : entry.storageClass();
-    xml.element("Size", entry.size()).element("StorageClass", storageClass).close();
+    if (hasBytes) {
+      String storageClass = entry.storageClass().isEmpty() ? "STANDARD" : entry.storageClass();
+      xml.element("Size", entry.size()).element("StorageClass", storageClass);
+    }
+    writeOwner(xml, owner);
+  }
+
+  static void writeOwner(Xml xml, Owner owner) {
+    if (!owner.id().isEmpty()) {
+      xml.open("Owner").element("ID", owner.id());
+      if (!owner.displayName().isEmpty()) {
+        xml.element("DisplayName", owner.displayName());
+      }
+      xml.close();
+    }
   }
 
   private void name(String element, String name) throws S3Exception {

@@ -6,19 +6,21 @@ import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
+import io.blockring.client.origin.BucketDetails;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.http.ByteRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * GetObject and HeadObject. One response is of one version, whole or reset.
  *
  * @param deadline how long an open may take, and a read without a byte
  */
-record ObjectAnswers(Namespace namespace, Duration deadline) {
+record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
   /** How often an object may be overwritten between open and first byte before we say so. */
   private static final int MAX_OPENS = 3;
 
@@ -61,8 +63,9 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
     }
   }
 
-  private void answer(OpenObject object, S3Request request, S3Reply reply)
+  private void answer(OpenObject opened, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
+    OpenObject object = details.withEtag(opened);
     if (!request.parameters().isEmpty()) {
       requireVersion(request, object);
     }
@@ -86,7 +89,8 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
     long size = object.size();
     long offset = 0;
     long length = size;
-    switch (ByteRange.of(range, size)) {
+    BucketDetails.Part numbered = numberedPart(object, request, reply);
+    switch (numbered == null ? ByteRange.of(range, size) : rangeOf(numbered, size)) {
       case ByteRange.Whole _ -> reply.begin(200);
       case ByteRange.Part part -> {
         offset = part.offset();
@@ -94,6 +98,9 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
         reply.begin(206).header("Content-Range", part.contentRange(size));
       }
       case ByteRange.Unsatisfiable _ -> throw invalidRange(request, object);
+    }
+    if (numbered != null && numbered.count() > 0) {
+      reply.header("x-amz-mp-parts-count", Integer.toString(numbered.count()));
     }
     describe(object, reply);
     if (object.contentType().isEmpty()) {
@@ -107,7 +114,7 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
     if (request.isHead() || length == 0) {
       reply.end();
     } else {
-      send(object, offset, length, reply);
+      send(opened, offset, length, reply);
     }
   }
 
@@ -138,6 +145,22 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
       }
     }
     reply.finish();
+  }
+
+  /** Null when the request has no {@code partNumber}. */
+  private BucketDetails.@Nullable Part numberedPart(
+      OpenObject object, S3Request request, S3Reply reply) throws S3Exception, ReadException {
+    String number = request.parameter("partNumber");
+    if (number != null && request.header("Range") != null) {
+      throw new S3Exception(
+          S3Code.INVALID_REQUEST,
+          "Cannot specify both Range header and partNumber query parameter");
+    }
+    return number == null ? null : details.part(object, number, newScope(reply));
+  }
+
+  private static ByteRange rangeOf(BucketDetails.Part part, long size) {
+    return size == 0 ? new ByteRange.Whole() : new ByteRange.Part(part.offset(), part.length());
   }
 
   private ReadScope newScope(S3Reply reply) {
@@ -175,7 +198,7 @@ record ObjectAnswers(Namespace namespace, Duration deadline) {
     }
   }
 
-  private static void requireVersion(S3Request request, OpenObject object) throws S3Exception {
+  static void requireVersion(S3Request request, OpenObject object) throws S3Exception {
     String current = nameOfVersion(object);
     String wanted = request.parameterOr("versionId", current);
     if (!wanted.equals(current)) {

@@ -9,6 +9,7 @@ public enum S3Code {
   INVALID_ACCESS_KEY_ID("InvalidAccessKeyId", 403),
   INVALID_ARGUMENT("InvalidArgument", 400),
   INVALID_OBJECT_STATE("InvalidObjectState", 403),
+  INVALID_PART_NUMBER("InvalidPartNumber", 416),
   INVALID_RANGE("InvalidRange", 416),
   INVALID_REQUEST("InvalidRequest", 400),
   INVALID_URI("InvalidURI", 400),

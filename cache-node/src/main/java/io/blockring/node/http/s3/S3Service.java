@@ -25,7 +25,6 @@ final class S3Service {
           "accelerate",
           "acl",
           "analytics",
-          "attributes",
           "cors",
           "encryption",
           "intelligent-tiering",
@@ -37,7 +36,6 @@ final class S3Service {
           "notification",
           "object-lock",
           "ownershipControls",
-          "partNumber",
           "policy",
           "policyStatus",
           "publicAccessBlock",
@@ -47,12 +45,9 @@ final class S3Service {
           "retention",
           "select",
           "session",
-          "tagging",
           "torrent",
           "uploadId",
           "uploads",
-          "versioning",
-          "versions",
           "website");
 
   private final Supplier<ApiKeys> keys;
@@ -61,6 +56,7 @@ final class S3Service {
   private final HostNames hostNames;
   private final ConnectionLimit connections;
   private final Namespace namespace;
+  private final DetailAnswers detailAnswers;
   private final BucketAnswers buckets;
   private final ObjectAnswers objects;
 
@@ -70,8 +66,10 @@ final class S3Service {
     this.keys = settings.keys();
     this.namespace = namespace;
     Duration deadline = settings.limits().requestDeadline();
-    this.buckets = new BucketAnswers(namespace, settings.region(), deadline);
-    this.objects = new ObjectAnswers(namespace, deadline);
+    Details details = new Details(namespace);
+    this.detailAnswers = new DetailAnswers(namespace, details, deadline);
+    this.buckets = new BucketAnswers(namespace, details, settings.region(), deadline);
+    this.objects = new ObjectAnswers(namespace, details, deadline);
   }
 
   /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
@@ -102,7 +100,8 @@ final class S3Service {
           .detail("BucketName", request.bucket());
     }
     for (S3Request.Parameter parameter : request.parameters()) {
-      if (UNSUPPORTED.contains(parameter.name())) {
+      if (UNSUPPORTED.contains(parameter.name())
+          || (request.key().isEmpty() && parameter.name().equals("tagging"))) {
         throw new S3Exception(
             S3Code.NOT_IMPLEMENTED,
             "A header or query you provided implies functionality that is not implemented: ?"
@@ -110,7 +109,9 @@ final class S3Service {
       }
     }
     try {
-      if (request.key().isEmpty()) {
+      if (DetailAnswers.takes(request)) {
+        detailAnswers.answer(mount, request, reply);
+      } else if (request.key().isEmpty()) {
         buckets.answer(mount, request, reply);
       } else {
         objects.answer(mount, request, reply);
@@ -146,7 +147,11 @@ final class S3Service {
   /** Runs first: a caller without access must not learn whether a mount or key exists. */
   private static void requireAllowed(S3Request request, ApiKey asker) throws S3Exception {
     boolean isOfBucket = request.key().isEmpty();
-    boolean isListing = isOfBucket && !request.isHead() && request.parameter("location") == null;
+    boolean isListing =
+        isOfBucket
+            && !request.isHead()
+            && request.parameter("location") == null
+            && !DetailAnswers.takes(request);
     String name = isListing ? request.parameterOr("prefix", "") : request.key();
     String path = "/" + request.bucket() + "/" + name;
     boolean isAllowed =

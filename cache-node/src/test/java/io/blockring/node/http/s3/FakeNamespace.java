@@ -9,6 +9,7 @@ import io.blockring.client.namespace.Identity;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
+import io.blockring.client.origin.BucketDetails;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
@@ -102,6 +103,14 @@ final class FakeNamespace implements Namespace {
           .put(key, new Stored(size, version, headers));
     }
     return new Cells(mount, key, version);
+  }
+
+  /** The buckets behind mounts, by the mount's name. Other mounts act as directories. */
+  final Map<String, BucketDetails> buckets = new ConcurrentHashMap<>();
+
+  @Override
+  public @Nullable BucketDetails details(Mount mount) {
+    return buckets.get(mount.name());
   }
 
   /** The next call that this fault fits meets it. */

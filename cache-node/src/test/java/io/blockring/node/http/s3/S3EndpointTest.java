@@ -206,9 +206,9 @@ class S3EndpointTest {
   @Test
   void an_unsupported_question_is_501_and_names_it() throws IOException {
     namespace.put("models", "k", 10);
-    RawHttp.Response response = http.get("/models/k?tagging");
+    RawHttp.Response response = http.get("/models/k?acl");
     assertThat(response.status()).isEqualTo(501);
-    assertThat(response.text()).contains("NotImplemented").contains("?tagging");
+    assertThat(response.text()).contains("NotImplemented").contains("?acl");
   }
 
   @Test
