@@ -30,6 +30,7 @@ final class LargeFileRows implements AutoCloseable {
   private static final Duration YOUNG = Duration.ofSeconds(10);
   private static final int HEADER_BYTES = 1 << 16;
   private static final int TENSORS = 64;
+  private static final int WARM_READS = 3;
 
   private final Path folder;
   private final Path nativeFile;
@@ -117,8 +118,10 @@ final class LargeFileRows implements AutoCloseable {
             MountedBy.dropPages(nativeFile);
             dropped.readNative();
           }
-          warm.read(ours);
-          warm.readNative();
+          for (int again = 0; again < WARM_READS; again++) {
+            warm.read(ours);
+            warm.readNative();
+          }
         }
         for (Row row : rows) {
           row.print();

@@ -160,7 +160,13 @@ public final class FileSystem {
     if (!(inode(asked) instanceof Inode.File file)) {
       throw new ErrnoException(Errno.EISDIR, "a directory is no file");
     }
-    open(file, current(lookups.mount(file.mount()), file, scope()), pending);
+    try {
+      open(file, current(lookups.mount(file.mount()), file, scope()), pending);
+    } catch (ErrnoException e) {
+      // A daemon that was killed before its answer may have saved this handle.
+      release(file.id(), asked.header().id());
+      throw e;
+    }
   }
 
   private void open(Inode.File file, OpenObject current, PendingRequest pending)

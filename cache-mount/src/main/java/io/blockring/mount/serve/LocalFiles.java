@@ -84,7 +84,10 @@ public final class LocalFiles implements AutoCloseable {
     return copies;
   }
 
-  /** Notes a handle, also one that is known already, and returns its backing id; 0 for none. */
+  /**
+   * Notes a handle, also one that is known already, and returns its backing id; 0 for none. Release
+   * the handle after a failure too.
+   */
   int open(long inode, long handle, OpenObject object) throws ErrnoException {
     Version version = Objects.requireNonNull(object.version());
     copies.prefetchModel(object);
@@ -95,7 +98,6 @@ public final class LocalFiles implements AutoCloseable {
     try {
       return register(inode, handle, version.digest(), copies.use(version));
     } catch (IOException e) {
-      release(inode, handle);
       throw new ErrnoException(Errno.EIO, "the handle of " + version + " cannot be saved: " + e);
     } finally {
       copies.release(version.digest());

@@ -1,0 +1,70 @@
+"""Follows one file's local copy through the real kernel. MountIT runs it and bounds its time.
+
+Arguments: the mounted file, its SHA-256, --local-dir (a small tmpfs), the supervisor's process id.
+"""
+import glob, hashlib, mmap, os, signal, subprocess, sys, time
+
+path, expected, local, supervisor = sys.argv[1:]
+size = os.path.getsize(path)
+
+
+def check(content):
+    assert hashlib.sha256(content).hexdigest() == expected
+
+
+def percent():
+    return int(os.getxattr(path, "user.blockring.local"))
+
+
+def daemon():
+    for status in glob.glob("/proc/[0-9]*/status"):
+        try:
+            with open(status, errors="replace") as lines:
+                if f"PPid:\t{supervisor}\n" in lines:
+                    return int(status.split("/")[2])
+        except OSError:
+            pass
+
+
+def await_no_handles():
+    """The kernel reports a close later than close() returns."""
+    with open(f"/proc/{daemon()}/cmdline") as line:
+        state = line.read().replace("=", "\0").split("--state\0")[1].split("\0")[0]
+    while os.listdir(state + "/handles"):
+        time.sleep(0.02)
+
+
+assert percent() == 0
+with open(path, "rb") as early:
+    early.read(1 << 20)
+    while percent() < 100:
+        time.sleep(0.05)
+    with open(path, "rb") as beside:
+        check(beside.read())
+    os.posix_fadvise(early.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+await_no_handles()
+
+with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as mapped:
+    stopped = daemon()
+    os.kill(stopped, signal.SIGSTOP)
+    check(os.pread(file.fileno(), size, 0))
+    check(mapped)
+    print("read without the daemon")
+    os.kill(stopped, signal.SIGKILL)
+    with open(path, "rb") as beside:
+        check(beside.read())
+    print("opened by the next daemon")
+await_no_handles()
+
+# The copy has just begun when another program fills the disk.
+(data,) = glob.glob(local + "/copies/*.data")
+os.remove(data)
+with open(data.replace(".data", ".part"), "wb") as part:
+    part.truncate(size)
+subprocess.run(["cp", "/dev/zero", local + "/other"], stderr=subprocess.DEVNULL)
+with open(path, "rb") as file:
+    check(file.read())
+while glob.glob(local + "/copies/*.part"):
+    time.sleep(0.02)
+assert percent() == 0
+print("read with a full disk")
