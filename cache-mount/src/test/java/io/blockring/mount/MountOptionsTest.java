@@ -73,10 +73,12 @@ class MountOptionsTest {
   @ParameterizedTest
   @CsvSource({
     "--mtls-certificate=c --mtls-key=k,are only used together",
+    "--local-dir=/nvme,are only used together",
+    "--local-dir=/mnt/copies --local-size=1GiB,an absolute path outside /mnt",
     "--mtls-ca=a,are only used together",
     "--mtls-certificate=c --mtls-key=k --mtls-ca=a --token-file=t,two ways for one purpose"
   })
-  void credentials_are_of_one_kind_and_whole(String options, String message) {
+  void options_that_do_not_fit_together_are_refused(String options, String message) {
     assertThatThrownBy(() -> parse(("/m /mnt " + options).split(" ", -1)).check())
         .isInstanceOf(MountFailure.class)
         .hasMessageContaining(message);

@@ -200,6 +200,39 @@ class MountIT {
   }
 
   @Test
+  void the_kernel_reads_a_complete_copy_without_the_daemon_and_a_full_disk_is_a_miss()
+      throws Exception {
+    String disk = directory("disk").toString();
+    assertThat(
+            MountedDirectory.run("mount", "-t", "tmpfs", "-o", "size=80m", "disk", disk).status())
+        .isZero();
+    try (MountedDirectory copied =
+        MountedDirectory.mount(
+            "/models",
+            directory("copied"),
+            stage.node(1),
+            "--local-dir=" + disk,
+            "--local-size=1GiB")) {
+      assumeTrue(
+          Files.readString(Path.of("/proc/kallsyms")).contains(" fuse_backing_open"),
+          "this kernel has no FUSE passthrough");
+      assertThat(copied.said()).contains("local copies are read by passthrough");
+      Ended ended =
+          MountedDirectory.run(
+              WITHIN.multipliedBy(3),
+              "python3",
+              "src/test/resources/mount_copies.py",
+              "" + copied.path(WEIGHTS.path()),
+              sha256(WEIGHTS),
+              disk,
+              "" + copied.supervisorPid());
+      assertThat(ended.status()).as(ended.output()).isZero();
+    } finally {
+      MountedDirectory.run("umount", "-l", disk);
+    }
+  }
+
+  @Test
   void locks_are_granted() throws Exception {
     Ended locked =
         MountedDirectory.run("python3", "-c", LOCK, mounted.path("sd/model_index.json").toString());

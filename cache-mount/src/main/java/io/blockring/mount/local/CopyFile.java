@@ -96,8 +96,11 @@ final class CopyFile implements AutoCloseable {
         if (buffered == buffer.capacity() || written + buffered == length) {
           long at = offset + written;
           ByteBuffer checksums = sumsOf(at, buffer.slice(0, buffered));
-          writeFully(data, at, buffer.slice(0, buffered));
-          writeFully(sums, sumOffset(at), checksums);
+          // The file system lets one writer in at a time; the others would spin in the kernel.
+          synchronized (CopyFile.this) {
+            writeFully(data, at, buffer.slice(0, buffered));
+            writeFully(sums, sumOffset(at), checksums);
+          }
           written += buffered;
           buffered = 0;
         }
