@@ -35,6 +35,7 @@ import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.VersionOffer;
+import io.blockring.wire.v1.WriteMark;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
@@ -361,6 +362,12 @@ public final class ControlClient implements AutoCloseable {
             .setVersions(ByteString.copyFrom(versions))
             .build();
     call(node, deadline, stub -> stub.offerVersions(offer));
+  }
+
+  /** Marks the keys of a write on a member, or ends the mark; for nodes. */
+  public void markWrite(ControlAddress node, WriteMark mark, Duration deadline)
+      throws ControlException {
+    call(node, deadline, stub -> stub.markWrite(mark));
   }
 
   /** Carries a message about the cluster state; for nodes. */
