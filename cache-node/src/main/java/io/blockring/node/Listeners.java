@@ -26,6 +26,7 @@ import io.blockring.node.port.ReadHealth;
 import io.blockring.node.read.NodeBlocks;
 import io.blockring.node.read.NodeNamespace;
 import io.blockring.node.security.NodeSecurity;
+import io.blockring.node.write.Writes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,7 +87,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
   }
 
   /** An endpoint that does not listen yet. */
-  S3Endpoint s3(NodeSecurity security, NodeNamespace namespace) {
+  S3Endpoint s3(NodeSecurity security, NodeNamespace namespace, Writes writes) {
     S3Settings s3 =
         new S3Settings(
             security.keys(),
@@ -95,7 +96,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
             settings.s3().region(),
             hostNames().withDomain(settings.s3().domain()),
             S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
-    S3Endpoint endpoint = closeables.add(new S3Endpoint(s3, security.tls(), namespace));
+    S3Endpoint endpoint = closeables.add(new S3Endpoint(s3, security.tls(), namespace, writes));
     EdgeMeters.bindS3(metrics, endpoint.counters());
     return endpoint;
   }

@@ -17,6 +17,7 @@ import io.blockring.node.operate.Mirrors;
 import io.blockring.node.operate.StatusApi;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.resolve.BucketHealth;
+import io.blockring.node.write.BucketMount;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Problem.Health;
 import java.nio.file.Files;
@@ -35,6 +36,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,6 +109,17 @@ final class LiveMounts implements AutoCloseable {
   @Nullable MountSettings settingsOf(String mount) {
     MountBindings.Open open = live.get(mount);
     return open == null ? settings.mounts().get(mount) : open.settings();
+  }
+
+  /** The open mounts that show a bucket. */
+  List<BucketMount> bucketMounts() {
+    List<BucketMount> mounts = new ArrayList<>();
+    for (var open : Stream.concat(bindings.own().stream(), live.values().stream()).toList()) {
+      if (open.settings().truth().location() instanceof OriginLocation.Bucket location) {
+        mounts.add(new BucketMount(open.bound(), open.settings(), location, open.relay()));
+      }
+    }
+    return mounts;
   }
 
   /** Declared mounts that are not open here as they were declared, and outages of buckets. */

@@ -8,7 +8,9 @@ import io.blockring.client.origin.Origin;
 import io.blockring.client.origin.OriginBudget;
 import io.blockring.client.origin.OriginCounters;
 import io.blockring.client.origin.OriginLimits;
+import io.blockring.client.origin.OriginLocation;
 import io.blockring.client.origin.OriginSettings;
+import io.blockring.client.origin.s3.S3Relay;
 import io.blockring.client.read.TierName;
 import io.blockring.mirror.Breaker;
 import io.blockring.mirror.OwnBucket;
@@ -52,9 +54,14 @@ final class MountBindings implements AutoCloseable {
   /**
    * A mount with its buckets open.
    *
+   * @param relay null unless the mount is writable
    * @param closings of its buckets, in order
    */
-  record Open(MountTable.Bound bound, MountSettings settings, Deque<Runnable> closings)
+  record Open(
+      MountTable.Bound bound,
+      MountSettings settings,
+      @Nullable S3Relay relay,
+      Deque<Runnable> closings)
       implements AutoCloseable {
     String name() {
       return bound.mount().name();
@@ -131,7 +138,7 @@ final class MountBindings implements AutoCloseable {
   Open open(String name, MountSettings set) {
     Deque<Runnable> closings = new ArrayDeque<>();
     try {
-      return new Open(bind(name, set, closings), set, closings);
+      return new Open(bind(name, set, closings), set, relay(set, closings), closings);
     } catch (RuntimeException e) {
       closings.forEach(Runnable::run);
       throw e;
@@ -150,6 +157,7 @@ final class MountBindings implements AutoCloseable {
             && old.source().equals(set.source())
             && old.mirror().equals(set.mirror())
             && old.staleIfError().equals(set.staleIfError())
+            && old.writable() == set.writable()
             && old.id().equals(set.id());
     if (!areSame) {
       return null;
@@ -166,6 +174,7 @@ final class MountBindings implements AutoCloseable {
             bound.copies(),
             bound.health()),
         set,
+        before.relay(),
         before.closings());
   }
 
@@ -193,6 +202,15 @@ final class MountBindings implements AutoCloseable {
     Origin budgeted = new BudgetedOrigin(origin, budget(name, set, counted));
     return MountTable.bind(
         mount(name, set), budgeted, set.freshness().longest(), tier, copies, health);
+  }
+
+  private @Nullable S3Relay relay(MountSettings set, Deque<Runnable> closings) {
+    if (!set.writable() || !(set.origin().location() instanceof OriginLocation.Bucket place)) {
+      return null;
+    }
+    S3Relay relay = new S3Relay(place.bucket(), settings(set.origin(), set));
+    closings.push(relay::close);
+    return relay;
   }
 
   private OriginBudget budget(String name, MountSettings set, OriginCounters counted) {

@@ -45,6 +45,7 @@ import io.blockring.node.membership.JoinList;
 import io.blockring.node.membership.MemberAddress;
 import io.blockring.node.membership.StateAlone;
 import io.blockring.node.metrics.ClusterMeters;
+import io.blockring.node.metrics.EdgeMeters;
 import io.blockring.node.metrics.Metrics;
 import io.blockring.node.metrics.PeerMeters;
 import io.blockring.node.metrics.ReadMeters;
@@ -81,6 +82,10 @@ import io.blockring.node.security.NodeSecurity;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.SsdBlockStore;
+import io.blockring.node.write.CacheOnWrite;
+import io.blockring.node.write.UploadSpool;
+import io.blockring.node.write.WriteMarks;
+import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.DeclaredObject;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -89,6 +94,7 @@ import java.util.Map;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -148,9 +154,10 @@ final class NodeParts implements AutoCloseable {
     Filling filling = filling(base, mounted);
     Reading reading = reading(base, mounted, filling);
     Operating operating = operating(base, mounted, filling, reading);
+    Writes writes = writes(base, filling, reading, operating);
     reading.indexes.openStored();
     reading.versions.start();
-    MemberAddress address = openPorts(base, mounted, reading, operating);
+    MemberAddress address = openPorts(base, mounted, reading, operating, writes);
     base.cluster.start(OwnWeight.of(settings, base.store), settings.node().zone(), address);
     operating.mirrors.start();
     operating.warmups.start(SETTLING, reading.background);
@@ -436,13 +443,30 @@ final class NodeParts implements AutoCloseable {
         gatherer);
   }
 
-  private MemberAddress openPorts(Base base, Mounted mounted, Reading reading, Operating operating)
+  private Writes writes(Base base, Filling filling, Reading reading, Operating operating)
+      throws StartException {
+    Supplier<ClusterView> view = base.cluster::view;
+    KnownVersions versions = reading.resolver.versions();
+    long spoolBytes = settings.limits().uploadSpool().bytes();
+    UploadSpool spool = closing(new UploadSpool(base.state.path().resolve("uploads"), spoolBytes));
+    CacheOnWrite cache =
+        closing(
+            new CacheOnWrite(reading.namespace, base.store, filling.buffers, view, base.control));
+    EdgeMeters.bindWrites(metrics, versions::markedKeys, spool::bytes, cache::failures);
+    WriteMarks marks = new WriteMarks(view, base.control, versions, settings.timeouts().control());
+    return new Writes(operating.mounts::bucketMounts, marks, spool, cache);
+  }
+
+  private MemberAddress openPorts(
+      Base base, Mounted mounted, Reading reading, Operating operating, Writes writes)
       throws StartException {
     NodeSecurity security = base.security;
     Cluster cluster = base.cluster;
     LibraryLogs.limit();
     ReadHealth health = closing(new ReadHealth(Thread::startVirtualThread));
     Listeners ports = new Listeners(settings, metrics, closeables, health);
+    MountTable.Listings listings =
+        writes.listings(reading.indexes::list, reading.resolver.versions());
     int controlPort =
         ports.startControl(
             security.admission(),
@@ -453,11 +477,11 @@ final class NodeParts implements AutoCloseable {
                 reading.keys,
                 reading.versions,
                 operating.figures::figures,
-                reading.indexes::list),
+                listings),
             reading.held,
             new ListingCalls(reading.indexes));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);
-    S3Endpoint s3 = ports.s3(security, reading.namespace.with(reading.indexes::list));
+    S3Endpoint s3 = ports.s3(security, reading.namespace.with(listings), writes);
     int s3Port = ports.startS3(s3);
     int adminPort = ports.startAdmin(security, adminApi(base, mounted, reading, operating));
     closeables.add((AutoCloseable) () -> drainReaders(s3));

@@ -15,19 +15,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The whole node gpu-01 in the test's process, on free ports, without Hazelcast. */
+/** A whole node, gpu-01 by default, in the test's process, on free ports, without Hazelcast. */
 public final class RunningNode implements AutoCloseable {
   private final NodeParts parts;
   public final MemberAddress address;
 
   public RunningNode(Path folder, String... moreFlags) throws Exception {
     List<String> flags = new ArrayList<>(List.of(moreFlags));
+    if (flags.stream().noneMatch(flag -> flag.startsWith("--node.id="))) {
+      flags.add("--node.id=gpu-01");
+    }
     for (String port : List.of("s3", "blocks", "control", "admin")) {
       flags.add("--ports." + port + "=0");
     }
     flags.addAll(
         List.of(
-            "--node.id=gpu-01",
             "--node.stateDir=" + folder.resolve("state"),
             "--cluster.port=0",
             "--timeouts.shutdownDelay=0s",

@@ -20,6 +20,7 @@ public record KeysFileSettings(Map<String, Key> keys) {
     /** As in the file. */
     public enum RoleName {
       READER,
+      WRITER,
       OPERATOR
     }
 
@@ -33,7 +34,7 @@ public record KeysFileSettings(Map<String, Key> keys) {
       }
       if (role == RoleName.OPERATOR && !paths.isEmpty()) {
         throw new IllegalArgumentException(
-            "paths: they are for readers, an operator changes the whole cluster");
+            "paths: they are for readers and writers, an operator changes the whole cluster");
       }
       checkBoth(
           "accessKeyId", !accessKeyId.isEmpty(), "secretAccessKey", secretAccessKey.isGiven());

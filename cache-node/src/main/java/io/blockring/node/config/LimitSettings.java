@@ -7,7 +7,12 @@ import java.util.function.IntUnaryOperator;
 
 /** Section {@code limits}: what this node may take from its host. */
 public record LimitSettings(
-    Amount memory, Amount bytesInFlight, int cpu, int connections, ByteSize listingIndex) {
+    Amount memory,
+    Amount bytesInFlight,
+    int cpu,
+    int connections,
+    ByteSize listingIndex,
+    ByteSize uploadSpool) {
 
   public LimitSettings {
     check(cpu >= 0, "cpu", cpu, "at least 0");

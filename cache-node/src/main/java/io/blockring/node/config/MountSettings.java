@@ -30,6 +30,8 @@ public record MountSettings(
     Compression compression,
     int replicas,
     String importSchedule,
+    boolean writable,
+    boolean cacheOnWrite,
     Share store) {
 
   /** How a mount behaves that has a source region behind it. */
@@ -94,6 +96,13 @@ public record MountSettings(
           "origin.url: "
               + origin.url()
               + " cannot be a mirror's own bucket: files have no place for the mark of a copy");
+    }
+    if (writable && (source.isGiven() || origin.url().startsWith("file:"))) {
+      throw new IllegalArgumentException(
+          "writable: only a mount of a bucket takes writes, not a mirror or a directory");
+    }
+    if (cacheOnWrite && !writable) {
+      throw new IllegalArgumentException("cacheOnWrite: needs writable: true");
     }
     if (origin.mayOverlap(source)) {
       throw new IllegalArgumentException(

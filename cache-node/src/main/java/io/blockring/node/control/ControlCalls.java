@@ -37,12 +37,15 @@ import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.VersionOffer;
 import io.blockring.wire.v1.VersionOfferReply;
 import io.blockring.wire.v1.Working;
+import io.blockring.wire.v1.WriteMark;
+import io.blockring.wire.v1.WriteMarkReply;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +66,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
   private static final int KEEP_ALIVE_MILLIS = 200;
   private static final int MAX_KEYS = 10_000;
   private static final int MAX_KEY_BYTES = 4096;
+  private static final int MAX_ID_LENGTH = 64;
   private static final int KNOWN_IN_ANSWER = 1_000;
 
   /** For callers that name no deadline. */
@@ -184,11 +188,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
 
   private OpenReply open(OpenRequest request) {
     Namespace.Mount mount = mount(request.getMountId()).mount();
-    String key = request.getKey();
-    if (key.isEmpty() || key.length() > MAX_KEY_BYTES) {
-      throw new IllegalArgumentException(
-          "a key has 1 to " + MAX_KEY_BYTES + " characters, not " + key.length());
-    }
+    String key = checked(request.getKey());
     Namespace.Intent intent =
         switch (request.getIntent()) {
           case STAT -> Namespace.Intent.STAT;
@@ -269,6 +269,38 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
           handover.take(request.getFromMember(), request.getVersions().toByteArray());
           return VersionOfferReply.getDefaultInstance();
         });
+  }
+
+  @Override
+  public void markWrite(WriteMark request, StreamObserver<WriteMarkReply> reply) {
+    answer(reply, () -> markWrite(request));
+  }
+
+  /** The mount may be unknown here: a declared mount reaches the members one after the other. */
+  private WriteMarkReply markWrite(WriteMark mark) {
+    if (mark.getId().length() > MAX_ID_LENGTH || mark.getKeysCount() > MAX_KEYS) {
+      throw new IllegalArgumentException(
+          "a mark has an id of at most %d characters and at most %d keys"
+              .formatted(MAX_ID_LENGTH, MAX_KEYS));
+    }
+    List<ObjectName> names =
+        mark.getKeysList().stream()
+            .map(one -> new ObjectName(MountId.parse(one.getMountId()), checked(one.getKey())))
+            .toList();
+    if (mark.getHasEnded()) {
+      keys.resolver().versions().unmark(mark.getId(), names);
+    } else {
+      keys.resolver().versions().mark(mark.getId(), names);
+    }
+    return WriteMarkReply.getDefaultInstance();
+  }
+
+  private static String checked(String key) {
+    if (key.isEmpty() || key.length() > MAX_KEY_BYTES) {
+      throw new IllegalArgumentException(
+          "a key has 1 to " + MAX_KEY_BYTES + " characters, not " + key.length());
+    }
+    return key;
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.blockring.node.http.admin.RequestLimit;
 import io.blockring.node.http.s3.S3Code;
 import io.blockring.node.http.s3.S3Counters;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The two HTTP ports that people and their tools speak to. */
@@ -24,6 +25,13 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.resets::sum, "reset");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.stalledReaders::sum, "stalled");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.disconnects::sum, "disconnect");
+  }
+
+  public static void bindWrites(
+      Metrics metrics, LongSupplier markedKeys, LongSupplier spooledBytes, LongSupplier uncached) {
+    metrics.gauge(NodeMeter.WRITE_MARKED_KEYS, markedKeys::getAsLong);
+    metrics.gauge(NodeMeter.WRITE_SPOOL, spooledBytes::getAsLong);
+    metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }
 
   /**

@@ -368,6 +368,18 @@ public enum NodeMeter {
       Type.GAUGE, "blockring_control_in_flight", "Calls running on the control port."),
   CONTROL_SHED(Type.COUNTER, "blockring_control_shed", "Calls refused there because too many ran."),
 
+  WRITE_MARKED_KEYS(
+      Type.GAUGE,
+      "blockring_write_marked_keys",
+      "Keys that are being written, or whose write has an unknown outcome. At most 50,000."),
+  WRITE_SPOOL(
+      Type.GAUGE,
+      "blockring_write_spool_bytes",
+      "Room that uploads to mounts with cacheOnWrite hold, which limits.uploadSpool bounds."),
+  WRITE_UNCACHED(
+      Type.COUNTER,
+      "blockring_write_uncached",
+      "Objects written to mounts with cacheOnWrite that did not become resident."),
   S3_REQUESTS(Type.COUNTER, "blockring_s3_requests", "Requests read by the S3 endpoint."),
   S3_ERRORS(
       Type.COUNTER,

@@ -92,6 +92,7 @@ public final class KnownVersions {
   private final List<Consumer<Entry>> listeners = new CopyOnWriteArrayList<>();
   private final Consumer<MountId> onReplaced;
   private final LongSupplier nanoTime;
+  private final MarkedKeys marked;
   private volatile @Nullable Ring ring;
   private volatile boolean isSaved = true;
 
@@ -108,6 +109,7 @@ public final class KnownVersions {
   public KnownVersions(Consumer<MountId> onReplaced, LongSupplier nanoTime) {
     this.onReplaced = onReplaced;
     this.nanoTime = nanoTime;
+    this.marked = new MarkedKeys(nanoTime, this::forget);
   }
 
   /** The listener receives what this node finds out itself. It must not block. */
@@ -165,7 +167,8 @@ public final class KnownVersions {
 
   /** Whether a version that was current at this time may have been seen replaced since. */
   synchronized boolean isReplacedSince(ObjectName name, long epochMillis) {
-    return epochMillis < Math.max(replacedAt(name), overflowed.getOrDefault(name.mount(), 0L));
+    return isMarked(name)
+        || epochMillis < Math.max(replacedAt(name), overflowed.getOrDefault(name.mount(), 0L));
   }
 
   /**
@@ -181,6 +184,9 @@ public final class KnownVersions {
       long askedNanos,
       long replacedAt,
       boolean isReplacement) {
+    if (isMarked(name)) {
+      return;
+    }
     Known old = get(name);
     boolean isOvertaken =
         old != null && old.isFirstHand()
@@ -199,6 +205,42 @@ public final class KnownVersions {
       isSaved = false;
       listeners.forEach(listener -> listener.accept(new Entry(name, metadata, asOf)));
     }
+  }
+
+  /**
+   * A write of these keys begins or goes on. No version of a marked key is known or remembered, so
+   * every open asks the bucket. The mark expires after 15 minutes.
+   *
+   * @throws IllegalArgumentException when too many keys are marked
+   */
+  public synchronized void mark(String writeId, List<ObjectName> names) {
+    marked.add(writeId, names);
+    names.forEach(this::forget);
+  }
+
+  /** A write has ended. Answers that the bucket gave during the write are dropped. */
+  public synchronized void unmark(String writeId, List<ObjectName> names) {
+    marked.remove(writeId);
+    names.forEach(this::forget);
+  }
+
+  synchronized boolean isMarked(ObjectName name) {
+    return marked.current().contains(name);
+  }
+
+  /** The number of keys that are marked now. */
+  public synchronized int markedKeys() {
+    return marked.current().size();
+  }
+
+  /** Whether a listing of this prefix from that time may lack a change that a member saw. */
+  public synchronized boolean isAnyReplacedSince(MountId mount, String prefix, long epochMillis) {
+    Predicate<ObjectName> isBelow =
+        name -> name.mount().equals(mount) && name.key().startsWith(prefix);
+    return marked.current().stream().anyMatch(isBelow)
+        || epochMillis < overflowed.getOrDefault(mount, 0L)
+        || replaced.entrySet().stream()
+            .anyMatch(one -> epochMillis < one.getValue() && isBelow.test(one.getKey()));
   }
 
   /** Makes every member {@link #forget} a key. */

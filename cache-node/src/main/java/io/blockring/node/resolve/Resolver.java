@@ -180,7 +180,7 @@ public final class Resolver {
       ReadScope scope) {
 
     // An earlier request could answer with what was true before this caller asked.
-    boolean mayJoin = !isFresh && !mount.freshness().isZero();
+    boolean mayJoin = !isFresh && !mount.freshness().isZero() && !versions.isMarked(name);
     FutureTask<ObjectMetadata> request =
         new FutureTask<>(
             () -> {

@@ -8,7 +8,8 @@ import java.util.List;
  * One set of credentials and its permissions. Its text never shows a secret.
  *
  * @param role what it may do at the admin port: a reader looks, an operator changes the cluster as
- *     well. At the S3 port every role reads, as far as its paths go
+ *     well. At the S3 port every role reads, and writers and operators write, as far as their paths
+ *     go
  * @param accessKeyId for S3 signatures; empty when it has none
  * @param secretAccessKey belongs to {@code accessKeyId}
  * @param token for the admin port; not given when it has none
@@ -33,6 +34,11 @@ public record ApiKey(
 
   public boolean isLimited() {
     return !paths.isEmpty();
+  }
+
+  /** Whether it may write what it may read, in mounts that are writable. */
+  public boolean mayWrite() {
+    return role != RoleName.READER;
   }
 
   public boolean mayChange() {

@@ -179,6 +179,10 @@ limits:
   # An import that needs more fails. A new index takes its part beside the old one until the import has ended.
   listingIndex: 4GiB
 
+  # What uploads to mounts with cacheOnWrite may take of the same disk until they are complete. An object that does not
+  # fit is read back from the bucket.
+  uploadSpool: 32GiB
+
 # Deadlines.
 timeouts:
   # Longest silence of a peer between two keep-alives. A first byte within a tenth of it is never late.
@@ -338,6 +342,13 @@ mounts:
     # weekday, in UTC, such as 0 3 * * *. Empty: only when cachectl import asks for it.
     importSchedule: ""
 
+    # Whether the S3 port passes writes on to the bucket, with the mount's credentials. Not for mirrors and directories.
+    # Equal on all nodes.
+    writable: false
+
+    # Whether a written object is brought to the disks of its owners at once. Needs writable.
+    cacheOnWrite: false
+
     # What the mount's blocks may have of the node's disks.
     store:
       # Part of the node's budget (a size, or as 20%) that other mounts' blocks do not take from this mount's. It holds
@@ -395,7 +406,7 @@ warmSets:
 # security.keysFile names.
 keys:
   NAME:
-    # reader (looks) or operator (changes the cluster as well).
+    # reader (looks), writer (also writes to writable mounts) or operator (also changes the cluster).
     role: reader
 
     # Access key id for the S3 port, at most 128 characters and no slash.

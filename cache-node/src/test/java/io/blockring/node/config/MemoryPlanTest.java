@@ -57,7 +57,12 @@ class MemoryPlanTest {
       throws StartException {
     LimitSettings limits =
         new LimitSettings(
-            Amount.parse(memory), Amount.parse(inFlight), 0, 100, ByteSize.parse("1GiB"));
+            Amount.parse(memory),
+            Amount.parse(inFlight),
+            0,
+            100,
+            ByteSize.parse("1GiB"),
+            new ByteSize(0));
     return MemoryPlan.divide(
         limits,
         new NodeSettings.Memory(Amount.parse(size), new ByteSize(256 << 10)),

@@ -406,6 +406,8 @@ class SettingsTest {
                     mirror.compression(),
                     mirror.replicas(),
                     mirror.importSchedule(),
+                    false,
+                    false,
                     mirror.store())
                 .id())
         .isEqualTo(plain.id());

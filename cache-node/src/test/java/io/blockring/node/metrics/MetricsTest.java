@@ -91,6 +91,7 @@ class MetricsTest {
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
+    EdgeMeters.bindWrites(metrics, () -> 0, () -> 0, () -> 0);
     EdgeMeters.bindAdmin(metrics, MetricsTest::adminRequests);
     try (ControlClient client = new ControlClient();
         PeerClient peers = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});

@@ -1,5 +1,6 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.node.write.Writes;
 import io.blockring.client.Namespace;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.port.ConnectionLimit;
@@ -48,13 +49,18 @@ public final class S3Endpoint implements AutoCloseable {
    * @param tls null for plain HTTP
    */
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
+ this(settings, tls, namespace, null);
+ }
+
+  /** The same with writes; null refuses them all. */
+  public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace, @Nullable Writes writes) {
     this.settings = settings;
     this.tls = tls == null ? null : contextOf(tls);
     ConnectionLimit connections =
         new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
     this.requests =
         new RequestHandler(
-            new S3Service(settings, namespace, connections), settings.limits(), counters);
+            new S3Service(settings, namespace, connections, writes), settings.limits(), counters);
     this.http =
         new HttpPort<>(
             new EventLoops("s3", settings.limits().eventLoops(), Epoll.isAvailable()),

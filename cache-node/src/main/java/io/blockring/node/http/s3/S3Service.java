@@ -1,5 +1,7 @@
 package io.blockring.node.http.s3;
 
+import io.blockring.node.write.Writes;
+import org.jspecify.annotations.Nullable;
 import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.ReadException;
@@ -59,8 +61,10 @@ final class S3Service {
   private final DetailAnswers detailAnswers;
   private final BucketAnswers buckets;
   private final ObjectAnswers objects;
+  private final WriteAnswers writes;
 
-  S3Service(S3Settings settings, Namespace namespace, ConnectionLimit connections) {
+  S3Service(S3Settings settings, Namespace namespace, ConnectionLimit connections, @Nullable Writes writes) {
+    this.writes = new WriteAnswers(writes);
     this.hostNames = settings.hostNames();
     this.connections = connections;
     this.keys = settings.keys();
@@ -74,7 +78,6 @@ final class S3Service {
 
   /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
   void answer(S3Request request, S3Reply reply) throws S3Exception, IOException {
-    String method = request.method();
     ApiKeys known = keys.get();
     ApiKey asker = known.isEmpty() ? anyone(request) : login(reply.connection(), request, known);
     if (!reply.connection().admit()) {
@@ -82,8 +85,9 @@ final class S3Service {
               S3Code.SLOW_DOWN, "Please reduce your request rate: " + connections.refusal())
           .retryAfter(Duration.ofSeconds(1));
     }
-    if (!method.equals("GET") && !method.equals("HEAD")) {
-      throw readOnly(request);
+    if (writes.takes(request, asker)) {
+ writes.answer(request, asker, reply);
+ return;
     }
     if (request.bucket().isEmpty()) {
       reply.begin(200).end(buckets.listBuckets(request, asker));
@@ -162,16 +166,5 @@ final class S3Service {
           "Access Denied: key %s reads %s, not %s"
               .formatted(asker.name(), String.join(", ", asker.paths()), path));
     }
-  }
-
-  private static S3Exception readOnly(S3Request request) {
-    return new S3Exception(
-            S3Code.METHOD_NOT_ALLOWED,
-            "This endpoint is read-only: "
-                + request.method()
-                + " is not served, only GET and HEAD. Write to the bucket behind the mount.")
-        .header("Allow", "GET, HEAD")
-        .detail("Method", request.method())
-        .detail("ResourceType", request.key().isEmpty() ? "BUCKET" : "OBJECT");
   }
 }

@@ -19,13 +19,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks signatures of version 4, as AWS SDKs make them, in a header or in a presigned URL. The
- * region is whatever the client signed for. A body's hash is covered but not compared with a body:
- * no request that this endpoint serves has one.
+ * region is whatever the client signed for. {@link CheckedBody} compares a body with what was
+ * signed.
  */
 record SigV4(InstantSource clock) {
   /** How far a signer's clock may be off, either way. */
@@ -141,13 +142,58 @@ record SigV4(InstantSource clock) {
         HexFormat.of().formatHex(sha256(canonicalRequest)));
   }
 
-  /** The signing key is the secret, hashed with each part of the scope in order. */
   private static String signature(Claim claim, String secret, String canonicalRequest) {
+    return HexFormat.of()
+        .formatHex(hmac(signingKey(claim, secret), stringToSign(claim, canonicalRequest)));
+  }
+
+  /** The secret, hashed with each part of the scope in order. */
+  private static byte[] signingKey(Claim claim, String secret) {
     byte[] key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
     for (String part : claim.scope().split("/")) {
       key = hmac(key, part);
     }
-    return HexFormat.of().formatHex(hmac(key, stringToSign(claim, canonicalRequest)));
+    return key;
+  }
+
+  /** For the body of a request that {@link #check} has found signed by this key. */
+  static Chain chain(S3Request request, ApiKey key) throws S3Exception {
+    return new Chain(Objects.requireNonNull(Claim.of(request)), key.secretAccessKey().reveal());
+  }
+
+  /** The signatures in a streamed body. Each covers the one before; the first, the request's. */
+  static final class Chain {
+    private static final String NO_HEADERS = HexFormat.of().formatHex(sha256(""));
+
+    private final byte[] key;
+    private final String timeAndScope;
+    private String previous;
+
+    private Chain(Claim claim, String secret) {
+      this.key = signingKey(claim, secret);
+      this.timeAndScope = Claim.TIMESTAMP.format(claim.signedAt()) + "\n" + claim.scope();
+      this.previous = claim.signature();
+    }
+
+    void checkChunk(byte[] sha256, String given) throws S3Exception {
+      check("-PAYLOAD", NO_HEADERS + "\n" + HexFormat.of().formatHex(sha256), given);
+    }
+
+    void checkTrailers(byte[] sha256, String given) throws S3Exception {
+      check("-TRAILER", HexFormat.of().formatHex(sha256), given);
+    }
+
+    private void check(String kind, String hashes, String given) throws S3Exception {
+      String text = String.join("\n", Claim.ALGORITHM + kind, timeAndScope, previous, hashes);
+      byte[] expected = HexFormat.of().formatHex(hmac(key, text)).getBytes(StandardCharsets.UTF_8);
+      if (!MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8))) {
+        throw new S3Exception(
+                S3Code.SIGNATURE_DOES_NOT_MATCH, "A part of the body does not match its signature.")
+            .detail("StringToSign", text)
+            .detail("SignatureProvided", given);
+      }
+      previous = given;
+    }
   }
 
   private static byte[] sha256(String text) {

@@ -1,0 +1,236 @@
+package io.blockring.node.write;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.OpenObject;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.memory.ByteBudget;
+import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.namespace.Version;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.membership.ClusterView;
+import io.blockring.node.membership.Member;
+import io.blockring.node.store.BlockStore;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.OfferedBlock;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a written object resident at its owners. Spooled bytes are used only if the bucket's
+ * current version is provably the written one. In every other case the owners read the bucket.
+ */
+public final class CacheOnWrite implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(CacheOnWrite.class);
+
+  /** How long the writer's answer waits. Clients give up after 30 s or more. */
+  private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
+
+  private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
+  private static final int OBJECTS_AT_ONCE = 8;
+  private static final int MOST_WAITING = 1_000;
+  private static final int PAUSE_MILLIS = 20;
+
+  /**
+   * A write that the bucket has acknowledged.
+   *
+   * @param etag from the bucket's answer, without quotes
+   * @param versionId from the same answer; empty when it has none
+   * @param bodies what was spooled of the object, in order
+   */
+  public record Written(
+      Namespace.Mount mount,
+      String key,
+      String etag,
+      String versionId,
+      List<UploadSpool.Body> bodies) {
+
+    boolean hasBytesOf(OpenObject current) {
+      return !etag.isEmpty()
+          && current.etag().equals("\"" + etag + "\"")
+          && (current.versionId().isEmpty() || current.versionId().equals(versionId))
+          && bodies.stream().allMatch(UploadSpool.Body::isWhole)
+          && bodies.stream().mapToLong(UploadSpool.Body::length).sum() == current.size();
+    }
+  }
+
+  private final Namespace namespace;
+  private final BlockStore store;
+  private final ByteBudget buffers;
+  private final Supplier<ClusterView> view;
+  private final ControlClient control;
+  private final LongAdder failures = new LongAdder();
+  private final ExecutorService threads =
+      new ThreadPoolExecutor(
+          OBJECTS_AT_ONCE,
+          OBJECTS_AT_ONCE,
+          0,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(MOST_WAITING),
+          Thread.ofVirtual().name("cache-on-write").factory());
+
+  public CacheOnWrite(
+      Namespace namespace,
+      BlockStore store,
+      ByteBudget buffers,
+      Supplier<ClusterView> view,
+      ControlClient control) {
+    this.namespace = namespace;
+    this.store = store;
+    this.buffers = buffers;
+    this.view = view;
+    this.control = control;
+  }
+
+  /** Takes the bodies over. Returns when the object is resident, or after 20 s; never fails. */
+  public void keep(Written written) {
+    try {
+      threads.submit(() -> run(written)).get(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      failures.increment();
+      written.bodies.forEach(UploadSpool.Body::discard);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("{} is acknowledged before it is resident", written.key, e);
+    }
+  }
+
+  /** Written objects that did not become resident. */
+  public long failures() {
+    return failures.sum();
+  }
+
+  private void run(Written written) {
+    try {
+      OpenObject current =
+          namespace.open(written.mount, written.key, Namespace.Intent.STAT, step());
+      Version version = current.version();
+      if (version == null) {
+        throw new IOException("the object has no identity yet");
+      }
+      Deque<UploadSpool.Body> spooled =
+          new ArrayDeque<>(written.hasBytesOf(current) ? written.bodies : List.of());
+      for (int index = 0; index < version.blockCount(); index++) {
+        BlockRange block = BlockRange.whole(version, index);
+        boolean isNew = !spooled.isEmpty() && storeNext(block, spooled);
+        bringToOwners(block, written.mount.replicas(), isNew);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (Exception e) { // Whatever goes wrong here is only a miss.
+      failures.increment();
+      LOG.info(
+          "/{}/{} is written but not cached: {}", written.mount.name(), written.key, e.toString());
+    } finally {
+      written.bodies.forEach(UploadSpool.Body::discard);
+    }
+  }
+
+  /** Returns whether this node's store took the block. A fault empties {@code spooled}. */
+  private boolean storeNext(BlockRange block, Deque<UploadSpool.Body> spooled)
+      throws InterruptedException {
+    ReadScope scope = step();
+    try (ByteBudget.Loan loan = buffers.borrowSpare(scope.remainingMillis())) {
+      if (loan == null) {
+        throw new IOException("no buffer was free");
+      }
+      ByteBuffer bytes = loan.buffer().clear().limit(block.length());
+      spooled.getFirst().read(bytes);
+      while (bytes.hasRemaining()) {
+        spooled.removeFirst().discard();
+        spooled.getFirst().read(bytes);
+      }
+      while (store.isBehind() && !scope.isExpired()) {
+        Thread.sleep(PAUSE_MILLIS);
+      }
+      try (BlockStore.Reservation room =
+          store.reserve(
+              block.key(), block.version().name().mount(), block.placementHash(), block.length())) {
+        return room != null && room.commit(bytes.flip()).join();
+      }
+    } catch (IOException e) {
+      LOG.warn("{} and the blocks after it come from the bucket: {}", block, e.getMessage());
+      spooled.clear();
+      return false;
+    }
+  }
+
+  /**
+   * @param isNew whether this node has just stored the block
+   */
+  private void bringToOwners(BlockRange block, int replicas, boolean isNew) throws IOException {
+    List<Member> owners =
+        view.get().candidates(block.placementHash(), replicas).stream().limit(replicas).toList();
+    for (Member owner : owners) {
+      if (!isNew || !(owner.isSelf() || offer(owner, block))) {
+        fill(owner, block);
+      }
+    }
+    if (isNew && !owners.isEmpty() && owners.stream().noneMatch(Member::isSelf)) {
+      if (store.keepsCopies()) {
+        store.setCopy(block.key(), true);
+      } else {
+        store.drop(block.key(), BlockStore.DropReason.ASKED);
+      }
+    }
+  }
+
+  /** Returns whether the owner has the block now. */
+  private boolean offer(Member owner, BlockRange block) throws ControlException {
+    Version version = block.version();
+    OfferedBlock offered =
+        OfferedBlock.newBuilder()
+            .setVersionHigh(version.digest().high())
+            .setVersionLow(version.digest().low())
+            .setIndex(block.blockIndex())
+            .setLength(block.length())
+            .setPlacementHash(block.placementHash())
+            .setMount(version.name().mount().digest().high())
+            .build();
+    var outcome =
+        control
+            .offer(owner.control(), view.get().selfId(), List.of(offered), STEP_DEADLINE)
+            .getOutcomes(0);
+    return outcome == BlockOfferReply.Outcome.MOVED || outcome == BlockOfferReply.Outcome.HAD;
+  }
+
+  private void fill(Member owner, BlockRange block) throws IOException {
+    StringBuilder failure = new StringBuilder();
+    control.fill(
+        owner.control(),
+        block.version(),
+        List.of(block.blockIndex()),
+        step(),
+        result -> failure.append(result.getReason()));
+    if (!failure.isEmpty()) {
+      throw new IOException(block + " on " + owner.id() + ": " + failure);
+    }
+  }
+
+  private static ReadScope step() {
+    return new ReadScope(
+        ReadScope.newTraceId(), TrafficClass.WARM_UP, System.nanoTime() + STEP_DEADLINE.toNanos());
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

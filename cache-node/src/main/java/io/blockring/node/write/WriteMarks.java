@@ -1,0 +1,114 @@
+package io.blockring.node.write;
+
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.namespace.ObjectName;
+import io.blockring.node.membership.ClusterView;
+import io.blockring.node.membership.Member;
+import io.blockring.node.resolve.KnownVersions;
+import io.blockring.wire.v1.WriteMark;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Has every live member mark the keys of a write: any member may become a key's resolver, and each
+ * answers listings. See {@link KnownVersions#mark} and ADR 0041.
+ *
+ * @param versions of this node
+ * @param deadline for a member's answer
+ */
+public record WriteMarks(
+    Supplier<ClusterView> view, ControlClient control, KnownVersions versions, Duration deadline) {
+  private static final Duration RENEW_AFTER = Duration.ofSeconds(5);
+
+  /**
+   * Marks keys before their write is sent. Without keys, no member is called.
+   *
+   * @throws IOException when a live member did not confirm: the write must not be sent
+   */
+  public Mark begin(List<ObjectName> names) throws IOException {
+    Mark mark = new Mark(names);
+    try {
+      mark.send();
+    } catch (IOException e) {
+      Thread.startVirtualThread(mark::end); // The client need not wait for that member twice.
+      throw e;
+    }
+    return mark;
+  }
+
+  /** The mark of one write. If the outcome of the write is unknown, the mark is left to expire. */
+  public final class Mark {
+    private final List<ObjectName> names;
+    private final WriteMark.Builder message =
+        WriteMark.newBuilder().setId(UUID.randomUUID().toString());
+    private long sentNanos;
+
+    private Mark(List<ObjectName> names) {
+      this.names = names;
+      names.forEach(
+          name -> message.addKeysBuilder().setMountId(name.mount().toString()).setKey(name.key()));
+    }
+
+    /**
+     * Call it before the last bytes of a body leave: a long upload may outlast marks and members.
+     *
+     * @throws IOException as {@link #begin}
+     */
+    public void renew() throws IOException {
+      if (System.nanoTime() - sentNanos > RENEW_AFTER.toNanos()) {
+        send();
+      }
+    }
+
+    /** The bucket has done the write, or never will. */
+    public void end() {
+      message.setHasEnded(true);
+      try {
+        send();
+      } catch (IOException e) {
+        // A member that has the mark keeps asking the bucket. One that came since catches up.
+        names.forEach(versions::announceReplaced);
+      }
+    }
+
+    /** Also works on an interrupted thread, whose client has left. */
+    private void send() throws IOException {
+      if (names.isEmpty()) {
+        return;
+      }
+      sentNanos = System.nanoTime();
+      WriteMark mark = message.build();
+      List<Member> members = view.get().members();
+      if (members.stream().noneMatch(Member::isSelf)) {
+        throw new IOException("this node is not a member of its cluster");
+      }
+      List<CompletableFuture<String>> calls =
+          members.stream()
+              .filter(member -> member.isAlive() || member.isSelf())
+              .map(
+                  member ->
+                      CompletableFuture.supplyAsync(
+                          () -> failureOf(member, mark), Thread::startVirtualThread))
+              .toList();
+      List<String> failures =
+          calls.stream().map(CompletableFuture::join).filter(text -> !text.isEmpty()).toList();
+      if (!failures.isEmpty()) {
+        throw new IOException(failures.getFirst());
+      }
+    }
+
+    private String failureOf(Member member, WriteMark mark) {
+      try {
+        control.markWrite(member.control(), mark, deadline);
+        return "";
+      } catch (ControlException e) {
+        return "member " + member.id() + " did not mark the key: " + e.getMessage();
+      }
+    }
+  }
+}
