@@ -101,6 +101,38 @@ class OutageTest {
   }
 
   @Test
+  void a_key_is_asked_for_at_every_open_until_its_last_write_ends_or_expires() throws Exception {
+    resolver.versions().mark("ends", List.of(name));
+    resolver.versions().mark("expires", List.of(name));
+    resolver.versions().unmark("ends", List.of(name));
+    for (int size = 1; size <= 2; size++) {
+      origin.put("k", version(size).etag(), new byte[size]);
+      assertThat(open()).isEqualTo(size);
+    }
+    clock.addAndGet(MarkedKeys.LIFETIME.toNanos());
+    open();
+    open();
+    assertThat(origin.heads).hasValue(3);
+  }
+
+  @Test
+  void no_version_from_before_the_end_of_a_write_serves_in_an_outage() throws Exception {
+    resolver.versions().mark("write", List.of(name));
+    know(1);
+    index = indexOf(1, Duration.ZERO);
+    last = new LastAnswer(version(1), System.nanoTime());
+    fail(Cause.UNREACHABLE);
+    assertRefused(Kind.UNAVAILABLE);
+    resolver.versions().unmark("write", List.of(name));
+    assertRefused(Kind.UNAVAILABLE);
+
+    long imported = Objects.requireNonNull(index).asOfEpochMillis();
+    restart();
+    assertThat(resolver.versions().isAnyReplacedSince(name.mount(), "", imported)).isTrue();
+    assertThat(resolver.versions().isAnyReplacedSince(name.mount(), "other/", imported)).isFalse();
+  }
+
+  @Test
   void an_odd_answer_for_the_missing_key_is_no_outage_while_the_bucket_lists() throws Exception {
     FakeOrigin odd = new FakeOrigin();
     odd.missingKey = OriginException.Kind.UNAVAILABLE;
