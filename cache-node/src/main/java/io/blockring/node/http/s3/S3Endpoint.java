@@ -1,11 +1,11 @@
 package io.blockring.node.http.s3;
 
-import io.blockring.node.write.Writes;
 import io.blockring.client.Namespace;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.EventLoops;
 import io.blockring.node.port.HttpPort;
+import io.blockring.node.write.Writes;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.SocketChannel;
@@ -49,11 +49,15 @@ public final class S3Endpoint implements AutoCloseable {
    * @param tls null for plain HTTP
    */
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
- this(settings, tls, namespace, null);
- }
+    this(settings, tls, namespace, null);
+  }
 
   /** The same with writes; null refuses them all. */
-  public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace, @Nullable Writes writes) {
+  public S3Endpoint(
+      S3Settings settings,
+      @Nullable TlsIdentity tls,
+      Namespace namespace,
+      @Nullable Writes writes) {
     this.settings = settings;
     this.tls = tls == null ? null : contextOf(tls);
     ConnectionLimit connections =

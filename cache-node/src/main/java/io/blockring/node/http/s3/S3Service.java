@@ -1,7 +1,5 @@
 package io.blockring.node.http.s3;
 
-import io.blockring.node.write.Writes;
-import org.jspecify.annotations.Nullable;
 import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.ReadException;
@@ -10,11 +8,13 @@ import io.blockring.node.port.FailedLogins;
 import io.blockring.node.port.HostNames;
 import io.blockring.node.security.ApiKey;
 import io.blockring.node.security.ApiKeys;
+import io.blockring.node.write.Writes;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What comes between a request's head and its answer: who asks, for what, and whether they may. The
@@ -63,7 +63,11 @@ final class S3Service {
   private final ObjectAnswers objects;
   private final WriteAnswers writes;
 
-  S3Service(S3Settings settings, Namespace namespace, ConnectionLimit connections, @Nullable Writes writes) {
+  S3Service(
+      S3Settings settings,
+      Namespace namespace,
+      ConnectionLimit connections,
+      @Nullable Writes writes) {
     this.writes = new WriteAnswers(writes);
     this.hostNames = settings.hostNames();
     this.connections = connections;
@@ -86,8 +90,8 @@ final class S3Service {
           .retryAfter(Duration.ofSeconds(1));
     }
     if (writes.takes(request, asker)) {
- writes.answer(request, asker, reply);
- return;
+      writes.answer(request, asker, reply);
+      return;
     }
     if (request.bucket().isEmpty()) {
       reply.begin(200).end(buckets.listBuckets(request, asker));

@@ -90,6 +90,10 @@ class S3WritesTest {
             .build();
     server.start();
     OPEN.push(server::stop);
+    bucket = client(server.getPort(), "NODE");
+    // A node takes a server that is still loading its classes for an outage.
+    put(bucket, "bucket", "prod/untouched", content(9));
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "missing"));
     line = closing(new BucketLine(server.getPort()));
     Files.writeString(
         SecretFile.recreate(folder.resolve("keys")),
@@ -101,10 +105,10 @@ class S3WritesTest {
           oncall: {role: operator, token: %1$s}
         """
             .formatted(SECRET));
+    Files.writeString(SecretFile.recreate(folder.resolve("credentials")), "NODE\n" + SECRET);
     first = node(folder, "one");
     second = node(folder, "two", "--cluster.join=127.0.0.1:" + first.address.controlPort());
     awaitOnBoth("blockring_members\\{state=\"alive\"} 2");
-    bucket = client(server.getPort(), "NODE");
     one = client(first.address.s3Port(), "WRITER");
     two = client(second.address.s3Port(), "WRITER");
   }
@@ -120,14 +124,14 @@ class S3WritesTest {
         security: {keysFile: %1$s/keys, openMetrics: true}
         timeouts: {peer: 30s, control: 30s}
         store: {disks: [{path: %1$s/%2$s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
-        credentials: {own: {accessKeyId: NODE, secretAccessKey: %3$s}}
+        credentials: {own: {file: %1$s/credentials}}
         mounts:
-          data: {origin: {url: 's3://bucket/prod', %4$s}, freshness: immutable, writable: true}
-          all: {origin: {url: 's3://bucket', %4$s}, freshness: immutable}
-          kept: {origin: {url: 's3://bucket/kept', %4$s}, freshness: immutable, writable: true,
+          data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
+          all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
+          kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: true,
                  cacheOnWrite: true, blockBytes: 512KiB}
         """
-                .formatted(folder, id, SECRET, origin));
+                .formatted(folder, id, origin));
     Stream<String> flags = Stream.of("--config=" + settings, "--node.id=" + id);
     return closing(
         new RunningNode(
@@ -297,17 +301,7 @@ class S3WritesTest {
         .hasMessageContaining("may have happened");
     assertEverywhere("data", "lost/k", content(2));
 
-    try (HttpClient http = HttpClient.newHttpClient()) {
-      URI imports = URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/imports");
-      var request =
-          HttpRequest.newBuilder(imports)
-              .header("Authorization", "Bearer " + SECRET)
-              .header("Content-Type", "application/json")
-              .POST(HttpRequest.BodyPublishers.ofString("{\"path\": \"/data\"}"));
-      assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
-          .isEqualTo(201);
-    }
-    awaitOnBoth("blockring_listing_index_bytes [1-9]");
+    importData();
     put(bucket, "bucket", "prod/lost/k", content(3)); // As if the bucket had acted only now.
     assertEverywhere("data", "lost/k", content(3));
     assertListed("lost/", 3L);
@@ -396,7 +390,8 @@ class S3WritesTest {
 
   @Test
   @Order(Integer.MAX_VALUE)
-  void writes_go_on_and_are_seen_when_a_member_is_gone() throws Exception {
+  void no_write_is_overlooked_when_a_member_and_then_the_bucket_are_gone() throws Exception {
+    importData();
     List<String> keys = List.of("p", "q", "r", "s", "t", "u");
     for (String key : keys) {
       put(one, "data", key, content(1));
@@ -413,6 +408,24 @@ class S3WritesTest {
     await(first, "blockring_members\\{state=\"alive\"} 1");
     put(one, "data", "p", content(3));
     assertThat(get(one, "data", "p")).isEqualTo(content(3));
+
+    line.passesAnswer = _ -> false;
+    assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("untouched")).contents()).hasSize(1);
+    assertRefused("ServiceUnavailable", () -> one.listObjectsV2(l -> l.bucket("data").prefix("p")));
+  }
+
+  private static void importData() throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      URI imports = URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/imports");
+      var request =
+          HttpRequest.newBuilder(imports)
+              .header("Authorization", "Bearer " + SECRET)
+              .header("Content-Type", "application/json")
+              .POST(HttpRequest.BodyPublishers.ofString("{\"path\": \"/data\"}"));
+      assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isBetween(200, 201);
+    }
+    awaitOnBoth("blockring_listing_index_bytes [1-9]");
   }
 
   private static byte[] content(int size) {
