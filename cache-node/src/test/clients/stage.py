@@ -1,4 +1,4 @@
-"""A real bucket (versitygw) and one node of this checkout in front of it, both on loopback."""
+"""A real bucket (versitygw or moto) and one node of this checkout in front of it, both on loopback."""
 import contextlib
 import json
 import os
@@ -18,6 +18,8 @@ ROOT = HERE.parents[3]
 KEY, SECRET = "tester", "secret-of-the-test-bucket"
 CREDENTIALS = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET,
                "AWS_REGION": "us-east-1", "AWS_DEFAULT_REGION": "us-east-1"}
+INSTALL = {"versitygw": "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0",
+           "moto_server": "pip install 'moto[server]'"}
 
 
 def status(method, url, document=None):
@@ -77,10 +79,10 @@ def server(command, log, is_ready):
 
 
 @contextlib.contextmanager
-def started(logs):
+def started(logs, program="versitygw"):
     """Yields the stage and a temporary folder. The servers' logs stay in the folder `logs`."""
-    if not shutil.which("versitygw"):
-        sys.exit("versitygw is not on the PATH: go install github.com/versity/versitygw/cmd/versitygw@latest")
+    if not shutil.which(program):
+        sys.exit(f"{program} is not on the PATH: {INSTALL[program]}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     logs.mkdir(parents=True, exist_ok=True)
     bucket, s3, admin, blocks, control, cluster = free_ports(6)
@@ -90,6 +92,8 @@ def started(logs):
             Path(folder, name).mkdir()
         gateway = ["versitygw", "--access", KEY, "--secret", SECRET, "--port", f"127.0.0.1:{bucket}",
                    "posix", "--versioning-dir", f"{folder}/versions", f"{folder}/buckets"]
+        if program == "moto_server":
+            gateway = [program, "--port", str(bucket)]
         node = [ROOT / "cachectl", "serve", f"--ports.s3={s3}", f"--ports.admin={admin}", f"--ports.blocks={blocks}",
                 f"--ports.control={control}", f"--cluster.port={cluster}", f"--cluster.name=clients{s3}",
                 f"--node.stateDir={folder}/state", f"--store.disks.0.path={folder}/disk",

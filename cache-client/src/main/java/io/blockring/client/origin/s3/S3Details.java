@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,11 +29,11 @@ import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
-import software.amazon.awssdk.services.s3.model.S3Response;
 
 /** Asks for details over the connections of an origin. */
 record S3Details(S3Origin origin, String bucket, String mountPrefix) implements BucketDetails {
@@ -231,24 +232,20 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
       String target,
       Map<String, String> headers,
       long deadlineNanos,
-      Function<AwsRequestOverrideConfiguration, S3Response> send)
+      Consumer<AwsRequestOverrideConfiguration> send)
       throws OriginException, Rejection {
     return ask(
         "GET " + origin.address(target),
         false,
         deadlineNanos,
         _ -> {
-          StringBuilder xml = new StringBuilder();
+          Captured captured = new Captured(new StringBuilder(), new HashMap<>());
           var with =
               AwsRequestOverrideConfiguration.builder()
-                  .putExecutionAttribute(XmlCapture.TARGET, xml);
+                  .putExecutionAttribute(XmlCapture.TARGET, captured);
           headers.forEach(with::putHeader);
-          var response = send.apply(with.build()).sdkHttpResponse();
-          Map<String, String> passed = new HashMap<>();
-          for (String name : List.of("Last-Modified", "x-amz-version-id")) {
-            response.firstMatchingHeader(name).ifPresent(value -> passed.put(name, value));
-          }
-          return new Document(xml.toString(), passed);
+          send.accept(with.build());
+          return new Document(captured.xml().toString(), captured.headers());
         });
   }
 
@@ -270,26 +267,41 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
     }
   }
 
-  /**
-   * Copies the XML of an answer before the SDK parses it, for requests that have a {@link #TARGET}.
-   */
+  private record Captured(StringBuilder xml, Map<String, String> headers) {}
+
+  /** Copies an answer before the SDK parses it, for requests that have a {@link #TARGET}. */
   static final class XmlCapture implements ExecutionInterceptor {
-    private static final ExecutionAttribute<StringBuilder> TARGET =
+    private static final ExecutionAttribute<Captured> TARGET =
         new ExecutionAttribute<>("BlockringXml");
 
     /** A longer document is cut off, so the SDK refuses it. */
     private static final int MAX_BYTES = 1 << 20;
 
     @Override
+    public SdkHttpResponse modifyHttpResponse(
+        Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
+      Captured target = attributes.getAttribute(TARGET);
+      SdkHttpResponse response = context.httpResponse();
+      if (target == null) {
+        return response;
+      }
+      for (String name : List.of("Last-Modified", "x-amz-version-id")) {
+        target.headers().put(name, S3Errors.header(response, name));
+      }
+      // versitygw writes this date in an old format of HTTP, which the SDK refuses.
+      return response.toBuilder().removeHeader("Last-Modified").build();
+    }
+
+    @Override
     public Optional<InputStream> modifyHttpResponseContent(
         Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
-      StringBuilder target = attributes.getAttribute(TARGET);
+      Captured target = attributes.getAttribute(TARGET);
       if (target == null || context.responseBody().isEmpty()) {
         return context.responseBody();
       }
       try (InputStream in = context.responseBody().get()) {
         byte[] xml = in.readNBytes(MAX_BYTES);
-        target.append(new String(xml, StandardCharsets.UTF_8));
+        target.xml().append(new String(xml, StandardCharsets.UTF_8));
         return Optional.of(new ByteArrayInputStream(xml));
       } catch (IOException e) {
         throw new UncheckedIOException(e);

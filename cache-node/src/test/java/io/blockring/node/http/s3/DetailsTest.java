@@ -163,6 +163,16 @@ class DetailsTest {
   }
 
   @Test
+  void attributes_pass_with_a_date_that_the_sdk_cannot_read() throws IOException {
+    String date = "Fri Dec 25 06:32:03 2026";
+    script.add(new Answer(200, Map.of("Last-Modified", date), "<GetObjectAttributesResponse/>"));
+    assertThat(
+            http.get("/models/k?attributes", "x-amz-object-attributes: ETag")
+                .header("Last-Modified"))
+        .isEqualTo(date);
+  }
+
+  @Test
   void versions_are_listed_without_the_mounts_prefix() throws IOException {
     script.add(
         new Answer(
