@@ -1,5 +1,6 @@
 # Sourced by every script of the source tree that needs Java. `find_jdk` sets $jdk to the folder of a JDK 25.
 # Without one it downloads Temurin, or the .tar.gz at $JAVA25_URL, into the user's cache. When that fails, the script exits with status 69.
+# The download must have the checksum below, or $JAVA25_SHA256.
 
 jdk_cache=${XDG_CACHE_HOME:-${HOME:-/nowhere}/.cache}/blockring/jdk-25
 
@@ -26,9 +27,15 @@ fetch_jdk() (
     printf '%s: Blockring needs a JDK 25, but %s: install one and set JAVA_HOME to it.\n' "${0##*/}" "$1" >&2
     exit 1
   }
-  case $(uname -s) in Darwin) os=mac ;; *) os=linux ;; esac
-  case $(uname -m) in x86_64) arch=x64 ;; arm64) arch=aarch64 ;; *) arch=$(uname -m) ;; esac
-  url=${JAVA25_URL:-https://api.adoptium.net/v3/binary/latest/25/ga/$os/$arch/jdk/hotspot/normal/eclipse}
+  case $(uname -sm) in
+    'Linux x86_64') platform=x64_linux sum=68982529869257d0ee6b824ec5aa270ff8b118bb438670da0b97ebdab178d7fb ;;
+    'Linux aarch64') platform=aarch64_linux sum=bb5b2ded252f21c6090cf780b0a408ad0d83bbb557e702955643557f13231880 ;;
+    'Darwin x86_64') platform=x64_mac sum=32cd4d2151c91aa00d0fc911edfd05245ed40fa6b1aa894d5f35c928cd67a59d ;;
+    'Darwin arm64') platform=aarch64_mac sum=36dc14d797aaff6d89aab302cd053fdba6207dfdcf772052fa7b023a94b0e857 ;;
+    *) [ -n "${JAVA25_URL-}" ] || give_up "it knows no download for $(uname -sm)" ;;
+  esac
+  url=${JAVA25_URL:-https://github.com/adoptium/temurin25-binaries/releases/download/jdk-25.0.5%2B8/OpenJDK25U-jdk_${platform}_hotspot_25.0.5_8.tar.gz}
+  sum=${JAVA25_SHA256:-${sum-}}
   host=${url#*://} && host=${host%%/*} && host=${host##*@}
   { mkdir -p "${jdk_cache%/*}" && part=$(mktemp -d "$jdk_cache.XXXXXX"); } 2>/dev/null || give_up "${jdk_cache%/*} cannot be written"
   trap 'rm -rf "$part"' EXIT
@@ -43,6 +50,8 @@ fetch_jdk() (
     give_up "neither curl nor wget is here to download it"
   fi || give_up "the download from $host failed (no network?)"
 
+  found=$({ sha256sum || shasum -a 256; } <"$part/jdk.tar.gz" 2>/dev/null) || give_up "sha256sum is not here to check the download"
+  [ "${found%% *}" = "$sum" ] || give_up "the download from $host has the SHA-256 ${found%% *} instead of '$sum' (JAVA25_SHA256)"
   tar -xzof "$part/jdk.tar.gz" -C "$part" 2>/dev/null || give_up "the download from $host cannot be unpacked (damaged, or disk full?)"
   for unpacked in "$part"/* "$part"/*/Contents/Home; do
     is_jdk "$unpacked" && "$unpacked/bin/java" -version >/dev/null 2>&1 || continue

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class JdkScriptTest {
   @TempDir Path home;
   private HttpServer server;
+  private String checksum = "";
 
   @BeforeEach
   void start() throws IOException {
@@ -56,6 +57,13 @@ class JdkScriptTest {
   }
 
   @Test
+  void refuses_a_jdk_without_the_pinned_checksum() throws IOException {
+    serve(archive("25"));
+    checksum = "";
+    assertRefused("has the SHA-256");
+  }
+
+  @Test
   void refuses_another_version() throws IOException {
     serve(archive("21.0.25"));
     assertRefused("has none that runs");
@@ -71,9 +79,10 @@ class JdkScriptTest {
   /** The messages, the JDK's folder and the exit status. */
   private List<String> find() throws IOException {
     String url = "JAVA25_URL=http://127.0.0.1:" + server.getAddress().getPort();
+    String sum = "JAVA25_SHA256=" + checksum;
     String path = "PATH=" + System.getenv("PATH");
     String script = ". ../.mvn/jdk.sh; installed_jdk() { false; }; (find_jdk; echo $jdk); echo $?";
-    return Programs.run("env", "-i", "HOME=" + home, path, url, "sh", "-uc", script)
+    return Programs.run("env", "-i", "HOME=" + home, path, url, sum, "sh", "-uc", script)
         .lines()
         .toList();
   }
@@ -88,7 +97,10 @@ class JdkScriptTest {
     return Files.readAllBytes(home.resolve("jdk.tgz"));
   }
 
-  private void serve(byte[] body) {
+  private void serve(byte[] body) throws IOException {
+    Path served = Files.write(home.resolve("served"), body);
+    String script = "{ sha256sum || shasum -a 256; } <\"$0\" 2>/dev/null";
+    checksum = Programs.run("sh", "-c", script, served.toString()).substring(0, 64);
     server.createContext(
         "/",
         exchange -> {
