@@ -32,11 +32,11 @@ on() {
 # check MACHINE CLAIM COMMANDS
 check() { if on "$1" "$3"; then say "ok: $1: $2"; else fail "$1: $2"; fi; }
 
-# follow MACHINE BLOCK
+# follow MACHINE BLOCK [PAGE]
 follow() {
-  local commands
-  commands=$(sed -n "/^\`\`\`sh $2\$/,/^\`\`\`\$/{/^\`/!p}" docs/install.md)
-  check "$1" "block '$2' of docs/install.md" "set -x; ${commands:?docs/install.md has no block $2}"
+  local commands page=${3:-docs/install.md}
+  commands=$(sed -n "/^\`\`\`sh $2\$/,/^\`\`\`\$/{/^\`/!p}" "$page")
+  check "$1" "block '$2' of $page" "set -x; ${commands:?$page has no block $2}"
 }
 
 # Writes what the page expects of every machine: a user, ssh, names, a disk, the release and the bucket's key.
@@ -189,6 +189,13 @@ test_several() {
   check_hit desk https://gpu-03:7070 '--cacert blockring-config/ca.pem'
   check desk "metrics.token gets metrics" '
     curl -fsS --cacert blockring-config/ca.pem --oauth2-bearer $(cat blockring-config/metrics.token) https://gpu-02:7073/metrics | grep -c ^blockring_'
+  on gpu-04 'ln -s blockring_*_$(dpkg --print-architecture).deb blockring.deb'
+  follow gpu-04 upgrade docs/operate/upgrade.md
+  await on gpu-04 'sudo journalctl -u blockring-mount@models | grep took.over'
+  check gpu-04 "MOUNT_OPTIONS lets other users in" '
+    echo MOUNT_OPTIONS=--allow-other | sudo tee /etc/blockring/mount-models.env
+    sudo systemctl restart blockring-mount@models; cmp unet.bin /mnt/models/sd/unet.bin'
+  await on desk 'cachectl status | grep "4 of 4 alive"'
   power_off desk gpu-0{1..4}
 }
 
