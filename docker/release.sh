@@ -51,6 +51,10 @@ copy_programs() {
     cp "$program/target/$program.jar" "$home/"
     cp "$program"/target/lib/*.jar "$home/lib/"
   done
+  local picocli=("$home"/lib/picocli-*.jar)
+  for program in cache-mount cachectl-cli; do
+    "$jdk/bin/java" -XX:TieredStopAtLevel=1 -cp "${picocli[0]}" docker/package/UpgradeClasses.java "${picocli[0]}" "$home/$program.jar"
+  done
   cp -r docker/bin docs grafana LICENSE NOTICE README.md CHANGELOG.md "$home/"
   cp docker/package/setup "$home/bin/"
   # Maven knows the libraries, but not the runtime.
