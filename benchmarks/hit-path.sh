@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # What a hit costs the server, beside nginx on the same file: one load generator reads from both in turns of short windows.
-#   benchmarks/hit-path.sh [quick|full [PART…]]     full by default, about ten minutes; quick, about three, shows the way, not the figures
-# Parts: blocks cells mix client fills many secured credentials; all by default. nginx runs as Debian sets it up ("usual": tcp_nopush on, the kernel's
+#   benchmarks/hit-path.sh [quick|full [PART…]]     full by default, about twenty minutes; quick, about ten, shows the way, not the figures
+# Parts: blocks cells s3 signed young peers cold mix client fills many secured credentials; all by default. nginx runs as Debian sets it up ("usual": tcp_nopush on, the kernel's
 # own send buffers) and tuned (tcp_nopush off, sndbuf=256k), both without a log of accesses, with an open file cache and without an end to
 # kept connections, and with as many workers as the node has event loops. Where there are two processors or more, servers run on the first
 # and the load generator on the second. Processor time of a node is without its JVM's compilers, whose share has a column of its own: it fades

@@ -106,7 +106,7 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeParts implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeParts.class);
-  private static final int READ_AHEAD_BLOCKS = 2;
+  private static final int READ_AHEAD_BLOCKS = 4;
 
   /** Members find each other before the first warm set is run. */
   private static final Duration SETTLING = Duration.ofSeconds(5);
@@ -328,16 +328,17 @@ final class NodeParts implements AutoCloseable {
     PeerMeters.bindCopies(metrics, copies);
     NodeReads reads =
         new NodeReads(mounts, base.store, memory, filling.tiers, filling.fills, copies);
+    NodeBlocks blocks = new NodeBlocks(base.store, filling.fills, mounts, counters);
     NodeNamespace namespace =
         new NodeNamespace(
             mounts,
             new Opens(filling.routes, base.control, keys::resolve, filling.peers.health()),
             new ObjectReads(reads, filling.buffers, READ_AHEAD_BLOCKS, PARALLEL_BLOCKS),
+            blocks,
             counters,
             resolver.versions(),
             cluster::view,
             MountTable.Bound::list);
-    NodeBlocks blocks = new NodeBlocks(base.store, filling.fills, mounts, counters);
     return new Reading(
         counters, blocks, resolver, handoff, background, versions, indexes, keys, held, namespace);
   }

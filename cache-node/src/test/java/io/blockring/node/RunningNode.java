@@ -21,10 +21,7 @@ public final class RunningNode implements AutoCloseable {
   public final MemberAddress address;
 
   public RunningNode(Path folder, String... moreFlags) throws Exception {
-    List<String> flags = new ArrayList<>(List.of(moreFlags));
-    if (flags.stream().noneMatch(flag -> flag.startsWith("--node.id="))) {
-      flags.add("--node.id=gpu-01");
-    }
+    List<String> flags = new ArrayList<>(List.of("--node.id=gpu-01"));
     for (String port : List.of("s3", "blocks", "control", "admin")) {
       flags.add("--ports." + port + "=0");
     }
@@ -35,6 +32,7 @@ public final class RunningNode implements AutoCloseable {
             "--timeouts.shutdownDelay=0s",
             "--cluster.slotBits=10",
             "--memory.size=128MiB"));
+    flags.addAll(List.of(moreFlags));
     parts = NodeParts.start(Settings.read(flags, Map.of()));
     int[] ports =
         Pattern.compile("(\\d+)(,|$)")

@@ -116,8 +116,14 @@ final class Scenario implements AutoCloseable {
 
   /** Plays it; the outcome is in the table when this returns. */
   Outcome play(Fault fault) throws Exception {
+    return play(() -> {}, fault);
+  }
+
+  /** Like {@link #play(Fault)}, with a step that runs on the warm cluster while nobody reads. */
+  Outcome play(Runnable whileIdle, Fault fault) throws Exception {
     OriginTraffic before = stage.settledTraffic();
     Storm.read(readers, STORM_THREADS, 1, warm);
+    whileIdle.run();
     Outcome outcome = underLoad(fault, before);
     ScenarioTable.add(outcome.row(name, injected));
     for (RangeReader reader : readers) {

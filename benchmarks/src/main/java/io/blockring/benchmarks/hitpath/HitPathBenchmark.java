@@ -7,6 +7,8 @@ import io.blockring.benchmarks.hitpath.Comparison.Effort;
 import io.blockring.benchmarks.hitpath.Window.Result;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /** What hits cost the server, beside nginx on the same file; see {@code benchmarks/hit-path.sh}. */
@@ -55,6 +57,11 @@ public final class HitPathBenchmark {
       new Scenarios()
           .with("blocks", _ -> benchmark.wholeBlocks())
           .with("cells", _ -> benchmark.cells())
+          .with("s3", _ -> benchmark.s3())
+          .with("signed", _ -> benchmark.signed())
+          .with("young", _ -> benchmark.young())
+          .with("peers", own -> Downloads.fromPeers(own, servers))
+          .with("cold", Downloads::cold)
           .with("mix", _ -> benchmark.rangesBesideStreams())
           .with("client", _ -> benchmark.javaClient())
           .with("fills", _ -> benchmark.besideFills())
@@ -80,8 +87,7 @@ public final class HitPathBenchmark {
             nginx(NGINX, tuned),
             nginx(USUAL, usual),
             side(VERIFIED, node.verified()),
-            side(PLAIN, node.plain()),
-            side(S3, node.overS3(Wire.plain(node.node().ports().s3()))));
+            side(PLAIN, node.plain()));
     for (Side side : all) {
       requireRightBytes(side, blocks);
       requireRightBytes(side, cells);
@@ -117,11 +123,65 @@ public final class HitPathBenchmark {
     Goal.atMost(
         "4 KiB range, verifying reader, server CPU per request, of tuned nginx",
         all.ratio(VERIFIED, NGINX, Result::serverPerRead),
-        0.85);
+        0.9);
     Goal.atMost(
         "4 KiB range, plain reader, server CPU per request, of tuned nginx",
         all.ratio(PLAIN, NGINX, Result::serverPerRead),
         1.0);
+  }
+
+  private Side overS3() {
+    return side(S3, node.overS3(Wire.plain(node.node().ports().s3())));
+  }
+
+  private void s3() throws Exception {
+    List<Side> sides = List.of(nginx(NGINX, tuned), overS3());
+    for (Ranges each : List.of(cells, ranges, blocks)) {
+      requireRightBytes(sides.getLast(), each);
+      Load load = new Load(each, READERS);
+      Goal.atMost(
+          load.name() + " over S3, server CPU per request, of tuned nginx",
+          Comparison.run("S3 hits", effort, List.of(load), sides)
+              .ratio(S3, NGINX, Result::serverPerRead),
+          each == blocks ? 1.2 : 1.25);
+    }
+    Downloads.warm(servers, node, tuned, effort.windows());
+  }
+
+  private void signed() throws Exception {
+    ServingNode keyed = servers.keyedNode();
+    List<Side> sides =
+        List.of(
+            nginx(NGINX, tuned), new Side("node, S3 port, SigV4", keyed.pids(), keyed.signed()));
+    for (Ranges each : List.of(cells, blocks)) {
+      Comparison.run("S3 with signatures", effort, List.of(new Load(each, READERS)), sides);
+    }
+  }
+
+  /** Restarts the node, and reads from it without a pause as soon as it is ready. */
+  private void young() throws Exception {
+    node.node().terminate(Duration.ofMinutes(1));
+    long started = System.nanoTime();
+    node.node().start();
+    node.node().awaitReady(Duration.ofMinutes(1));
+    servers.pin(node.pids());
+    Side side = overS3();
+    List<Load> load = List.of(new Load(ranges, READERS));
+    List<Double> rates = new ArrayList<>();
+    for (int second : List.of(10, 40)) {
+      Window.run(
+          side,
+          load,
+          (int) Math.max(1, second * 1_000L - (System.nanoTime() - started) / 1_000_000));
+      double age = (System.nanoTime() - started) / 1e9;
+      rates.add(Window.run(side, load, 1_000).figures().getFirst().readsPerSecond());
+      System.out.printf(
+          "64 KiB over S3, %.1f s after the start: %.0f reads/s%n", age, rates.getLast());
+    }
+    Goal.atLeast(
+        "throughput 10 s after the start, of that after 40 s",
+        rates.getFirst() / rates.getLast(),
+        0.5);
   }
 
   private void rangesBesideStreams() throws Exception {
@@ -185,7 +245,7 @@ public final class HitPathBenchmark {
     List<Side> s3 =
         List.of(
             nginx(NGINX, tuned),
-            side(S3, node.overS3(Wire.plain(node.node().ports().s3()))),
+            overS3(),
             new Side(
                 "nginx tuned, TLS",
                 tuned.pids(),

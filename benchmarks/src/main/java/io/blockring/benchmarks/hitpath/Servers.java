@@ -7,8 +7,11 @@ import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.SampleFile;
+import java.io.BufferedOutputStream;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,6 +20,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 
@@ -51,14 +55,30 @@ final class Servers implements AutoCloseable {
     this.processor = processor;
     this.data = Files.createDirectories(folder.resolve("data"));
     this.file = SampleFile.ofBytes(OBJECT, megabytes << 20, 1);
-    try (InputStream bytes = file.open()) {
-      Files.copy(bytes, data.resolve(OBJECT));
-    }
+    add(file);
     try (RandomAccessFile cold = new RandomAccessFile(data.resolve(COLD_OBJECT).toFile(), "rw")) {
       cold.setLength(COLD_BYTES);
     }
     this.certificates = new Certificates(folder.resolve("certificates"));
     this.certificate = certificates.issue("node");
+  }
+
+  /**
+   * Puts a file into the served folder. Large writes give nginx the large pages that a node has.
+   */
+  void add(SampleFile added) throws IOException {
+    Path path = data.resolve(added.path());
+    if (Files.notExists(path)) {
+      try (InputStream bytes = added.open();
+          OutputStream out =
+              new BufferedOutputStream(new FileOutputStream(path.toFile()), 4 << 20)) {
+        bytes.transferTo(out);
+      }
+    }
+  }
+
+  MountPlan mount() {
+    return new MountPlan("file://" + data, Map.of("freshness", "immutable"));
   }
 
   SampleFile file() {
@@ -75,7 +95,7 @@ final class Servers implements AutoCloseable {
             certificate,
             certificates.key("node"));
     open.push(nginx);
-    Processor.pin(nginx.pids(), processor);
+    pin(nginx.pids());
     return nginx;
   }
 
@@ -92,6 +112,17 @@ final class Servers implements AutoCloseable {
         PeerCredentials.ofToken(secret));
   }
 
+  ServingNode keyedNode() throws IOException, InterruptedException, ReadException {
+    Path keys =
+        Files.writeString(
+            folder.resolve("keys.yaml"),
+            "keys: {bench: {accessKeyId: BENCH, secretAccessKey: %s, paths: [/%s]}}"
+                .formatted(ServingNode.SECRET, ServingNode.MOUNT));
+    Files.setPosixFilePermissions(keys, PosixFilePermissions.fromString("rw-------"));
+    return node(
+        "keyed", plan().withSetting("security.keysFile", keys.toString()), PeerCredentials.none());
+  }
+
   ServingNode tlsNode(String name) throws IOException, InterruptedException, ReadException {
     String key = certificates.key("node").toString();
     return node(
@@ -105,14 +136,17 @@ final class Servers implements AutoCloseable {
         PeerCredentials.ofCertificate(certificate, certificates.key("node"), certificates.ca));
   }
 
+  void pin(List<Long> pids) throws IOException {
+    Processor.pin(pids, processor);
+  }
+
   SSLContext trust() throws IOException {
     return LocalCluster.trusting(certificates.ca);
   }
 
   private ClusterPlan plan() {
     return ClusterPlan.ofWeights(1)
-        .withMount(
-            ServingNode.MOUNT, new MountPlan("file://" + data, Map.of("freshness", "immutable")))
+        .withMount(ServingNode.MOUNT, mount())
         .withSetting("memory.size", "0")
         .withSetting("limits.cpu", "" + LOOPS)
         .withSetting("limits.connections", "4096")
@@ -123,7 +157,7 @@ final class Servers implements AutoCloseable {
       throws IOException, InterruptedException, ReadException {
     ServingNode node = ServingNode.start(folder.resolve(name), plan, file, credentials);
     open.push(node);
-    Processor.pin(node.pids(), processor);
+    pin(node.pids());
     return node;
   }
 

@@ -4,6 +4,7 @@ import io.blockring.benchmarks.Fleet;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.object.CacheClient;
 import io.blockring.client.object.CacheClientSettings;
@@ -19,8 +20,11 @@ import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, OpenObject cold)
     implements AutoCloseable {
   static final String MOUNT = "data";
+  static final String SECRET = "a-secret-for-this-benchmark-only";
   private static final Duration READY = Duration.ofSeconds(60);
   private static final int CHECKSUM_BYTES = Integer.BYTES;
 
@@ -118,6 +123,35 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
 
   RangeReader.Source overS3(Wire.Dial dial) {
     return HttpReader.file(dial, "/" + MOUNT + "/" + object.name().key());
+  }
+
+  /** The S3 port with SigV4. Each range has its own signature, which is good for 15 minutes. */
+  RangeReader.Source signed() {
+    return new HttpReader.Source(Wire.plain(node().ports().s3()), this::signedRequest, 0);
+  }
+
+  private String signedRequest(long offset, int bytes) {
+    String now = Instant.now().toString().replaceAll("[-:]|\\.\\d+", "");
+    String scope = now.substring(0, 8) + "/us-east-1/s3/aws4_request";
+    String path = "/" + MOUNT + "/" + object.name().key();
+    String names = "host;range;x-amz-content-sha256;x-amz-date";
+    String fields =
+        "host:127.0.0.1\nrange:bytes=%s-%s\nx-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:%s\n"
+            .formatted(offset, offset + bytes - 1, now);
+    String canonical = String.join("\n", "GET", path, "", fields, names, "UNSIGNED-PAYLOAD");
+    String hash =
+        HexFormat.of()
+            .formatHex(
+                Digest.algorithm("SHA-256").digest(canonical.getBytes(StandardCharsets.UTF_8)));
+    byte[] key = ("AWS4" + SECRET).getBytes(StandardCharsets.UTF_8);
+    for (String part : scope.split("/", -1)) {
+      key = Digest.hmac(key, part.getBytes(StandardCharsets.UTF_8));
+    }
+    byte[] signed =
+        String.join("\n", "AWS4-HMAC-SHA256", now, scope, hash).getBytes(StandardCharsets.UTF_8);
+    return "GET %s HTTP/1.1\n%sauthorization: AWS4-HMAC-SHA256 Credential=BENCH/%s, SignedHeaders=%s, Signature=%s\n\n"
+        .formatted(path, fields, scope, names, HexFormat.of().formatHex(Digest.hmac(key, signed)))
+        .replace("\n", "\r\n");
   }
 
   /** What applications use: checks every byte, and can send credentials. */

@@ -70,6 +70,10 @@ public final class ObjectReads {
       for (int i = 0; i < ranges.size(); i++) {
         started = Math.max(started, i + 1);
         while (started < ranges.size() && started <= i + aheadBlocks) {
+          if (readPath.isInMemory(ranges.get(started))) {
+            started++;
+            continue;
+          }
           ReadAhead next = ReadAhead.start(readPath, ranges.get(started), budget, scope);
           if (next == null) {
             break;
@@ -117,8 +121,9 @@ public final class ObjectReads {
   /**
    * A reader who comes back for the bytes behind this range should not find each block cold. The
    * first byte of a block is asked for: its owner brings in all of it, and nothing is kept here.
+   * Never waits.
    */
-  private void fetchAhead(Version version, long offset, long length, ReadScope scope) {
+  public void fetchAhead(Version version, long offset, long length, ReadScope scope) {
     // Nothing follows the last block, so small objects need not take the lock of the sequences.
     boolean endsInLastBlock =
         (offset + length - 1) / version.blockBytes() + 1 == version.blockCount();

@@ -16,4 +16,12 @@ public interface BlockSource {
    * @throws IOException only what the sink throws: the reader is gone
    */
   Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException;
+
+  /**
+   * Whether the range is in this host's memory, so that reading it ahead gains nothing. Never
+   * waits.
+   */
+  default boolean isInMemory(BlockRange range) {
+    return false;
+  }
 }

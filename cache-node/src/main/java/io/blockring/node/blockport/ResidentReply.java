@@ -76,8 +76,6 @@ final class ResidentReply implements PortExchange.Body {
       send(true);
     } else if (isCopied) {
       send(false);
-    } else if (!request.isSuspect() && lease.isProved(range.offset(), range.length())) {
-      sendInOrder();
     } else if (lease.isInPageCache(range.offset(), range.length())) {
       loaded();
     } else {
@@ -90,7 +88,8 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   private void loaded() {
-    if (!isProvedHere()) {
+    if (!isProvedHere()
+        || (!request.isSuspect() && lease.isProved(range.offset(), range.length()))) {
       sendInOrder();
       return;
     }

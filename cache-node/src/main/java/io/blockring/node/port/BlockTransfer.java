@@ -1,5 +1,7 @@
 package io.blockring.node.port;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.blockring.node.store.BlockLease;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.DefaultFileRegion;
@@ -29,6 +31,8 @@ public record BlockTransfer(
     IntConsumer onChunk,
     Consumer<Boolean> onEnd) {
 
+  private static final Logger LOG = LoggerFactory.getLogger(BlockTransfer.class);
+
   /** Sends bytes of the block, and flushes what was written before. */
   public void send(int offset, int length) {
     send(offset, length, false);
@@ -39,7 +43,8 @@ public record BlockTransfer(
     Object chunk;
     try {
       chunk = chunk(offset, bytes);
-    } catch (IOException | UncheckedIOException e) {
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("{} cannot be sent: {}", lease, e.toString());
       onEnd.accept(false);
       return;
     }

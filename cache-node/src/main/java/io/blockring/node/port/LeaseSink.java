@@ -20,10 +20,10 @@ public interface LeaseSink extends ByteSink {
   int transfer(BlockLease lease, BlockRange range, TierName tier) throws IOException;
 
   /**
-   * On the event loop: sends the range as the whole reply, and closes the lease in any case.
+   * On the event loop: sends the range as the whole reply if its bytes are in memory and right.
+   * Closes the lease in any case.
    *
    * @param tier is asked once, and only if the range is sent
-   * @return false when nothing was sent, because the bytes are not in memory or are wrong
    */
-  boolean sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier);
+  void sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier);
 }

@@ -5,6 +5,7 @@ import io.blockring.client.Namespace.Intent;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
+import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.object.ObjectReads;
@@ -20,7 +21,9 @@ import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.membership.ClusterView;
+import io.blockring.node.port.LeaseSink;
 import io.blockring.node.resolve.KnownVersions;
+import io.blockring.node.store.BlockLease;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -39,6 +42,7 @@ public final class NodeNamespace implements Namespace {
   private final MountTable mounts;
   private final Opens opens;
   private final ObjectReads reads;
+  private final NodeBlocks blocks;
   private final ReadCounters counters;
   private final KnownVersions versions;
   private final Supplier<ClusterView> cluster;
@@ -53,6 +57,7 @@ public final class NodeNamespace implements Namespace {
       MountTable mounts,
       Opens opens,
       ObjectReads reads,
+      NodeBlocks blocks,
       ReadCounters counters,
       KnownVersions versions,
       Supplier<ClusterView> cluster,
@@ -62,13 +67,14 @@ public final class NodeNamespace implements Namespace {
     this.mounts = mounts;
     this.opens = opens;
     this.reads = reads;
+    this.blocks = blocks;
     this.counters = counters;
     this.listings = listings;
   }
 
   /** The same namespace with other listings. */
   public NodeNamespace with(MountTable.Listings others) {
-    return new NodeNamespace(mounts, opens, reads, counters, versions, cluster, others);
+    return new NodeNamespace(mounts, opens, reads, blocks, counters, versions, cluster, others);
   }
 
   @Override
@@ -85,8 +91,7 @@ public final class NodeNamespace implements Namespace {
   @Override
   public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
       throws ReadException {
-    OpenObject current =
-        key.isEmpty() ? null : versions.current(mount, new ObjectName(mount.id(), key));
+    OpenObject current = openAtOnce(mount, key);
     if (current != null) {
       return current;
     }
@@ -106,6 +111,42 @@ public final class NodeNamespace implements Namespace {
       throw e;
     } finally {
       log.ended(scope, begun, "open of /" + mount.name() + "/" + key, failure);
+    }
+  }
+
+  @Override
+  public @Nullable OpenObject openAtOnce(Mount mount, String key) {
+    return key.isEmpty() ? null : versions.current(mount, new ObjectName(mount.id(), key));
+  }
+
+  /** Delivers a range that lies within one resident block, and only to a {@link LeaseSink}. */
+  @Override
+  public void readAtOnce(
+      OpenObject object, long offset, int length, ByteSink sink, ReadScope scope) {
+    Version version = object.version();
+    if (version == null
+        || offset % version.blockBytes() + length > version.blockBytes()
+        || !(sink instanceof LeaseSink reply)) {
+      return;
+    }
+    long begun = System.nanoTime();
+    int index = (int) (offset / version.blockBytes());
+    BlockRange range =
+        new BlockRange(version, index, (int) (offset % version.blockBytes()), length);
+    BlockLease lease = blocks.lease(version, index);
+    if (lease != null && lease.length() != range.blockLength()) {
+      lease.close();
+    } else if (lease != null) {
+      reply.sendAtOnce(
+          lease,
+          range,
+          () -> {
+            TierName tier = blocks.tierOfResident(range.key());
+            counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
+            counters.onDelivered(tier, scope.trafficClass(), length);
+            reads.fetchAhead(version, offset, length, scope);
+            return tier;
+          });
     }
   }
 

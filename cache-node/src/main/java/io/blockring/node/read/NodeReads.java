@@ -12,6 +12,7 @@ import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.node.fill.Fills;
+import io.blockring.node.store.BlockLease;
 import io.blockring.node.store.BlockStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -67,6 +68,16 @@ public final class NodeReads implements BlockSource {
     Version version = range.version();
     List<Tier> tiers = mounts.isBypassed(version) ? mounts.of(version).buckets() : path;
     return ReadPath.read(tiers, range, sink, scope);
+  }
+
+  @Override
+  public boolean isInMemory(BlockRange range) {
+    try (BlockLease lease = mounts.isBypassed(range.version()) ? null : store.lease(range.key())) {
+      return lease != null
+          && lease.isPlain()
+          && lease.length() == range.blockLength()
+          && lease.isInPageCache(range.offset(), range.length());
+    }
   }
 
   private Answer readBeyondSsd(BlockRange range, ByteSink sink, ReadScope scope)

@@ -5,8 +5,10 @@ import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.node.port.LeaseSink;
 import io.blockring.node.store.BlockLease;
 import io.blockring.node.store.BlockStore;
 import java.io.IOException;
@@ -65,11 +67,22 @@ public final class StoreSource implements BlockSource {
     TierName tier = reportedTier.apply(range.key());
     int at = range.offset();
     int end = at + range.length();
+    if (sink instanceof CountedSink counted && counted.reader() instanceof LeaseSink reply) {
+      int sent = reply.transfer(lease, range, tier);
+      if (sent > 0) {
+        counted.count(sent, tier);
+        at += sent;
+      }
+    }
     while (at < end) {
       ByteBuffer room = sink.claim(Math.min(end - at, STEP_BYTES));
       int count = Math.min(room.remaining(), end - at);
       try {
-        lease.readVerified(at, room.slice(room.position(), count));
+        if (!lease.readAtOnce(at, room.slice(room.position(), count), true)) {
+          // The kernel does not read ahead, so the whole rest is asked for in one load.
+          lease.awaitLoad(at, end - at);
+          lease.readVerified(at, room.slice(room.position(), count));
+        }
       } catch (IOException e) {
         return new Answer.Failed(String.valueOf(e.getMessage()));
       }

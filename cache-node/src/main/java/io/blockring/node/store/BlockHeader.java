@@ -7,7 +7,6 @@ import io.blockring.client.namespace.Blocks;
 import io.blockring.client.namespace.Digest;
 import io.blockring.node.store.BlockWalk.BlockHome;
 import io.blockring.node.store.Place.Encoding;
-import io.blockring.node.store.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.zip.CRC32C;
@@ -31,16 +30,9 @@ final class BlockHeader {
   private static final int TABLE_CRC_AT = 88;
   private static final int CRC_AT = 92;
 
-  /** How long an answer of the kernel's is believed. */
-  private static final long MOMENT_NANOS = 100_000_000;
-
   private final BlockKey key;
   private final Place place;
   private final ByteBuffer bytes;
-
-  // Races only make one ask again.
-  private volatile long askedNanos = System.nanoTime() - MOMENT_NANOS;
-  private volatile boolean isBlockInPageCache;
 
   /**
    * @param bytes without flaw, from their start to their limit; copied
@@ -79,24 +71,6 @@ final class BlockHeader {
   /** Where the block belongs. */
   BlockHome home() {
     return home(bytes);
-  }
-
-  /**
-   * Whether the whole block was in the page cache a moment ago: small ranges of a block follow each
-   * other, and each would ask the kernel again.
-   */
-  boolean isBlockInPageCache(DiskFile file, long position) {
-    if (System.nanoTime() - askedNanos >= MOMENT_NANOS) {
-      isBlockInPageCache = file.isCounted(position, storedBytes());
-      askedNanos = System.nanoTime();
-    }
-    return isBlockInPageCache;
-  }
-
-  /** Some of the block was not there. */
-  void leftPageCache() {
-    isBlockInPageCache = false;
-    askedNanos = System.nanoTime();
   }
 
   /**

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 
 /**
  * A resident block, held in place. The caller closes it after the last byte has been handed to the
@@ -55,6 +56,18 @@ public interface BlockLease extends AutoCloseable {
    * its queue is full.
    */
   CompletableFuture<Void> load(int offset, int length);
+
+  /** Like {@link #load}, and waits for the result. */
+  default void awaitLoad(int offset, int length) throws IOException {
+    try {
+      load(offset, length).get();
+    } catch (ExecutionException e) {
+      throw new IOException(this + " could not be read: " + e.getMessage(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while waiting for " + this, e);
+    }
+  }
 
   /**
    * The CRC32C of each cell of a range of cells, as big-endian ints, appended to the target. Reads

@@ -15,9 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * disk by how long they wait for the device. Safe for many threads.
  */
 final class BlockLoads {
-  /** Large pages hold 2 MiB: for less than half of that too much would be read. */
-  private static final int POPULATED_BYTES = 1 << 20;
-
   /** A load ends after this many read deadlines by the wall clock, whatever delays it. */
   private static final int MOST_DEADLINES = 5;
 
@@ -138,12 +135,7 @@ final class BlockLoads {
         }
         return;
       }
-      if (length >= POPULATED_BYTES && !done.isDone()) {
-        reads.begins();
-        if (file.populate(block.position() + offset, length)) {
-          return;
-        }
-      }
+      disk.proofs.forget(place);
       readToCache(block.position() + offset, length);
     }
 

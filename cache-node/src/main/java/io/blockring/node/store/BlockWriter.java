@@ -216,6 +216,10 @@ final class BlockWriter {
           incoming.key, incoming.home, block, place.encoding(), stored.remaining(), header);
       file.write(stored.duplicate(), disk.files.dataPosition(place));
       file.write(header, disk.files.headerPosition(place));
+      Proofs.Proof proof = disk.proofs.of(place);
+      if (proof != null) {
+        proof.add(0, place.length()); // The checksums were made from these very bytes.
+      }
       disk.health.writes.succeeded();
       return true;
     } catch (IOException e) {

@@ -45,6 +45,7 @@ final class Disk implements AutoCloseable {
   final DiskWatch watch;
   final ScratchBuffers buffers = new ScratchBuffers();
   final BlockHeader.Recent headers = new BlockHeader.Recent();
+  final Proofs proofs = new Proofs();
 
   final BlockWriter writer;
   final DiskPins pins;
@@ -194,6 +195,7 @@ final class Disk implements AutoCloseable {
 
   /** Forgets a block that was found wrong, if it is still where it was. */
   void dropCorrupt(long fingerprint, Place place) {
+    proofs.forget(place);
     synchronized (table) {
       corruptBlocks += table.remove(fingerprint, place) ? 1 : 0;
     }

@@ -67,6 +67,7 @@ final class SlotFiles {
     DiskFile file = files.get(segment(slot));
     if (file == null) {
       file = DiskFile.open(directory.path().resolve(name(segment(slot))));
+      file.disableReadAhead();
       if (file.size() == 0) {
         directory.sync();
       }

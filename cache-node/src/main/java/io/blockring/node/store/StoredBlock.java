@@ -13,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +92,7 @@ final class StoredBlock implements BlockLease {
       return isHeaderThere;
     }
     if (isPlain()) {
-      return file.isInPageCache(position + offset, length);
+      return isProved(offset, length) || file.isInPageCache(position + offset, length);
     }
     try {
       Pieces known = pieces(false);
@@ -106,6 +105,16 @@ final class StoredBlock implements BlockLease {
     } catch (IOException e) {
       return false; // Reading meets it again, and says so.
     }
+  }
+
+  @Override
+  public boolean isProved(int offset, int length) {
+    Proofs.Proof proof = disk.proofs.of(place);
+    if (proof != null && !file.isCounted(position + offset, length)) {
+      disk.proofs.forget(place);
+    }
+    // Looked up again: a load may have begun and brought the missing pages meanwhile.
+    return proof != null && proof == disk.proofs.of(place) && proof.covers(offset, length);
   }
 
   @Override
@@ -137,9 +146,10 @@ final class StoredBlock implements BlockLease {
   public void readVerified(int offset, ByteBuffer target) throws IOException {
     int start = target.position();
     if (!readAtOnce(offset, target, true)) {
-      target.position(start);
-      await(load(offset, target.remaining()));
-      copy(offset, target, true);
+      awaitLoad(offset, target.position(start).remaining());
+      if (!readAtOnce(offset, target, true)) {
+        copy(offset, target.position(start), true);
+      }
     }
   }
 
@@ -148,7 +158,13 @@ final class StoredBlock implements BlockLease {
     Objects.checkFromIndexSize(offset, target.remaining(), length());
     requireOpen();
     if (isProved || !isPlain()) {
-      return copy(offset, target, false);
+      Proofs.Proof proof = disk.proofs.of(place);
+      int length = target.remaining();
+      boolean isRead = copy(offset, target, false);
+      if (isRead && proof != null && length > 0) {
+        proof.add(offset, length);
+      }
+      return isRead;
     }
     if (header(false) == null || read(target.slice(), position + offset, false) == null) {
       return false;
@@ -161,17 +177,6 @@ final class StoredBlock implements BlockLease {
   public void close() {
     if (isClosed.compareAndSet(false, true)) {
       disk.table.release(place);
-    }
-  }
-
-  private void await(CompletableFuture<Void> loaded) throws IOException {
-    try {
-      loaded.get();
-    } catch (ExecutionException e) {
-      throw new IOException("block " + key + " could not be read: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while waiting for block " + key, e);
     }
   }
 
@@ -336,7 +341,7 @@ final class StoredBlock implements BlockLease {
       throws IOException {
     if (mayWait) {
       readFromDisk(target, from);
-    } else if (!readAtOnce(target, from)) {
+    } else if (!file.readAtOnce(target, from)) {
       return null;
     }
     if (target.hasRemaining()) {
@@ -357,16 +362,6 @@ final class StoredBlock implements BlockLease {
       disk.dropCorrupt(fingerprint, place);
       throw e;
     }
-  }
-
-  private boolean readAtOnce(ByteBuffer target, long from) throws IOException {
-    BlockHeader known = header;
-    boolean isRead =
-        file.readAtOnce(target, from, known != null && known.isBlockInPageCache(file, position));
-    if (!isRead && known != null) {
-      known.leftPageCache();
-    }
-    return isRead;
   }
 
   private IOException corrupt(String flaw) {
@@ -390,5 +385,10 @@ final class StoredBlock implements BlockLease {
       loads = known;
     }
     return known;
+  }
+
+  @Override
+  public String toString() {
+    return "block " + key;
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Identity;
@@ -15,6 +16,8 @@ import io.blockring.node.store.BlockLease;
 import io.blockring.node.store.BlockStore.Reservation;
 import io.blockring.node.store.SsdBlockStore;
 import io.blockring.node.store.StoreSettings;
+import io.blockring.node.store.disk.DiskFile;
+import io.blockring.node.store.disk.PageCache;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -99,6 +102,30 @@ class StoreSourceTest {
     assertThat(read(4_000, 200)).isInstanceOf(Answer.Failed.class);
     assertThat(read.position()).isZero();
     assertThat(store.contains(version.block(0))).isFalse();
+  }
+
+  @Test
+  void a_proof_ends_with_its_pages_and_only_a_proving_read_renews_it() throws Exception {
+    try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
+      assertThat(lease.isProved(0, BLOCK)).as("as written").isTrue();
+      dropPages(lease);
+      lease.awaitLoad(0, BLOCK);
+      assertThat(lease.isProved(0, 1)).as("loaded for a reader that verifies").isFalse();
+      read(5_000, 5_000);
+      assertThat(lease.isProved(4_096, 8_192)).isTrue();
+      assertThat(lease.isProved(4_095, 2)).isFalse();
+      assertThat(lease.isProved(4_096, 8_193)).isFalse();
+      dropPages(lease);
+      assertThat(lease.isProved(4_096, 8_192)).isFalse();
+    }
+  }
+
+  private void dropPages(BlockLease lease) throws IOException {
+    try (DiskFile file = DiskFile.open(disk.resolve("segment-000000"))) {
+      file.sync();
+      PageCache.dropPages(file);
+      assumeFalse(file.isInPageCache(lease.position() + 4_096, 1), "the pages stay in memory here");
+    }
   }
 
   private void flipOneBit(int offset) throws Exception {

@@ -74,6 +74,10 @@ final class S3Reply implements LeaseSink {
   private boolean isLast;
   private boolean isBegun;
   private boolean isReset;
+
+  /** A transfer has sent the last byte, so a reader that leaves now has lost nothing. */
+  private boolean isTransferred;
+
   private int status;
 
   private long length;
@@ -299,7 +303,7 @@ final class S3Reply implements LeaseSink {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     connection.onLoop(() -> transfer(head, lease, range, ended::complete));
     // No interrupt ends this wait: the lease must outlive the transfer, which a stall resets.
-    ended.join();
+    isTransferred = ended.join() && committed == length;
     return (int) (committed - before);
   }
 
@@ -310,7 +314,7 @@ final class S3Reply implements LeaseSink {
   }
 
   @Override
-  public boolean sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier) {
+  public void sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier) {
     if (isForSendfile(lease, range)) {
       transfer(
           header("x-cache", tier.get().label()).head(),
@@ -320,7 +324,7 @@ final class S3Reply implements LeaseSink {
             lease.close();
             endOnLoop(isWhole);
           });
-      return true;
+      return;
     }
     ByteBuf copy = connection.channel().alloc().directBuffer(range.length());
     try (lease) {
@@ -328,9 +332,8 @@ final class S3Reply implements LeaseSink {
         header("x-cache", tier.get().label());
         write(copy.writerIndex(range.length()).retain(), null);
       }
-      return isBegun;
     } catch (IOException e) {
-      return false; // The store has dropped the block, so the next attempt is a miss.
+      // The store has dropped the block, so the next attempt is a miss.
     } finally {
       copy.release();
     }
@@ -351,7 +354,7 @@ final class S3Reply implements LeaseSink {
 
   /** Waits until the kernel has every byte. */
   void finish() throws IOException {
-    for (int i = 1; i < WINDOW && !isOnEventLoop(); i++) {
+    for (int i = 1; i < WINDOW && !isOnEventLoop() && !isTransferred; i++) {
       awaitReader();
     }
   }

@@ -6,8 +6,10 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,14 +23,9 @@ public final class DiskFile implements AutoCloseable {
 
   private static final int DIRECT_BYTES = 128 * 1024;
 
-  /** How far apart pages are sampled where the kernel cannot count them. */
-  private static final int SAMPLE_BYTES = 64 * 1024;
-
   private static final int READ_AHEAD_BYTES = 128 * 1024;
 
-  /** After this long every read-ahead has arrived, or the disk hangs. */
-  private static final long ARRIVED_NANOS = 2_000_000_000L;
-
+  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int OWNER_ONLY = 0600;
 
   /** Set once a call is known to be missing here; races only repeat the discovery. */
@@ -45,7 +42,6 @@ public final class DiskFile implements AutoCloseable {
   /** Cleared once a call is known to be missing on this file system. */
   private volatile boolean canReadWithoutWaiting = true;
 
-  private volatile long readAheadNanos = System.nanoTime() - ARRIVED_NANOS;
   private FileChannel channel;
   private boolean isClosed;
 
@@ -100,6 +96,7 @@ public final class DiskFile implements AutoCloseable {
       if (!channel.isOpen() && !isClosed) {
         try {
           channel = FileChannel.open(path, StandardOpenOption.READ);
+          disableReadAhead();
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
@@ -154,34 +151,35 @@ public final class DiskFile implements AutoCloseable {
    * wait for it: a device that takes long for each read then takes that long once.
    */
   public void readAhead(long position, long length) {
-    readAheadNanos = System.nanoTime();
     // More in one call than the device takes in one request is not begun.
     for (long at = position; at < position + length; at += READ_AHEAD_BYTES) {
-      Kernel.willNeed(fd, at, Math.min(READ_AHEAD_BYTES, position + length - at));
+      Kernel.advise(fd, at, Math.min(READ_AHEAD_BYTES, position + length - at), Kernel.WILLNEED);
     }
   }
 
-  /**
-   * Reads a range into the page cache in pages of up to 2 MiB, where kernel and file system can.
-   * What a kernel reads ahead comes in pages of 4 KiB, and to send those costs a quarter more.
-   *
-   * @param position a multiple of 2 MiB, else bytes in front of it are read too; so are those up to
-   *     the next one behind the end
-   * @return false when not all of it could be read so: read it otherwise, and hear why
-   */
-  public boolean populate(long position, long length) {
-    long start = position / Kernel.PAGE_BYTES * Kernel.PAGE_BYTES;
-    long bytes = position + length - start;
-    long address = Kernel.map(fd, start, bytes);
-    if (address < 0) {
-      return false;
+  /** From now on, reads and sendfile bring only their own pages into the page cache. */
+  public void disableReadAhead() {
+    Kernel.advise(fd, 0, 0, Kernel.RANDOM);
+    // Java hides the channel's descriptor. It is mostly the next one, because it was opened next.
+    if (!disableReadAhead(fd + 1)) {
+      for (String other : Objects.requireNonNullElse(DESCRIPTORS.toFile().list(), new String[0])) {
+        disableReadAhead(Integer.parseInt(other));
+      }
     }
+  }
+
+  /** Returns false when the descriptor is not one of this file. */
+  private boolean disableReadAhead(int other) {
     try {
-      return Kernel.adviseMapping(address, bytes, Kernel.HUGEPAGE)
-          && Kernel.adviseMapping(address, bytes, Kernel.RANDOM_ACCESS)
-          && Kernel.adviseMapping(address, bytes, Kernel.POPULATE_READ);
-    } finally {
-      Kernel.unmap(address, bytes);
+      boolean isThisFile =
+          Files.readSymbolicLink(DESCRIPTORS.resolve("" + other))
+              .equals(Files.readSymbolicLink(DESCRIPTORS.resolve("" + fd)));
+      if (isThisFile) {
+        Kernel.advise(other, 0, 0, Kernel.RANDOM);
+      }
+      return isThisFile;
+    } catch (IOException e) {
+      return false; // It is closed.
     }
   }
 
@@ -228,36 +226,22 @@ public final class DiskFile implements AutoCloseable {
     check(Kernel.fallocate(fd, mode, position, length), "punch-hole", path);
   }
 
-  /**
-   * Whether a range can be read without the device. A hint: counted where the kernel can
-   * (cachestat, Linux 6.5), else sampled, else false. Pages that the device has yet to fill are
-   * counted too, so the last and the first must be readable, and for a while after {@link
-   * #readAhead}, whose requests are answered in any order, a byte of each such request.
-   */
+  /** Whether a range can be read without the device now. */
   public boolean isInPageCache(long position, long length) {
-    long counted = cachedPages(position, length);
-    if (counted < 0) {
-      return isSampleInPageCache(position, length, SAMPLE_BYTES);
-    }
-    if (counted < pages(position, length) || !canReadWithoutWaiting) {
-      return counted >= pages(position, length);
-    }
-    boolean isArriving = System.nanoTime() - readAheadNanos < ARRIVED_NANOS;
-    return isSampleInPageCache(position, length, isArriving ? READ_AHEAD_BYTES : length)
-        || !canReadWithoutWaiting;
+    return Kernel.isInCore(fd, position, length);
   }
 
   /**
    * Fills the buffer if all of it is in the page cache.
    *
-   * @param isKnown whether the range was in the page cache a moment ago. Else the kernel is asked
-   *     before: a read that does not wait ({@code RWF_NOWAIT}) begins to read what is missing, and
-   *     that would wait where a sick device takes no more requests
+   * <p>The pages are counted first, because even a read that does not wait ({@code RWF_NOWAIT})
+   * begins to read missing pages.
+   *
    * @return false when it is not; the buffer is as it was then, but for its bytes
    */
-  public boolean readAtOnce(ByteBuffer target, long position, boolean isKnown) throws IOException {
+  public boolean readAtOnce(ByteBuffer target, long position) throws IOException {
     int wanted = target.remaining();
-    if (canReadWithoutWaiting && (isKnown || isCounted(position, wanted))) {
+    if (canReadWithoutWaiting && isCounted(position, wanted)) {
       if (readWithoutWaiting(MemorySegment.ofBuffer(target), position) == wanted) {
         target.position(target.limit());
         return true;
@@ -266,10 +250,13 @@ public final class DiskFile implements AutoCloseable {
     return !canReadWithoutWaiting && isInPageCache(position, wanted) && readWhole(target, position);
   }
 
-  /** Whether all pages of a range are there, be they filled or not; true when nobody can say. */
+  /**
+   * Whether all pages of a range are there, perhaps still waiting for the device. Cheaper than
+   * {@link #isInPageCache} from Linux 6.5 on.
+   */
   public boolean isCounted(long position, long length) {
     long counted = cachedPages(position, length);
-    return counted < 0 || counted >= pages(position, length);
+    return counted < 0 ? isInPageCache(position, length) : counted >= pages(position, length);
   }
 
   private boolean readWhole(ByteBuffer target, long position) throws IOException {
@@ -296,25 +283,6 @@ public final class DiskFile implements AutoCloseable {
       canCountPages = false;
     }
     return counted;
-  }
-
-  /** Whether the last byte, the first and those so far apart can be read without waiting. */
-  boolean isSampleInPageCache(long position, long length, long apart) {
-    if (!canReadWithoutWaiting || !isByteInPageCache(position + length - 1)) {
-      return false;
-    }
-    for (long at = position; at < position + length; at += apart) {
-      if (!isByteInPageCache(at)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private boolean isByteInPageCache(long position) {
-    try (Arena arena = Arena.ofConfined()) {
-      return readWithoutWaiting(arena.allocate(1), position) == 1;
-    }
   }
 
   private long readWithoutWaiting(MemorySegment target, long position) {

@@ -1,6 +1,7 @@
 package io.blockring.node.store.disk;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -31,19 +32,12 @@ final class Kernel {
   static final int PUNCH_HOLE = 2;
   static final int ZERO_RANGE = 16;
 
-  /** Reads of a mapping load pages of 2 MiB where the kernel can. */
-  static final int HUGEPAGE = 14;
-
-  /** Reads of a mapping load nothing beside what they need. */
-  static final int RANDOM_ACCESS = 1;
-
-  /** Reads all of a mapping now (Linux 5.14); an unreadable page is an error, not a signal. */
-  static final int POPULATE_READ = 22;
+  static final int RANDOM = 1;
+  static final int WILLNEED = 3;
 
   private static final int PROT_READ = 1;
   private static final int MAP_SHARED = 1;
   private static final int RWF_NOWAIT = 8;
-  private static final int WILLNEED = 3;
 
   /** The same number on every architecture; glibc has no wrapper yet. */
   private static final long CACHESTAT = 451;
@@ -97,8 +91,8 @@ final class Kernel {
           ERRNO);
   private static final MethodHandle MUNMAP =
       bind("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle MADVISE =
-      bind("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT), ERRNO);
+  private static final MethodHandle MINCORE =
+      bind("mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, ADDRESS), ERRNO);
   private static final MethodHandle CACHESTAT_CALL =
       bind(
           "syscall",
@@ -161,9 +155,9 @@ final class Kernel {
     return (int) result(state -> (int) FALLOCATE.invokeExact(state, fd, mode, position, length));
   }
 
-  /** Begins to read a range into the page cache. A hint: what goes wrong shows when it is read. */
-  static void willNeed(int fd, long position, long length) {
-    result(state -> (int) FADVISE.invokeExact(fd, position, length, WILLNEED));
+  /** Tells the kernel how a range will be read. A length of 0 means up to the end. */
+  static void advise(int fd, long position, long length, int advice) {
+    result(state -> (int) FADVISE.invokeExact(fd, position, length, advice));
   }
 
   /** Like {@link #pread}, of what can be had without the device: fewer bytes, or -EAGAIN. */
@@ -182,19 +176,27 @@ final class Kernel {
     }
   }
 
-  /** Maps a range of whole pages for reading. Nobody may read through it. */
-  static long map(int fd, long position, long length) {
-    return result(
-        state -> (long) MMAP.invokeExact(state, 0L, length, PROT_READ, MAP_SHARED, fd, position));
-  }
-
-  static void unmap(long address, long length) {
-    result(state -> (int) MUNMAP.invokeExact(address, length));
-  }
-
-  /** Whether the kernel does so. */
-  static boolean adviseMapping(long address, long length, int advice) {
-    return result(state -> (int) MADVISE.invokeExact(state, address, length, advice)) == 0;
+  /** Whether {@code mincore} finds all pages of a range in the page cache, and filled. */
+  static boolean isInCore(int fd, long position, long length) {
+    long start = position / PAGE_BYTES * PAGE_BYTES;
+    long bytes = position + length - start;
+    long address =
+        result(
+            state -> (long) MMAP.invokeExact(state, 0L, bytes, PROT_READ, MAP_SHARED, fd, start));
+    if (address < 0) {
+      return false;
+    }
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment pages = arena.allocate(Math.ceilDiv(bytes, PAGE_BYTES));
+      boolean isInCore =
+          result(state -> (int) MINCORE.invokeExact(state, address, bytes, pages)) == 0;
+      for (byte page : pages.toArray(JAVA_BYTE)) {
+        isInCore &= (page & 1) != 0;
+      }
+      return isInCore;
+    } finally {
+      result(state -> (int) MUNMAP.invokeExact(address, bytes));
+    }
   }
 
   /** How many pages of a range are in the page cache. */

@@ -3,13 +3,13 @@ package io.blockring.node.store.disk;
 import static io.blockring.node.store.disk.PageCache.dropPages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,13 +56,13 @@ class DiskFileTest {
   }
 
   @Test
-  void counting_and_sampling_agree_on_what_is_in_the_page_cache() throws IOException {
+  void counting_and_mincore_agree_on_what_is_in_the_page_cache() throws IOException {
     try (DiskFile file = open()) {
       file.write(filled(BYTES, (byte) 1), 0);
       assertThat(file.isInPageCache(0, BYTES)).isTrue();
-      assertThat(file.isSampleInPageCache(0, BYTES, 65536)).isTrue();
+      assertThat(file.isCounted(0, BYTES)).isTrue();
       assertThat(file.isInPageCache(0, 2 * BYTES)).as("beyond the end").isFalse();
-      assertThat(file.isSampleInPageCache(0, 2 * BYTES, 65536)).isFalse();
+      assertThat(file.isCounted(0, 2 * BYTES)).isFalse();
     }
   }
 
@@ -80,16 +80,19 @@ class DiskFileTest {
   }
 
   @Test
-  void populated_range_is_in_the_page_cache_and_one_beyond_the_end_is_not_said_to_be()
+  void without_read_ahead_neither_a_read_nor_the_channel_brings_in_other_pages()
       throws IOException {
     try (DiskFile file = open()) {
+      file.disableReadAhead();
       file.write(filled(BYTES, (byte) 1), 0);
       file.sync();
       dropPages(file);
-      assertThat(file.populate(0, BYTES)).isTrue();
-      assertThat(file.isInPageCache(0, BYTES)).isTrue();
-      assertThat(file.populate(100, BYTES - 100)).as("not at a page's start").isTrue();
-      assertThat(file.populate(0, 2 * BYTES)).as("beyond the end").isFalse();
+      assumeFalse(file.isInPageCache(0, 1), "this file system keeps its files in memory");
+      int page = Kernel.PAGE_BYTES;
+      file.read(ByteBuffer.allocateDirect(page), 0);
+      assertThat(file.isCounted(page, 1)).isFalse();
+      file.channel().read(ByteBuffer.allocateDirect(2 * page), 0);
+      assertThat(file.isCounted(2L * page, 1)).isFalse();
     }
   }
 
@@ -98,12 +101,10 @@ class DiskFileTest {
     try (DiskFile file = open()) {
       file.write(filled(BYTES, (byte) 1), 0);
       ByteBuffer read = ByteBuffer.allocateDirect(4096);
-      for (boolean isKnown : List.of(true, false)) {
-        assertThat(file.readAtOnce(read.clear(), 8192, isKnown)).isTrue();
-        assertThat(read.flip()).isEqualTo(filled(4096, (byte) 1));
-        assertThat(file.readAtOnce(read.clear(), BYTES - 1000, isKnown)).isFalse();
-        assertThat(read.position()).isZero();
-      }
+      assertThat(file.readAtOnce(read.clear(), 8192)).isTrue();
+      assertThat(read.flip()).isEqualTo(filled(4096, (byte) 1));
+      assertThat(file.readAtOnce(read.clear(), BYTES - 1000)).isFalse();
+      assertThat(read.position()).isZero();
     }
   }
 

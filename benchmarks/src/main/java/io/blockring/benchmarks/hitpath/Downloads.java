@@ -1,0 +1,129 @@
+package io.blockring.benchmarks.hitpath;
+
+import io.blockring.benchmarks.Fleet;
+import io.blockring.benchmarks.Goal;
+import io.blockring.benchmarks.Spread;
+import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.EmbeddedBucket;
+import io.blockring.demo.LocalNode;
+import io.blockring.demo.OriginFault;
+import io.blockring.demo.SampleFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** GETs of one whole object of 1 GiB: cold, from the node's own disk, and from its peers. */
+final class Downloads {
+  private static final SampleFile FILE = SampleFile.ofBytes("whole.bin", 1L << 30, 1);
+
+  /** Read first, so that the compilers have seen the path. */
+  private static final SampleFile WARM_UP = SampleFile.ofBytes("warm-up.bin", 1L << 30, 2);
+
+  private static final double GIGABYTES = FILE.size() / 1e9;
+  private static final long STREAM_BYTES_PER_SECOND = 90_000_000;
+  private static final String PATH = "/" + Fleet.MOUNT + "/" + FILE.path();
+  private static final String WARM_UP_PATH = "/" + Fleet.MOUNT + "/" + WARM_UP.path();
+
+  /**
+   * @param cpuPerGb seconds of the servers, without their compilers
+   */
+  private record Cost(double cpuPerGb, double compilersPerGb, double gigabytesPerSecond) {}
+
+  private Downloads() {}
+
+  /** The object from the node's own disk and from nginx, in turns. */
+  static void warm(Servers servers, ServingNode node, Nginx nginx, int turns) throws IOException {
+    servers.add(FILE);
+    String path = "/" + ServingNode.MOUNT + "/" + FILE.path();
+    get("node, first read", node.node().ports().s3(), path, node.pids());
+    List<Double> ratios = new ArrayList<>();
+    for (int i = 0; i < turns; i++) {
+      ratios.add(
+          get("node", node.node().ports().s3(), path, node.pids()).cpuPerGb
+              / get("nginx tuned", nginx.port(), "/" + FILE.path(), nginx.pids()).cpuPerGb);
+    }
+    Goal.atMost(
+        "1 GiB over S3, server CPU per GB, of tuned nginx", new Spread(ratios).median(), 1.2);
+  }
+
+  /** Three nodes have the object, and one of them is asked twice. */
+  static void fromPeers(Path folder, Servers servers) throws Exception {
+    servers.add(FILE);
+    servers.add(WARM_UP);
+    ClusterPlan plan = plan(1, 1, 1).withMount(Fleet.MOUNT, servers.mount());
+    try (Fleet fleet = Fleet.open(folder, List.of(), plan)) {
+      for (String path : List.of(WARM_UP_PATH, PATH)) {
+        fleet.cachectl("warmup", path, "--wait").orFail();
+      }
+      get("3 nodes, warm-up", fleet, WARM_UP_PATH);
+      get("3 nodes, warm-up", fleet, WARM_UP_PATH);
+      Cost first = get("3 nodes, first read", fleet, PATH);
+      get("3 nodes, second read", fleet, PATH);
+      get("3 nodes, third read", fleet, PATH);
+      Goal.atMost("3 nodes, first read, CPU seconds per GB of all nodes", first.cpuPerGb, 1.0);
+    }
+  }
+
+  /** One node in front of a bucket, with and without a limit on each of the bucket's streams. */
+  static void cold(Path folder) throws Exception {
+    List<SampleFile> files = List.of(FILE, WARM_UP);
+    EmbeddedBucket bucket = Fleet.bucketWith(folder, files);
+    try (Fleet fleet = Fleet.open(folder, files, plan(1), bucket, 1)) {
+      get("cold, no limit", fleet, WARM_UP_PATH);
+      bucket.proxy().breakWith(_ -> new OriginFault.Slow(STREAM_BYTES_PER_SECOND, () -> {}));
+      Cost limited = get("cold, streams of 90 MB/s", fleet, PATH);
+      Goal.atLeast(
+          "cold 1 GiB, times one stream of 90 MB/s",
+          limited.gigabytesPerSecond * 1e9 / STREAM_BYTES_PER_SECOND,
+          3);
+    }
+  }
+
+  private static ClusterPlan plan(Integer... weights) {
+    return ClusterPlan.ofWeights(weights)
+        .withSetting("memory.size", "0")
+        .withSetting("timeouts.peer", "10s")
+        .withStoreBudget("6GiB");
+  }
+
+  private static Cost get(String name, Fleet fleet, String path) throws IOException {
+    return get(
+        name, fleet.node(1).ports().s3(), path, fleet.up().stream().map(LocalNode::pid).toList());
+  }
+
+  /** Checks the length only: the server is what is measured. */
+  private static Cost get(String name, int port, String path, List<Long> pids) throws IOException {
+    double compilersBefore = Processor.compilerSeconds(pids);
+    double before = Processor.seconds(pids);
+    long begun = System.nanoTime();
+    long received = 0;
+    try (Wire wire = Wire.plain(port).connect()) {
+      wire.write(
+          StandardCharsets.US_ASCII.encode(
+              "GET " + path + " HTTP/1.1\r\nhost: 127.0.0.1\r\nconnection: close\r\n\r\n"));
+      ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
+      while (wire.in().read(buffer.clear()) >= 0) {
+        received += buffer.position();
+      }
+    }
+    if (received < FILE.size()) {
+      throw new IOException(name + " sent " + received + " of " + FILE.size() + " bytes");
+    }
+    double seconds = (System.nanoTime() - begun) / 1e9;
+    double all = Processor.seconds(pids) - before;
+    double compilers = Processor.compilerSeconds(pids) - compilersBefore;
+    Cost cost = new Cost((all - compilers) / GIGABYTES, compilers / GIGABYTES, GIGABYTES / seconds);
+    System.out.printf(
+        Locale.ROOT,
+        "1 GiB, %-26s %.3f CPU-s/GB (compilers %.3f more), %.2f GB/s%n",
+        name,
+        cost.cpuPerGb,
+        cost.compilersPerGb,
+        cost.gigabytesPerSecond);
+    return cost;
+  }
+}

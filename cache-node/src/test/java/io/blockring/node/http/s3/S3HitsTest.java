@@ -1,0 +1,112 @@
+package io.blockring.node.http.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.read.TierName;
+import io.blockring.node.RunningNode;
+import io.blockring.node.store.disk.DiskFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Hits from a real store: on the event loop, by sendfile, and after damage on the device. */
+@Timeout(180)
+class S3HitsTest {
+  private static final int BLOCK = 4 << 20;
+  private static final byte[] CONTENT = new byte[2 * BLOCK + 70_000];
+
+  @TempDir static Path folder;
+  private static RunningNode node;
+
+  @BeforeAll
+  static void start() throws Exception {
+    new Random(1).nextBytes(CONTENT);
+    Path bucket = Files.createDirectory(folder.resolve("bucket"));
+    Files.write(bucket.resolve("k"), CONTENT);
+    Path settings =
+        Files.writeString(
+            folder.resolve("node.yaml"),
+            "store: {disks: [{path: %s, budget: 1GiB}]}".formatted(folder.resolve("disk")));
+    node =
+        new RunningNode(
+            folder,
+            "--config=" + settings,
+            "--mounts.m.origin.url=" + bucket.toUri(),
+            "--memory.size=0",
+            "--mounts.m.freshness=immutable");
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @BeforeEach
+  void warmUp() throws Exception {
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      for (int at = 0; at < CONTENT.length; at += BLOCK) {
+        while (!http.get("/m/k", range(at, BLOCK)).header("x-cache").equals(TierName.SSD.label())) {
+          Thread.sleep(20);
+        }
+      }
+    }
+  }
+
+  private static String range(int offset, int length) {
+    return "Range: bytes=" + offset + "-" + (offset + length - 1);
+  }
+
+  private static void assertRight(RawHttp.Response response, int offset, int length) {
+    assertThat(
+            Arrays.mismatch(response.body(), Arrays.copyOfRange(CONTENT, offset, offset + length)))
+        .as("first wrong byte of %d+%d", offset, length)
+        .isEqualTo(-1);
+  }
+
+  @Test
+  void pipelined_ranges_of_every_kind_come_right_and_in_order() throws IOException {
+    int[][] ranges = {
+      {7, 1},
+      {0, CONTENT.length},
+      {4_000, 5_000},
+      {1_001, 65_536},
+      {BLOCK - 10, 20},
+      {BLOCK - 9_000, BLOCK + 20_000},
+      {2 * BLOCK, 70_000},
+      {5, S3Reply.CHUNK_BYTES + 1}
+    };
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      for (int[] range : ranges) {
+        http.send("GET", "/m/k", range(range[0], range[1]));
+      }
+      for (int[] range : ranges) {
+        assertRight(http.receive(false), range[0], range[1]);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4_096, 65_536, 2 * BLOCK})
+  void a_block_that_rots_after_its_proof_is_fetched_again(int length) throws IOException {
+    try (DiskFile file = DiskFile.open(folder.resolve("disk/segment-000000"))) {
+      for (long slot = BLOCK; slot < file.size(); slot += BLOCK) {
+        // Unlike a write, this takes the pages out of the page cache even if a socket holds them.
+        file.punch(slot, BLOCK);
+      }
+    }
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      assertRight(http.get("/m/k", range(0, length)), 0, length);
+      assertRight(http.get("/m/k"), 0, CONTENT.length);
+    }
+  }
+}
