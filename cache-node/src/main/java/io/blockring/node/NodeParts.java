@@ -335,7 +335,6 @@ final class NodeParts implements AutoCloseable {
             new Opens(filling.routes, base.control, keys::resolve, filling.peers.health()),
             new ObjectReads(reads, filling.buffers, READ_AHEAD_BLOCKS, PARALLEL_BLOCKS),
             blocks,
-            counters,
             resolver.versions(),
             cluster::view,
             MountTable.Bound::list);

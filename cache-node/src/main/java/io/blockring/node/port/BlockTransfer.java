@@ -1,16 +1,15 @@
 package io.blockring.node.port;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import io.blockring.node.store.BlockLease;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.DefaultFileRegion;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends a range of a resident block, for the S3 port and the block port. The event loop serves its

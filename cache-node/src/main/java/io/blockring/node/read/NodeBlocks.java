@@ -40,6 +40,10 @@ public final class NodeBlocks implements BlockService {
     this.mounts = mounts;
   }
 
+  ReadCounters counters() {
+    return counters;
+  }
+
   @Override
   public int blockBytes(MountId mount) {
     MountTable.Bound bound = mounts.byId(mount);

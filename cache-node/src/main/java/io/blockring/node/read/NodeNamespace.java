@@ -58,7 +58,6 @@ public final class NodeNamespace implements Namespace {
       Opens opens,
       ObjectReads reads,
       NodeBlocks blocks,
-      ReadCounters counters,
       KnownVersions versions,
       Supplier<ClusterView> cluster,
       MountTable.Listings listings) {
@@ -68,13 +67,13 @@ public final class NodeNamespace implements Namespace {
     this.opens = opens;
     this.reads = reads;
     this.blocks = blocks;
-    this.counters = counters;
+    this.counters = blocks.counters();
     this.listings = listings;
   }
 
   /** The same namespace with other listings. */
   public NodeNamespace with(MountTable.Listings others) {
-    return new NodeNamespace(mounts, opens, reads, blocks, counters, versions, cluster, others);
+    return new NodeNamespace(mounts, opens, reads, blocks, versions, cluster, others);
   }
 
   @Override

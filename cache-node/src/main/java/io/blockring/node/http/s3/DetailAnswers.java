@@ -47,7 +47,7 @@ record DetailAnswers(Namespace namespace, Details details, Duration deadline) {
               : attributes(file, wanted(request));
       reply
           .begin(200)
-          .header("Last-Modified", Netty.date(file.lastModifiedEpochMillis()))
+          .header("Last-Modified", HttpDates.date(file.lastModifiedEpochMillis()))
           .end(xml.toBytes());
     }
   }

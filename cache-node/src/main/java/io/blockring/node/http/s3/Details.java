@@ -16,6 +16,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -82,7 +83,10 @@ final class Details {
    */
   String etag(Mount mount, String given, long size, long modifiedEpochMillis) {
     return given.isEmpty() && !hasBucket(mount)
-        ? "\"%016x%016x-1\"".formatted(modifiedEpochMillis, size)
+        ? "\""
+            + HexFormat.of().toHexDigits(modifiedEpochMillis)
+            + HexFormat.of().toHexDigits(size)
+            + "-1\""
         : given;
   }
 

@@ -69,7 +69,7 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
     if (!request.parameters().isEmpty()) {
       requireVersion(request, object);
     }
-    String range = request.header("Range");
+    String range = request.header("range");
     if (request.isConditional()) {
       switch (Preconditions.check(request, object.etag(), object.lastModifiedEpochMillis())) {
         case FAILED -> throw preconditionFailed(object);
@@ -121,7 +121,7 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
   private void send(OpenObject object, long offset, long length, S3Reply reply)
       throws ReadException, IOException {
     if (reply.isOnEventLoop()) {
-      if (length <= S3Reply.CHUNK_BYTES) {
+      if (length <= S3Reply.AT_ONCE_BYTES) {
         namespace.readAtOnce(object, offset, (int) length, reply, newScope(reply));
       }
       return;
@@ -177,7 +177,7 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
     reply
         .header("Accept-Ranges", "bytes")
         .header("ETag", object.etag())
-        .header("Last-Modified", Netty.date(object.lastModifiedEpochMillis()))
+        .header("Last-Modified", HttpDates.date(object.lastModifiedEpochMillis()))
         .header("x-amz-version-id", object.versionId());
   }
 
@@ -216,7 +216,7 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
             "At least one of the pre-conditions you specified did not hold: the object has ETag "
                 + object.etag()
                 + ", last modified "
-                + Netty.date(object.lastModifiedEpochMillis()))
+                + HttpDates.date(object.lastModifiedEpochMillis()))
         .header("ETag", object.etag());
   }
 

@@ -18,7 +18,8 @@ enum Preconditions {
   static Preconditions check(S3Request request, String etag, long lastModifiedEpochMillis) {
     String ifMatch = request.header("If-Match");
     long modified = lastModifiedEpochMillis / 1000;
-    Instant until = modified == 0 ? null : Netty.parseDate(request.header("If-Unmodified-Since"));
+    Instant until =
+        modified == 0 ? null : HttpDates.parseDate(request.header("If-Unmodified-Since"));
     boolean isTooNew = until != null && modified > until.getEpochSecond();
     if (ifMatch != null ? !matches(ifMatch, etag, true) : isTooNew) {
       return FAILED;
@@ -27,7 +28,7 @@ enum Preconditions {
     if (ifNoneMatch != null) {
       return matches(ifNoneMatch, etag, false) ? NOT_MODIFIED : MET;
     }
-    Instant since = modified == 0 ? null : Netty.parseDate(request.header("If-Modified-Since"));
+    Instant since = modified == 0 ? null : HttpDates.parseDate(request.header("If-Modified-Since"));
     return since != null && modified <= since.getEpochSecond() ? NOT_MODIFIED : MET;
   }
 
@@ -39,7 +40,7 @@ enum Preconditions {
     if (ifRange == null) {
       return true;
     }
-    Instant since = Netty.parseDate(ifRange);
+    Instant since = HttpDates.parseDate(ifRange);
     return since != null
         ? since.getEpochSecond() == lastModifiedEpochMillis / 1000
         : matches(ifRange, etag, true);

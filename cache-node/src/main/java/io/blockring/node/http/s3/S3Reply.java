@@ -45,8 +45,11 @@ final class S3Reply implements LeaseSink {
   /** Segments of one response: one that is being filled, the others on their way. */
   static final int WINDOW = 4;
 
-  /** The largest range that is answered on the event loop, and the chunk of larger ranges. */
-  static final int CHUNK_BYTES = 256 * 1024;
+  /** The largest range that is answered on the event loop. */
+  static final int AT_ONCE_BYTES = 256 * 1024;
+
+  /** Each chunk costs a question to the kernel and a turn of the event loop. */
+  private static final int CHUNK_BYTES = 1024 * 1024;
 
   /** Up to this size, one write of a proved copy is cheaper than a head and a sendfile. */
   private static final int COPY_BYTES = 16 * 1024;
@@ -178,7 +181,7 @@ final class S3Reply implements LeaseSink {
 
   private int indexOf(String name) {
     for (int i = 0; i < headers.size(); i += 2) {
-      if (headers.get(i).equalsIgnoreCase(name)) {
+      if (headers.get(i).length() == name.length() && headers.get(i).equalsIgnoreCase(name)) {
         return i;
       }
     }
@@ -194,14 +197,15 @@ final class S3Reply implements LeaseSink {
             || (requestBody != null && !requestBody.isComplete());
     StringBuilder head = new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ');
     head.append(HttpResponseStatus.valueOf(status).reasonPhrase()).append(FIXED_HEADERS);
-    head.append("\r\nDate: ").append(Netty.date(System.currentTimeMillis()));
+    head.append("\r\nDate: ").append(HttpDates.date(System.currentTimeMillis()));
     head.append("\r\nx-amz-request-id: ").append(requestId);
     head.append("\r\nx-blockring-trace: ").append(traceId);
     for (int i = 0; i < headers.size(); i += 2) {
       head.append("\r\n").append(headers.get(i)).append(": ").append(headers.get(i + 1));
     }
     head.append(isLast ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
-    return Unpooled.wrappedBuffer(head.toString().getBytes(StandardCharsets.ISO_8859_1));
+    byte[] bytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
+    return connection.channel().alloc().directBuffer(bytes.length).writeBytes(bytes);
   }
 
   /** Ends a response without a body, or one to HEAD. */
@@ -308,7 +312,9 @@ final class S3Reply implements LeaseSink {
   }
 
   private void transfer(ByteBuf head, BlockLease lease, BlockRange range, Consumer<Boolean> end) {
-    connection.write(head, false, _ -> {});
+    if (head.isReadable()) {
+      connection.write(head, false, _ -> {});
+    }
     new BlockTransfer(connection, lease, CHUNK_BYTES, true, bytes -> committed += bytes, end)
         .send(range.offset(), range.length());
   }

@@ -1,5 +1,7 @@
 package io.blockring.node.http.s3;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.namespace.Digest;
 import io.blockring.node.http.s3.S3Request.Parameter;
 import io.blockring.node.security.ApiKey;
@@ -31,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 record SigV4(InstantSource clock) {
   /** How far a signer's clock may be off, either way. */
   static final Duration MAX_SKEW = Duration.ofMinutes(15);
+
+  /** By secret and scope. A key lasts a day, and deriving it takes four of a check's five HMACs. */
+  private static final Cache<List<String>, byte[]> SIGNING_KEYS =
+      Caffeine.newBuilder().maximumSize(256).executor(Runnable::run).build();
 
   /**
    * Who signed the request.
@@ -130,7 +136,9 @@ record SigV4(InstantSource clock) {
   }
 
   private static String trimmed(@Nullable String value) {
-    return value == null ? "" : value.strip().replaceAll(" +", " ");
+    return value == null
+        ? ""
+        : value.contains("  ") ? value.strip().replaceAll(" +", " ") : value.strip();
   }
 
   private static String stringToSign(Claim claim, String canonicalRequest) {
@@ -149,6 +157,10 @@ record SigV4(InstantSource clock) {
 
   /** The secret, hashed with each part of the scope in order. */
   private static byte[] signingKey(Claim claim, String secret) {
+    return SIGNING_KEYS.get(List.of(secret, claim.scope()), _ -> deriveKey(claim, secret));
+  }
+
+  private static byte[] deriveKey(Claim claim, String secret) {
     byte[] key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
     for (String part : claim.scope().split("/")) {
       key = hmac(key, part);
@@ -311,7 +323,7 @@ record SigV4(InstantSource clock) {
       if (amzDate != null) {
         return timestamp(amzDate, S3Code.ACCESS_DENIED);
       }
-      Instant date = Netty.parseDate(request.header("Date"));
+      Instant date = HttpDates.parseDate(request.header("Date"));
       if (date == null) {
         throw new S3Exception(
             S3Code.ACCESS_DENIED, "AWS authentication requires a valid Date or x-amz-date header");

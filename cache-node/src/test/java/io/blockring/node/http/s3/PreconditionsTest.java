@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 
 class PreconditionsTest {
   private static final long MODIFIED = FakeNamespace.LAST_MODIFIED;
-  private static final String SAME_SECOND = Netty.date(MODIFIED);
-  private static final String BEFORE = Netty.date(MODIFIED - 5_000);
-  private static final String AFTER = Netty.date(MODIFIED + 5_000);
+  private static final String SAME_SECOND = HttpDates.date(MODIFIED);
+  private static final String BEFORE = HttpDates.date(MODIFIED - 5_000);
+  private static final String AFTER = HttpDates.date(MODIFIED + 5_000);
 
   private static Preconditions check(String... headers) {
     return Preconditions.check(headers(headers), "\"abc\"", MODIFIED);

@@ -83,7 +83,7 @@ class S3HitsTest {
       {BLOCK - 10, 20},
       {BLOCK - 9_000, BLOCK + 20_000},
       {2 * BLOCK, 70_000},
-      {5, S3Reply.CHUNK_BYTES + 1}
+      {5, S3Reply.AT_ONCE_BYTES + 1}
     };
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
       for (int[] range : ranges) {

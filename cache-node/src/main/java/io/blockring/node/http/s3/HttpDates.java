@@ -6,13 +6,13 @@ import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
 /** Dates in HTTP headers. */
-final class Netty {
+final class HttpDates {
   private record Formatted(long second, String text) {}
 
   /** Each response has two dates, mostly those of the response before. A race formats one again. */
   private static final @Nullable Formatted[] RECENT = new Formatted[256];
 
-  private Netty() {}
+  private HttpDates() {}
 
   /** A date as HTTP's headers have it, in whole seconds: {@code Wed, 21 Oct 2026 07:28:00 GMT}. */
   static String date(long epochMillis) {
