@@ -13,6 +13,7 @@ import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,18 +94,26 @@ public final class UploadsBenchmark {
     return peak;
   }
 
-  private static String upload(URI uri, int partMib) throws IOException {
+  private static HttpURLConnection open(URI uri) throws IOException {
     var connection = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+    connection.setReadTimeout(120_000);
+    return connection;
+  }
+
+  private static String upload(URI uri, int partMib) throws IOException {
+    HttpURLConnection connection = open(uri);
     connection.setRequestMethod("PUT");
     connection.setDoOutput(true);
-    connection.setReadTimeout(120_000);
     connection.setFixedLengthStreamingMode((long) partMib << 20);
     try (OutputStream out = connection.getOutputStream()) {
       for (int i = 0; i < partMib; i++) {
         out.write(MIB);
       }
     }
-    connection.getInputStream().close();
+    if (connection.getResponseCode() != 200) {
+      throw new IOException(
+          new String(connection.getErrorStream().readAllBytes(), StandardCharsets.UTF_8));
+    }
     return connection.getHeaderField("ETag");
   }
 
@@ -112,7 +121,10 @@ public final class UploadsBenchmark {
   private static void answer(HttpExchange exchange) throws IOException {
     try (exchange) {
       if (!exchange.getRequestMethod().equals("PUT")) {
-        exchange.sendResponseHeaders(404, -1);
+        exchange.sendResponseHeaders(404, 0);
+        exchange
+            .getResponseBody()
+            .write("<Error><Code>NoSuchKey</Code></Error>".getBytes(StandardCharsets.UTF_8));
         return;
       }
       ALL_BEGUN.await(1, TimeUnit.MINUTES);

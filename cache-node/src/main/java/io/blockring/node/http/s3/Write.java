@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class Write {
   private static final String COPY_SOURCE = "x-amz-copy-source";
   private static final int MAX_DELETED_KEYS = 1_000;
+  private static final Duration HEAD_DEADLINE = Duration.ofSeconds(10);
   private static final Pattern SOURCE = Pattern.compile("([^?]+)(?:\\?versionId=([^&]+))?");
   private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
 
@@ -123,9 +124,31 @@ final class Write {
     } catch (IOException e) {
       if (e instanceof ConnectException || (upload != null && !upload.isReleased())) {
         mark.end();
-        throw Objects.requireNonNullElse(upload == null ? null : upload.refusal(), notDone(e));
+        S3Exception refusal = upload == null ? null : upload.refusal();
+        throw refusal != null ? refusal : cutOff(e);
       }
       throw unavailable("The bucket's answer was lost, so the write may have happened: " + e);
+    }
+  }
+
+  /**
+   * Some buckets answer 412 in the middle of a body and close the connection, which loses that
+   * answer. A 503 would make the client send its body again and again.
+   */
+  private S3Exception cutOff(IOException cause) {
+    String wanted = headers.getOrDefault("if-match", "*").replace("\"", "");
+    boolean mustBeNew = "*".equals(headers.get("if-none-match"));
+    if (operation != WriteOperation.PUT_OBJECT || (!mustBeNew && wanted.equals("*"))) {
+      return notDone(cause);
+    }
+    try {
+      long deadlineNanos = System.nanoTime() + HEAD_DEADLINE.toNanos();
+      String etag = mount.bound().origin().head(request.key(), deadlineNanos).etag();
+      return mustBeNew || !wanted.equals(etag.replace("\"", ""))
+          ? new S3Exception(S3Code.PRECONDITION_FAILED, "The key exists with the ETag " + etag)
+          : notDone(cause);
+    } catch (OriginException e) {
+      return notDone(cause);
     }
   }
 
