@@ -11,7 +11,7 @@ from urllib.parse import parse_qs, urlsplit
 import boto3
 import pytest
 
-from stage import HERE, Stage
+from stage import HERE, Stage, status
 
 STAGE = Stage(**json.loads(os.environ["STAGE"]))
 WRITE_CASES = {name for file in HERE.glob("s3-tests-writes.txt") for name in file.read_text().split()}
@@ -27,6 +27,8 @@ def pytest_runtest_call(item):
     running = item.name
     yield
     running = None
+    if item.name in (HERE / "needs-moto.txt").read_text().splitlines():
+        status("POST", f"{STAGE.bucket}/moto-api/reset")  # The suite cannot empty a bucket of 1,000 keys on moto.
 
 
 def is_for_node(request):
