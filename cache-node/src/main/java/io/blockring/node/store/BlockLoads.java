@@ -1,5 +1,6 @@
 package io.blockring.node.store;
 
+import io.blockring.client.namespace.Blocks;
 import io.blockring.node.store.disk.DeviceCalls;
 import io.blockring.node.store.disk.DiskFile;
 import java.io.IOException;
@@ -136,7 +137,10 @@ final class BlockLoads {
         return;
       }
       disk.proofs.forget(place);
-      readToCache(block.position() + offset, length);
+      // A proof reads whole cells, and the cells of a small block straddle pages.
+      int start = offset / Blocks.CELL_BYTES * Blocks.CELL_BYTES;
+      int end = Math.min(place.length(), Blocks.cells(offset + length) * Blocks.CELL_BYTES);
+      readToCache(block.position() + start, end - start);
     }
 
     /** Bytes beyond the end of a file that was cut off are found missing when they are verified. */

@@ -120,6 +120,22 @@ class StoreSourceTest {
     }
   }
 
+  @Test
+  void a_load_brings_whole_cells_of_a_small_block_although_they_straddle_pages() throws Exception {
+    int size = 20_000;
+    Version small = new Version(new ObjectName(MOUNT, "small"), version.identity(), size, BLOCK);
+    try (Reservation room = Objects.requireNonNull(store.reserve(small.block(0), MOUNT, 0, size))) {
+      assertThat(room.commit(ByteBuffer.allocateDirect(size).put(0, content, 0, size)).get())
+          .isTrue();
+    }
+    try (BlockLease lease = Objects.requireNonNull(store.lease(small.block(0)))) {
+      dropPages(lease);
+      lease.awaitLoad(8_192, 1);
+      assertThat(lease.readAtOnce(8_192, read.limit(1), true)).isTrue();
+      assertThat(read.get(0)).isEqualTo(content[8_192]);
+    }
+  }
+
   private void dropPages(BlockLease lease) throws IOException {
     try (DiskFile file = DiskFile.open(disk.resolve("segment-000000"))) {
       file.sync();

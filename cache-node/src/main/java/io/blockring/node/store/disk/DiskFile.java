@@ -255,8 +255,9 @@ public final class DiskFile implements AutoCloseable {
    * {@link #isInPageCache} from Linux 6.5 on.
    */
   public boolean isCounted(long position, long length) {
+    // On overlayfs, the root of most containers, the count is always 0.
     long counted = cachedPages(position, length);
-    return counted < 0 ? isInPageCache(position, length) : counted >= pages(position, length);
+    return counted <= 0 ? isInPageCache(position, length) : counted >= pages(position, length);
   }
 
   private boolean readWhole(ByteBuffer target, long position) throws IOException {

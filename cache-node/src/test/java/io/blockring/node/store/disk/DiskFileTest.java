@@ -87,8 +87,9 @@ class DiskFileTest {
       file.write(filled(BYTES, (byte) 1), 0);
       file.sync();
       dropPages(file);
-      assumeFalse(file.isInPageCache(0, 1), "this file system keeps its files in memory");
       int page = Kernel.PAGE_BYTES;
+      assumeFalse(
+          file.isCounted(page, 1) || file.isCounted(2L * page, 1), "the pages stay in memory here");
       file.read(ByteBuffer.allocateDirect(page), 0);
       assertThat(file.isCounted(page, 1)).isFalse();
       file.channel().read(ByteBuffer.allocateDirect(2 * page), 0);
