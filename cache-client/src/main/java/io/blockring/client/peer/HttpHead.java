@@ -192,6 +192,12 @@ public final class HttpHead {
     return text == null ? -1 : Long.parseLong(text);
   }
 
+  /** Whether this can be the name of a field. */
+  public static boolean isName(String text) {
+    return !text.isEmpty()
+        && text.chars().allMatch(c -> c < NAME_BYTES.length && NAME_BYTES[c] != 0);
+  }
+
   /** Whether this is 1 to 18 decimal digits and nothing else. */
   public static boolean isDigits(String text) {
     boolean isDigits = !text.isEmpty() && text.length() <= MOST_DIGITS;

@@ -69,10 +69,15 @@ public final class RequestBody extends InputStream {
       throw new MalformedHeadException(
           "transfer-encoding must be chunked, and excludes content-length");
     }
-    return coding == null && length <= 0
-        ? null
-        : new RequestBody(
-            connection, stall, length, "100-continue".equalsIgnoreCase(head.value("expect")));
+    boolean expectsContinue = "100-continue".equalsIgnoreCase(head.value("expect"));
+    if (coding != null || length > 0) {
+      return new RequestBody(connection, stall, length, expectsContinue);
+    }
+    if (expectsContinue) {
+      // Without it, older versions of boto3 take this reply's status for that of their next upload.
+      sendContinue(connection);
+    }
+    return null;
   }
 
   /** Whether the whole body has arrived, so that another request may follow it. */
@@ -158,9 +163,13 @@ public final class RequestBody extends InputStream {
 
   private void begin() {
     if (expectsContinue) {
-      connection.write(Unpooled.wrappedBuffer(CONTINUE), true, _ -> {});
+      sendContinue(connection);
     }
     connection.serve();
+  }
+
+  private static void sendContinue(HttpConnection connection) {
+    connection.write(Unpooled.wrappedBuffer(CONTINUE), true, _ -> {});
   }
 
   private void awaitInput() throws IOException {

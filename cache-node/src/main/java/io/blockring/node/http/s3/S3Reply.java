@@ -48,6 +48,9 @@ final class S3Reply implements LeaseSink {
   /** The largest range that is answered on the event loop. */
   static final int AT_ONCE_BYTES = 256 * 1024;
 
+  /** The largest copy on the event loop. It takes no permit, so every connection may hold one. */
+  private static final int AT_ONCE_COPY_BYTES = 64 * 1024;
+
   /** Each chunk costs a question to the kernel and a turn of the event loop. */
   private static final int CHUNK_BYTES = 1024 * 1024;
 
@@ -160,14 +163,15 @@ final class S3Reply implements LeaseSink {
     return this;
   }
 
-  /** Leaves out values that cannot stand in a header, and empty values except user metadata. */
+  /** Leaves out what cannot stand in a header, and empty values except user metadata. */
   S3Reply header(String name, String value) {
     for (int i = 0; i < value.length(); i++) {
-      if (value.charAt(i) < 0x20 || value.charAt(i) == 0x7F || value.charAt(i) > 0xFF) {
+      char c = value.charAt(i);
+      if ((c < 0x20 && c != '\t') || c == 0x7F || c > 0xFF) {
         return this;
       }
     }
-    if (!value.isEmpty() || name.startsWith("x-amz-meta-")) {
+    if (name.startsWith("x-amz-meta-") ? HttpHead.isName(name) : !value.isEmpty()) {
       int index = indexOf(name);
       if (index < 0) {
         headers.add(name);
@@ -330,6 +334,10 @@ final class S3Reply implements LeaseSink {
             lease.close();
             endOnLoop(isWhole);
           });
+      return;
+    }
+    if (range.length() > AT_ONCE_COPY_BYTES) {
+      lease.close();
       return;
     }
     ByteBuf copy = connection.channel().alloc().directBuffer(range.length());

@@ -372,6 +372,12 @@ record SigV4(InstantSource clock) {
                 + signedHeaders
                 + "'");
       }
+      // Repeated names would let a head of 16 KiB make a canonical request of 32 MB.
+      if (names.stream().map(name -> name.toLowerCase(Locale.ROOT)).distinct().count()
+          < names.size()) {
+        throw new S3Exception(
+            malformed, "a signature covers each header once, not '" + signedHeaders + "'");
+      }
       return new Claim(
           credential.substring(0, slash),
           credential.substring(slash + 1),

@@ -206,6 +206,17 @@ class DetailsTest {
   }
 
   @Test
+  void metadata_may_have_tabs_but_cannot_add_a_header() throws IOException {
+    Map<String, String> headers =
+        Map.of(
+            "x-amz-meta-a", "1\r\nevil: 1", "x-amz-meta-b: 1\r\nevil", "1", "x-amz-meta-c", "1\t2");
+    namespace.put("models", "odd", 10, "v1", headers);
+    assertThat(http.get("/models/odd").headers())
+        .doesNotContainKey("evil")
+        .containsEntry("x-amz-meta-c", "1\t2");
+  }
+
+  @Test
   void a_directory_answers_like_a_bucket_without_tags_and_versions() throws IOException {
     namespace.put("files", "a b", 10);
     assertThat(http.get("/files/a%20b?tagging").text()).contains("<TagSet></TagSet>");

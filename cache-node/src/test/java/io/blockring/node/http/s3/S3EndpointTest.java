@@ -204,6 +204,21 @@ class S3EndpointTest {
   }
 
   @Test
+  void an_empty_body_gets_the_continue_that_its_client_expects() throws IOException {
+    http.send("PUT", "/models/k", "Expect: 100-continue", "Content-Length: 0");
+    assertThat(http.receiveHead().status()).isEqualTo(100);
+    assertThat(http.receive(false).status()).isEqualTo(405);
+  }
+
+  @Test
+  void a_body_that_nobody_reads_is_not_taken_for_a_request() throws IOException {
+    String hidden = "GET / HTTP/1.1";
+    http.send("GET", "/", "Content-Length: " + (hidden.length() + 4), "", hidden);
+    assertThat(http.receive(false).header("Connection")).isEqualTo("close");
+    assertThat(http.read()).isEqualTo(-1);
+  }
+
+  @Test
   void an_unsupported_question_is_501_and_names_it() throws IOException {
     namespace.put("models", "k", 10);
     RawHttp.Response response = http.get("/models/k?acl");

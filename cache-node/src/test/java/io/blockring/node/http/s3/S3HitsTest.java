@@ -36,7 +36,8 @@ class S3HitsTest {
     Path settings =
         Files.writeString(
             folder.resolve("node.yaml"),
-            "store: {disks: [{path: %s, budget: 1GiB}]}".formatted(folder.resolve("disk")));
+            "store: {disks: [{path: %s, budget: 1GiB, freeSpaceFloor: 0}]}"
+                .formatted(folder.resolve("disk")));
     node =
         new RunningNode(
             folder,

@@ -106,6 +106,16 @@ class SigV4Test {
   }
 
   @Test
+  void a_header_that_is_signed_twice_is_refused_before_it_is_copied() throws S3Exception {
+    SdkHttpRequest good = signed(ALICE, NOW);
+    String twice =
+        good.firstMatchingHeader("Authorization").orElseThrow().replace("range;", "range;Range;");
+    assertRefused(
+        good.toBuilder().putHeader("Authorization", twice).build(),
+        S3Code.AUTHORIZATION_HEADER_MALFORMED);
+  }
+
+  @Test
   void agrees_with_the_example_that_amazon_publishes() throws S3Exception {
     SigV4 example = new SigV4(InstantSource.fixed(Instant.parse("2013-05-24T00:00:00Z")));
     ApiKey key = reader("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY");
