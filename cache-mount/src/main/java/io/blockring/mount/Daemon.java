@@ -104,7 +104,7 @@ final class Daemon {
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
       KernelSession session =
-          serve(cluster, device, mounted, localFiles(cluster, device, reopenCopies()));
+          serve(cluster, device, mounted, localFiles(cluster, device, reopenCopies(inherited)));
       log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
       awaitUnmount(session, mounted);
     } finally {
@@ -186,13 +186,17 @@ final class Daemon {
     return KernelSession.start(files, channels);
   }
 
-  /** A disk that has failed since the mount began must not end the mount. */
-  private @Nullable LocalDirectory reopenCopies() throws InterruptedException {
+  /**
+   * A disk that has failed since the mount began must not end the mount. A directory without room
+   * takes its place, because {@link LocalFiles} must go on tracking the open files.
+   */
+  private @Nullable LocalDirectory reopenCopies(MountState inherited)
+      throws IOException, InterruptedException {
     try {
       return options.local.open();
     } catch (MountFailure e) {
       log.warn("going on without local copies: {}", e.getMessage());
-      return null;
+      return new LocalDirectory(inherited.directory(), 0);
     }
   }
 

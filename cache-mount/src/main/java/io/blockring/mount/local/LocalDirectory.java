@@ -2,10 +2,12 @@ package io.blockring.mount.local;
 
 import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.Version;
+import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -44,11 +46,18 @@ public final class LocalDirectory implements AutoCloseable {
    * Creates the directory if it is missing, and locks it.
    *
    * @param limitBytes of all copies together; an unfinished copy counts with its full size
-   * @throws IOException also when another process uses the directory
+   * @throws IOException also when another process uses the directory, or another user has prepared
+   *     it
    */
   public LocalDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
     this.folder = Files.createDirectories(directory.resolve("copies"));
     this.limitBytes = limitBytes;
+    // Another owner could plant wrong copies here, or links to files that this process overwrites.
+    int owner = (int) Files.getAttribute(folder, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+    if (Files.isSymbolicLink(folder) || owner != ThisProcess.userId()) {
+      throw new IOException(
+          folder + " must be a directory of user " + ThisProcess.userId() + ", and no link");
+    }
     // Other users must not read here what the mount would refuse them.
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
     this.lock =

@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import static io.blockring.mount.serve.FakeCluster.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
@@ -175,6 +176,16 @@ class LocalFilesTest {
     restart();
     assertThat(path(file, "part")).doesNotExist();
     assertThat(path(file, "data")).doesNotExist();
+  }
+
+  @Test
+  void a_planted_directory_is_refused_before_anything_is_written() throws Exception {
+    Path scratch = Files.createDirectory(home.resolve("scratch"));
+    Path victim = Files.createDirectory(home.resolve("victim"));
+    Files.createSymbolicLink(scratch.resolve("copies"), victim);
+    assertThatThrownBy(() -> new LocalDirectory(scratch, limitBytes))
+        .hasMessageContaining("must be a directory of user");
+    assertThat(victim).isEmptyDirectory();
   }
 
   @Test
