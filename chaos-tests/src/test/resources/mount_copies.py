@@ -50,7 +50,16 @@ with open(path, "rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) 
     check(os.pread(file.fileno(), size, 0))
     check(mapped)
     print("read without the daemon")
+    # The next daemon cannot use the directory, but must give this inode its backing file.
+    lock = local + "/copies/lock"
+    os.remove(lock)
+    os.mkdir(lock)
     os.kill(stopped, signal.SIGKILL)
+    with open(path, "rb") as beside:
+        check(beside.read())
+    print("opened by a daemon without the disk")
+    os.rmdir(lock)
+    os.kill(daemon(), signal.SIGKILL)
     with open(path, "rb") as beside:
         check(beside.read())
     print("opened by the next daemon")
@@ -67,4 +76,5 @@ with open(path, "rb") as file:
 while glob.glob(local + "/copies/*.part"):
     time.sleep(0.02)
 assert percent() == 0
+os.remove(local + "/other")
 print("read with a full disk")

@@ -1,7 +1,7 @@
 """Reads a mounted directory, and compares every byte with a plain copy of it.
 
-    mount_readers.py kills COUNT MOUNTED COPY SUPERVISOR    8 readers, while the daemon is killed COUNT times and replaced once
-    mount_readers.py loads COUNT MOUNTED COPY               COUNT runs of 4 processes that map the largest file together
+    mount_readers.py kills COUNT MOUNTED COPY SUPERVISOR [upgrade]    8 readers, while the daemon is killed COUNT times [and replaced once]
+    mount_readers.py loads COUNT MOUNTED COPY                         COUNT runs of 4 processes that map the largest file together
 
 Exits with status 1 at an error, a wrong byte or a hang. Pauses are printed, not judged.
 The readers are no Java threads, because a page fault that waits would stop their whole JVM.
@@ -124,7 +124,7 @@ def wait_until(what, is_true, processes):
 
 
 def kills():
-    supervisor = int(sys.argv[5])
+    supervisor, upgrades = int(sys.argv[5]), sys.argv[6:].count("upgrade")
     kinds = [keep_open, keep_open, keep_mapped, keep_mapped, open_anew, open_anew, keep_listing, read_as_pod]
     steps, pauses = forked.RawArray("q", len(kinds)), forked.RawArray("d", len(kinds))
 
@@ -142,7 +142,7 @@ def kills():
         wait_until("all readers go on", lambda: all(now > then + 1 for now, then in zip(steps, before)), readers)
 
     readers = [start(read, number) for number in range(len(kinds))]
-    for number in range(count + 1):
+    for number in range(count + upgrades):
         wait_for_progress()
         daemon = int(subprocess.check_output(["pgrep", "-P", str(supervisor)]))
         os.kill(*((daemon, signal.SIGKILL) if number < count else (supervisor, signal.SIGUSR1)))
@@ -150,7 +150,7 @@ def kills():
     wait_for_progress()
     for reader in readers:
         reader.kill()
-    print(f"{count} kills and 1 upgrade, {sum(steps)} steps: 0 errors, 0 wrong bytes")
+    print(f"{count} kills and {upgrades} upgrades, {sum(steps)} steps: 0 errors, 0 wrong bytes")
     print(f"goal: longest pause = {max(pauses):.2f} s (<= 5) {'met' if max(pauses) <= 5 else 'short'}")
 
 

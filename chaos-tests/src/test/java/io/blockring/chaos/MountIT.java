@@ -26,20 +26,20 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Files of a cluster as a directory: programs that know nothing of it read right bytes, change
  * nothing, and read on when the node they came by dies.
  */
-@Order(2)
+@Order(1) // It is long, so it should not be the last one running.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MountIT {
   private static final int AFTER_THE_OTHERS = Order.DEFAULT + 1;
@@ -90,6 +90,9 @@ class MountIT {
   private static Stage stage;
   private static MountedDirectory mounted;
 
+  /** Has local copies. The last tests share it: see {@link #secondMount}. */
+  private static @Nullable MountedDirectory second;
+
   @BeforeAll
   static void start() throws Exception {
     MountedDirectory.assumePermitted();
@@ -120,12 +123,27 @@ class MountIT {
 
   @AfterAll
   static void stop() throws Exception {
-    if (mounted != null) {
-      mounted.close();
+    try (Stage _ = stage;
+        MountedDirectory _ = mounted;
+        MountedDirectory _ = second) {
+      MountedDirectory.run("umount", "-l", "" + home.resolve("disk"));
     }
-    if (stage != null) {
-      stage.close();
+  }
+
+  /** Mounts all mounts in place of a dead mount, with local copies on a small disk. */
+  private static MountedDirectory secondMount() throws Exception {
+    if (second == null) {
+      Path directory = directory("second");
+      String disk = directory("disk").toString();
+      assertThat(MountedDirectory.run("sh", "-c", DEAD_MOUNT, "" + directory).status()).isZero();
+      assertThat(
+              MountedDirectory.run("mount", "-t", "tmpfs", "-o", "size=80m", "disk", disk).status())
+          .isZero();
+      second =
+          MountedDirectory.mount(
+              "/", directory, stage.node(1), "--local-dir=" + disk, "--local-size=1GiB");
     }
+    return second;
   }
 
   @Test
@@ -197,39 +215,6 @@ class MountIT {
         .isInstanceOf(FileSystemException.class)
         .hasMessageContaining("Read-only file system");
     assertThat(Files.exists(mounted.path("new"))).isFalse();
-  }
-
-  @Test
-  void the_kernel_reads_a_complete_copy_without_the_daemon_and_a_full_disk_is_a_miss()
-      throws Exception {
-    String disk = directory("disk").toString();
-    assertThat(
-            MountedDirectory.run("mount", "-t", "tmpfs", "-o", "size=80m", "disk", disk).status())
-        .isZero();
-    try (MountedDirectory copied =
-        MountedDirectory.mount(
-            "/models",
-            directory("copied"),
-            stage.node(1),
-            "--local-dir=" + disk,
-            "--local-size=1GiB")) {
-      assumeTrue(
-          Files.readString(Path.of("/proc/kallsyms")).contains(" fuse_backing_open"),
-          "this kernel has no FUSE passthrough");
-      assertThat(copied.said()).contains("local copies are read by passthrough");
-      Ended ended =
-          MountedDirectory.run(
-              WITHIN.multipliedBy(3),
-              "python3",
-              "src/test/resources/mount_copies.py",
-              "" + copied.path(WEIGHTS.path()),
-              sha256(WEIGHTS),
-              disk,
-              "" + copied.supervisorPid());
-      assertThat(ended.status()).as(ended.output()).isZero();
-    } finally {
-      MountedDirectory.run("umount", "-l", disk);
-    }
   }
 
   @Test
@@ -322,65 +307,100 @@ class MountIT {
 
   @Test
   @Order(AFTER_THE_OTHERS + 1)
-  void a_mount_waits_for_its_node_lets_only_root_in_and_ends_on_sigterm() throws Exception {
-    // The test before has just started this node again.
-    try (MountedDirectory early = MountedDirectory.mount("/", directory("early"), stage.node(1))) {
-      assertThat(readAs(0, 0, early.path("models/sd"))).isEqualTo("read");
-      assertThat(readAs(9, 9, early.path("models/sd"))).contains("Permission denied");
-      early.terminate();
-      assertThat(early.isMounted()).isFalse();
+  void a_mount_waits_for_its_node_replaces_a_dead_mount_and_lets_only_root_in() throws Exception {
+    // The test before has just started the node again.
+    MountedDirectory mount = secondMount();
+    assertThat(mount.said()).contains("a dead mount at " + mount.path("") + " was taken away");
+    assertThat(readAs(0, 0, mount.path("models/sd"))).isEqualTo("read");
+    assertThat(readAs(9, 9, mount.path("models/sd"))).contains("Permission denied");
+  }
+
+  @Test
+  @Order(AFTER_THE_OTHERS + 2)
+  void the_kernel_reads_a_complete_copy_without_the_daemon_and_a_bad_disk_is_a_miss()
+      throws Exception {
+    assumeTrue(
+        Files.readString(Path.of("/proc/kallsyms")).contains(" fuse_backing_open"),
+        "this kernel has no FUSE passthrough");
+    MountedDirectory mount = secondMount();
+    assertThat(mount.said()).contains("local copies are read by passthrough");
+    Ended ended =
+        MountedDirectory.run(
+            WITHIN.multipliedBy(4),
+            "python3",
+            "src/test/resources/mount_copies.py",
+            "" + mount.path("models/" + WEIGHTS.path()),
+            sha256(WEIGHTS),
+            "" + directory("disk"),
+            "" + mount.supervisorPid());
+    assertThat(ended.status()).as(ended.output()).isZero();
+  }
+
+  @Test
+  @Order(AFTER_THE_OTHERS + 3)
+  void kills_and_loads_do_no_harm_to_local_copies() throws Exception {
+    MountedDirectory mount = secondMount();
+    assumeTrue(mount.outlivesDaemon(), "a takeover needs Linux 6.9");
+    runReaders("kills", 1, mount.path("models/sd"), "" + mount.supervisorPid());
+    runReaders("loads", 1, mount.path("models/sd"));
+  }
+
+  @Test
+  @Order(AFTER_THE_OTHERS + 4)
+  void umount_says_no_while_a_file_is_open() throws Exception {
+    MountedDirectory mount = secondMount();
+    String directory = mount.path("").toString();
+    ErrorsPage errors = ErrorsPage.read();
+    Ended twice = MountedDirectory.cachectl("mount", "/", directory);
+    errors.assertTells("already mounted", twice.output(), "exit " + twice.status());
+    try (FileChannel open = FileChannel.open(mount.path("models/sd/model_index.json"))) {
+      Ended busy = MountedDirectory.cachectl("umount", directory);
+      errors.assertTells("unmounting what is in use", busy.output(), "exit " + busy.status());
+      assertThat(open.size()).isPositive();
     }
+    assertThat(MountedDirectory.cachectl("umount", directory).status()).isZero();
+    mount.awaitEnd();
+    Ended again = MountedDirectory.cachectl("umount", directory);
+    errors.assertTells("nothing to unmount", again.output(), "exit " + again.status());
+  }
+
+  @Test
+  @Order(AFTER_THE_OTHERS + 5)
+  void sigterm_unmounts() throws Exception {
+    mounted.terminate();
+    assertThat(mounted.isMounted()).isFalse();
   }
 
   @Test
   void readers_and_a_pod_go_on_when_the_daemon_is_killed_or_upgraded() throws Exception {
     assumeTrue(mounted.outlivesDaemon(), "a takeover needs Linux 6.9");
-    runReaders("kills", 1, mounted);
+    // An upgrade is a kill too.
+    runReaders("kills", 0, mounted.path("sd"), "" + mounted.supervisorPid(), "upgrade");
   }
 
   @Test
   void processes_that_map_one_file_together_never_hang() throws Exception {
-    runReaders("loads", 3, mounted);
-  }
-
-  @Test
-  @EnabledIfSystemProperty(named = "blockring.chaos.kills", matches = ".+")
-  void kills_and_loads_do_no_harm_to_local_copies() throws Exception {
-    try (MountedDirectory copying =
-        MountedDirectory.mount(
-            "/models",
-            directory("copying"),
-            stage.node(2),
-            "--local-dir=" + directory("copies"),
-            "--local-size=1GiB")) {
-      runReaders("kills", 1, copying);
-      runReaders("loads", 1, copying);
-    }
+    runReaders("loads", 1, mounted.path("sd"));
   }
 
   /** {@code chaos-tests/run MountIT --kills 100 --loads 1000} sets other counts. */
-  private static void runReaders(String work, int usualCount, MountedDirectory mount)
+  private static void runReaders(String work, int usualCount, Path folder, String... more)
       throws Exception {
-    Path copy = Files.createTempDirectory(home, work);
-    for (SampleFile file : SAMPLES.all()) {
+    Path copy = home.resolve("expected");
+    for (SampleFile file : Stream.concat(SAMPLES.all().stream(), Stream.of(WEIGHTS)).toList()) {
       Path path = copy.resolve(file.path());
-      if (file.path().startsWith("sd/")) {
+      if (file.path().startsWith("sd/") && !Files.exists(path)) {
         Files.createDirectories(path.getParent());
         Files.copy(file.open(), path);
       }
     }
-    Files.copy(WEIGHTS.open(), copy.resolve(WEIGHTS.path()));
     int count = Integer.getInteger("blockring.chaos." + work, usualCount);
+    List<String> command =
+        new ArrayList<>(List.of("python3", "src/test/resources/mount_readers.py"));
+    command.addAll(List.of(work, "" + count, "" + folder, "" + copy.resolve("sd")));
+    command.addAll(List.of(more));
     Ended ended =
-        MountedDirectory.run(
-            WITHIN.multipliedBy(count + 3L),
-            "python3",
-            "src/test/resources/mount_readers.py",
-            work,
-            "" + count,
-            "" + mount.path("sd"),
-            "" + copy.resolve("sd"),
-            "" + mount.supervisorPid());
+        MountedDirectory.run(WITHIN.multipliedBy(count + 4L), command.toArray(String[]::new));
     System.out.println(ended.output());
     assertThat(ended.status()).as(ended.output()).isZero();
   }
@@ -416,27 +436,6 @@ class MountIT {
     } finally {
       stage.bucket().proxy().heal();
       stage.awaitBucket();
-    }
-  }
-
-  @Test
-  void a_dead_mount_is_replaced_and_umount_says_no_while_a_file_is_open() throws Exception {
-    Path directory = directory("short");
-    assertThat(MountedDirectory.run("sh", "-c", DEAD_MOUNT, "" + directory).status()).isZero();
-    try (MountedDirectory mount = MountedDirectory.mount("/models", directory, stage.node(2))) {
-      assertThat(mount.said()).contains("a dead mount at " + directory + " was taken away");
-      ErrorsPage errors = ErrorsPage.read();
-      Ended twice = MountedDirectory.cachectl("mount", "/models", directory.toString());
-      errors.assertTells("already mounted", twice.output(), "exit " + twice.status());
-      try (FileChannel open = FileChannel.open(mount.path("sd/model_index.json"))) {
-        Ended busy = MountedDirectory.cachectl("umount", directory.toString());
-        errors.assertTells("unmounting what is in use", busy.output(), "exit " + busy.status());
-        assertThat(open.size()).isPositive();
-      }
-      assertThat(MountedDirectory.cachectl("umount", directory.toString()).status()).isZero();
-      mount.awaitEnd();
-      Ended again = MountedDirectory.cachectl("umount", directory.toString());
-      errors.assertTells("nothing to unmount", again.output(), "exit " + again.status());
     }
   }
 

@@ -160,7 +160,10 @@ final class MountedDirectory implements AutoCloseable {
       run("umount", "-flc", directory.toString());
     }
     // Files that this JVM maps until it collects them keep the mount, and with it the process.
+    List<ProcessHandle> daemons = process.children().toList();
     process.destroy();
+    // A failed test may have left its daemon stopped.
+    daemons.forEach(ProcessHandle::destroyForcibly);
     awaitEnd();
   }
 }
