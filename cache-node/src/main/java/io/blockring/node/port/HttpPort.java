@@ -33,6 +33,7 @@ public final class HttpPort<C extends HttpConnection> {
   private final EventLoops loops;
   private final ServerBootstrap bootstrap;
   private @Nullable Channel listener;
+  private volatile boolean isClosing;
 
   /**
    * @param loops are closed with the port
@@ -67,11 +68,13 @@ public final class HttpPort<C extends HttpConnection> {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel accepted) {
-
                     C connection = accept.apply(accepted);
                     connections.add(connection);
                     accepted.closeFuture().addListener(_ -> connections.remove(connection));
                     accepted.pipeline().addLast(connection);
+                    if (isClosing) {
+                      connection.drain(); // It was accepted just before the listener closed.
+                    }
                   }
                 });
   }
@@ -113,6 +116,7 @@ public final class HttpPort<C extends HttpConnection> {
     if (listener != null && listener.isOpen()) {
       listener.close().awaitUninterruptibly();
     }
+    isClosing = true;
     connections.forEach(HttpConnection::drain);
     boolean isDrained = awaitEmpty(drain.toNanos());
     if (!isDrained) {

@@ -106,8 +106,8 @@ final class RequestHandler {
     try {
       service.answer(request, reply);
     } finally {
-      counters.active.decrement();
       permits.release();
+      counters.active.decrement();
     }
   }
 

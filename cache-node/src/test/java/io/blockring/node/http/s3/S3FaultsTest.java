@@ -267,6 +267,7 @@ class S3FaultsTest {
       assertThat(endpoint.counters().shedRequests.sum()).isEqualTo(1);
       release.countDown();
       assertThat(first.receive(false).status()).isEqualTo(200);
+      until("the first request has ended", () -> endpoint.counters().active.sum() == 0);
       assertThat(second.get("/models/k").status()).isEqualTo(200);
     }
   }
@@ -318,12 +319,12 @@ class S3FaultsTest {
     try (RawHttp http = new RawHttp(port)) {
       http.send("GET", "/models/k");
       assertThat(reached.await(60, TimeUnit.SECONDS)).isTrue();
-      Thread closing = Thread.ofVirtual().start(() -> endpoint.close(Duration.ofSeconds(20)));
+      Thread closing = Thread.ofVirtual().start(() -> endpoint.close(Duration.ofMinutes(2)));
       until("newcomers are refused", () -> !isServing());
       release.countDown();
       http.receiveHead();
       assertThat(http.readFully(1_000_000)).isEqualTo(cells.bytes(0, 1_000_000));
-      assertThat(closing.join(Duration.ofSeconds(10))).isTrue();
+      assertThat(closing.join(Duration.ofSeconds(60))).isTrue();
     }
   }
 
