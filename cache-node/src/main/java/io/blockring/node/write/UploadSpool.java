@@ -174,13 +174,22 @@ public final class UploadSpool implements AutoCloseable {
         return;
       }
       try {
-        onDisk(
-            () -> Files.write(file, piece, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
+        onDisk(() -> save(piece));
         pieces.add(new Piece(written, piece.length, crc(piece)));
         written += piece.length;
       } catch (IOException e) {
         LOG.debug("an upload is not spooled: {}", e.getMessage());
         discard();
+      }
+    }
+
+    private Path save(byte[] piece) throws IOException {
+      try {
+        return Files.write(file, piece, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      } finally {
+        if (isDiscarded.get()) { // The writer has left, and its deletion may have run first.
+          Files.deleteIfExists(file);
+        }
       }
     }
 

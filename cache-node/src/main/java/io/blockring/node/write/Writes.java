@@ -8,6 +8,7 @@ import io.blockring.node.resolve.KnownVersions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ public record Writes(
       String prefix = mount.location().prefix();
       keys.stream()
           .map(written::inBucket)
+          // Stores on file systems write a//b and /a/b to a/b.
+          .flatMap(key -> Stream.of(key, key.replaceAll("(^|/)/+", "$1")).distinct())
           .filter(key -> key.startsWith(prefix) && !key.equals(prefix))
           .forEach(
               key ->

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class UploadSpoolTest {
@@ -36,6 +37,24 @@ class UploadSpoolTest {
       assertThat(body.isWhole()).isFalse();
       assertThat(spool.bytes()).isEqualTo(2);
       assertThat(folder).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  @Timeout(120)
+  void a_writer_that_leaves_during_a_disk_write_leaves_no_file(@TempDir Path empty)
+      throws Exception {
+    try (UploadSpool spool = new UploadSpool(empty, 100)) {
+      for (int i = 0; i < 200; i++) {
+        UploadSpool.Body body = spool.begin(1);
+        Thread.currentThread().interrupt();
+        body.append(new byte[1]);
+        body.discard();
+        assertThat(Thread.interrupted()).isTrue();
+      }
+      while (empty.toFile().list().length > 0) {
+        Thread.sleep(10);
+      }
     }
   }
 }

@@ -73,6 +73,14 @@ final class CheckedBody {
     this.md5 = givenMd5 == null ? null : Digest.algorithm("MD5");
     this.length = declaredLength(request, chunks == null ? "content-length" : DECODED_LENGTH);
     this.left = length;
+    if (request.header(DECODED_LENGTH) != null
+        && declaredLength(request, DECODED_LENGTH) != length) {
+      // The framing would become part of the object.
+      throw S3Exception.argument(
+          S3Relay.PAYLOAD_HASH,
+          payloadHash,
+          "An aws-chunked body needs a streaming mode in x-amz-content-sha256");
+    }
     this.trailerName =
         Objects.toString(request.header("x-amz-trailer"), "").toLowerCase(Locale.ROOT);
     for (ObjectChecksum.Algorithm algorithm : ObjectChecksum.Algorithm.values()) {
@@ -95,7 +103,9 @@ final class CheckedBody {
 
   private static long declaredLength(S3Request request, String header) throws S3Exception {
     String given = request.header(header);
+    // An upload without a length must not empty its key.
     if (given == null
+        && !request.isUpload()
         && !header.equals(DECODED_LENGTH)
         && request.header("transfer-encoding") == null) {
       return 0;

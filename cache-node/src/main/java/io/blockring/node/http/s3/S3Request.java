@@ -113,6 +113,14 @@ record S3Request(
     }
   }
 
+  /** Whether the body has an object's bytes. Any other body is small and is read whole. */
+  boolean isUpload() {
+    String source = "x-amz-copy-source";
+    return method.equals("PUT")
+        && header(source) == null
+        && parameters.stream().noneMatch(parameter -> parameter.name.equalsIgnoreCase(source));
+  }
+
   boolean isHead() {
     return method.equals("HEAD");
   }

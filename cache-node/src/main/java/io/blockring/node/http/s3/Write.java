@@ -75,6 +75,9 @@ final class Write {
       }
       case DELETE_OBJECTS -> {} // The keys are in the body.
     }
+    for (String id : List.of("uploadId", "versionId")) {
+      withoutDotSegment(id, query.getOrDefault(id, ""));
+    }
     String source = headers.get(COPY_SOURCE);
     if (source != null) {
       headers.put(COPY_SOURCE, sourceInBucket(source));
@@ -85,18 +88,13 @@ final class Write {
     return operation;
   }
 
-  /** Whether the body has an object's bytes. Any other body is small and is read whole. */
-  boolean isUpload() {
-    return request.method().equals("PUT") && !headers.containsKey(COPY_SOURCE);
-  }
-
   void run(CheckedBody body, S3Reply reply) throws S3Exception, IOException {
-    byte[] document = isUpload() ? new byte[0] : body.next(Integer.MAX_VALUE);
+    byte[] document = request.isUpload() ? new byte[0] : body.next(Integer.MAX_VALUE);
     if (operation == WriteOperation.DELETE_OBJECTS) {
       document = deletionInBucket(document);
     }
     boolean isCached = mount.settings().cacheOnWrite();
-    spooled = isCached && isUpload() ? writes.spool().begin(body.length()) : null;
+    spooled = isCached && request.isUpload() ? writes.spool().begin(body.length()) : null;
     try {
       WriteResult answer = send(body, document);
       if (isCached && answer.isSuccess()) {
@@ -110,7 +108,7 @@ final class Write {
 
   private WriteResult send(CheckedBody body, byte[] document) throws S3Exception {
     WriteMarks.Mark mark = mark();
-    RelayedBody upload = isUpload() ? new RelayedBody(body, mark, spooled) : null;
+    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, spooled) : null;
     try {
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
@@ -244,7 +242,9 @@ final class Write {
       changed.add(allowed(mount.name(), key));
       xml.open("Object").element("Key", mount.inBucket(key));
       for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
-        object.all(field).forEach(given -> xml.element(field, given.text()));
+        for (XmlElement given : object.all(field)) {
+          xml.element(field, withoutDotSegment(field, given.text()));
+        }
       }
       xml.close();
     }
@@ -260,7 +260,7 @@ final class Write {
   private String sourceInBucket(String source) throws S3Exception {
     Matcher given = SOURCE.matcher(source);
     String[] path =
-        PercentCoding.decodePath(given.matches() ? given.group(1) : "")
+        PercentCoding.decodeQuery(given.matches() ? given.group(1) : "")
             .replaceFirst("^/", "")
             .split("/", 2);
     if (path.length < 2 || path[1].isEmpty()) {
@@ -282,7 +282,9 @@ final class Write {
     String version =
         given.group(2) == null
             ? ""
-            : "?versionId=" + PercentCoding.encode(PercentCoding.decodePath(given.group(2)));
+            : "?versionId="
+                + PercentCoding.encode(
+                    withoutDotSegment("versionId", PercentCoding.decodePath(given.group(2))));
     return from.location().bucket() + "/" + PercentCoding.encodeKey(from.inBucket(key)) + version;
   }
 
@@ -292,13 +294,16 @@ final class Write {
     if (!writer.mayRead(path)) {
       throw outsideOfPaths(writer, path);
     }
-    if (DOT_SEGMENT.matcher(key).find()) {
+    return withoutDotSegment("Key", key);
+  }
+
+  /** Stores on file systems make paths of keys and of ids. */
+  private static String withoutDotSegment(String name, String value) throws S3Exception {
+    if (DOT_SEGMENT.matcher(value).find()) {
       throw S3Exception.argument(
-          "Key",
-          key,
-          "Writes take no key with a segment . or .., which some stores resolve to another key");
+          name, value, name + " has a segment . or .., which some stores resolve to another key");
     }
-    return key;
+    return value;
   }
 
   static S3Exception outsideOfPaths(ApiKey writer, String path) {

@@ -71,7 +71,7 @@ final class WriteAnswers {
             reply.requestBody(),
             isSigned ? SigV4.chain(request, asker) : null,
             write.operation() != WriteOperation.COMPLETE_UPLOAD);
-    long held = write.isUpload() ? 0 : body.length();
+    long held = request.isUpload() ? 0 : body.length();
     if (held > MAX_DOCUMENT_BYTES) {
       throw new S3Exception(
           S3Code.MALFORMED_XML,

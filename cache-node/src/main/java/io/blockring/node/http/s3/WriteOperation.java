@@ -47,6 +47,14 @@ enum WriteOperation {
           "x-amz-(date|content-sha256|security-token|decoded-content-length|trailer|user-agent|te"
               + "|api-version|request-payer|algorithm|credential|expires|signedheaders|signature)");
 
+  /** A write would do something else without these, so those that are not passed are refused. */
+  private static final Pattern ESSENTIAL =
+      Pattern.compile("x-amz-.*|content-range|if-unmodified-since|x-goog-(if|copy|encryption)-.*");
+
+  /** The last three are a signature of version 2, which a node without keys ignores. */
+  private static final Pattern IGNORED_PARAMETER =
+      Pattern.compile("(?i)x-amz-.*|x-id|encoding-type|AWSAccessKeyId|Expires|Signature");
+
   private static final Set<String> OWNER_ACLS =
       Set.of("", "private", "bucket-owner-read", "bucket-owner-full-control");
 
@@ -93,7 +101,7 @@ enum WriteOperation {
   static Map<String, String> query(S3Request request) throws S3Exception {
     Map<String, String> query = new TreeMap<>();
     for (S3Request.Parameter parameter : request.parameters()) {
-      if (!parameter.name().matches("(?i)x-amz-.*|x-id|encoding-type")) {
+      if (!IGNORED_PARAMETER.matcher(parameter.name()).matches()) {
         query.putIfAbsent(parameter.name(), parameter.value());
       }
     }
@@ -139,7 +147,7 @@ enum WriteOperation {
             name + " has a character that a header cannot carry; encode it as in RFC 2047");
       }
       headers.put(name, value);
-    } else if (name.startsWith("x-amz-") && !DROPPED.matcher(name).matches()) {
+    } else if (ESSENTIAL.matcher(name).matches() && !DROPPED.matcher(name).matches()) {
       throw notPassedOn("This " + name + " header");
     }
   }

@@ -210,6 +210,14 @@ class S3WritesTest {
     assertRefused("AccessDenied", () -> team.listMultipartUploads(l -> l.bucket("data")));
     assertRefused("InvalidArgument", () -> delete(team, "team/../secret"));
     assertRefused("InvalidArgument", () -> copy(team, "data", "team/../secret", "team/c"));
+    assertRefused(
+        "InvalidArgument",
+        () ->
+            team.abortMultipartUpload(
+                a -> a.bucket("data").key("team/a").uploadId("../../../prod")));
+    assertRefused(
+        "InvalidArgument",
+        () -> team.deleteObject(d -> d.bucket("data").key("team/a").versionId("../secret")));
     assertRefused("NoSuchBucket", () -> copy(one, "bucket", "prod/secret", "c"));
     assertRefused("NotImplemented", () -> one.deleteBucket(d -> d.bucket("data")));
     assertRefused(
@@ -278,6 +286,54 @@ class S3WritesTest {
     body[body.length - fromEnd] ^= 1;
     assertThat(send(signed.request(), body)).isEmpty();
     assertThat(get(bucket, "bucket", "kept/" + key)).isEqualTo(content);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MissingContentLength, Content-Type=text/plain",
+    "InvalidArgument, Content-Length=0;x-amz-decoded-content-length=3",
+    "NotImplemented, Content-Length=0;Content-Range=bytes */9",
+    "NotImplemented, Content-Length=0;x-goog-if-generation-match=0"
+  })
+  void a_put_that_means_something_else_leaves_the_object(String code, String headers)
+      throws Exception {
+    put(one, "data", "whole", content(9));
+    assertThat(putWithoutBody("whole", headers)).contains("<Code>" + code + "<");
+    assertThat(get(bucket, "bucket", "prod/whole")).isEqualTo(content(9));
+  }
+
+  @Test
+  void a_plus_in_a_copy_source_is_a_blank() throws Exception {
+    put(one, "data", "x y", content(1));
+    put(one, "data", "x+y", content(2));
+    putWithoutBody("blank", "x-amz-copy-source=data/x+y");
+    assertEverywhere("data", "blank", content(1));
+  }
+
+  @Test
+  void a_key_with_doubled_slashes_also_marks_the_key_without_them() {
+    put(one, "data", "slash/k", content(1));
+    assertEverywhere("data", "slash/k", content(1));
+    bucket.deleteObject(d -> d.bucket("bucket").key("prod/slash/k")); // As some stores would.
+    delete(one, "slash//k");
+    assertRefused("NoSuchKey", () -> get(two, "data", "slash/k"));
+  }
+
+  private static String putWithoutBody(String key, String headers) throws IOException {
+    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + "/data/" + key);
+    var request = SdkHttpRequest.builder().method(SdkHttpMethod.PUT).uri(uri);
+    Stream.of(headers.split(";"))
+        .map(header -> header.split("=", 2))
+        .forEach(field -> request.putHeader(field[0], field[1]));
+    var signed =
+        AwsV4HttpSigner.create()
+            .sign(
+                s ->
+                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                        .request(request.build())
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"));
+    return send(signed.request(), new byte[0]);
   }
 
   private static String send(SdkHttpRequest request, byte[] body) throws IOException {
