@@ -87,7 +87,8 @@ public final class KnownVersions {
       Caffeine.newBuilder()
           .maximumWeight(MOST_KEYS)
           .weigher(
-              (ObjectName _, Known one) -> one.metadata() == null ? 1 : one.metadata().weight())
+              (ObjectName name, Known one) ->
+                  Math.max(weight(name), one.metadata() == null ? 1 : one.metadata().weight()))
           .build();
   private final List<Consumer<Entry>> listeners = new CopyOnWriteArrayList<>();
   private final Consumer<MountId> onReplaced;
@@ -98,6 +99,8 @@ public final class KnownVersions {
 
   /** When each key was last seen replaced, oldest first. */
   private final LinkedHashMap<ObjectName, Long> replaced = new LinkedHashMap<>();
+
+  private int replacedWeight;
 
   /** The latest time that fell out of {@link #replaced}: it counts for every key of its mount. */
   private final Map<MountId, Long> overflowed = new HashMap<>();
@@ -285,10 +288,18 @@ public final class KnownVersions {
     return forgotten;
   }
 
+  /** A long key counts as several, so that a limit on keys also limits memory. */
+  static int weight(ObjectName name) {
+    return 1 + name.key().length() / 200;
+  }
+
   private void markReplaced(ObjectName name, long epochMillis) {
-    replaced.putLast(name, epochMillis);
-    if (replaced.size() > MOST_REPLACED) {
+    if (replaced.putLast(name, epochMillis) == null) {
+      replacedWeight += weight(name);
+    }
+    while (replacedWeight > MOST_REPLACED) {
       Map.Entry<ObjectName, Long> oldest = replaced.pollFirstEntry();
+      replacedWeight -= weight(oldest.getKey());
       overflowed.merge(oldest.getKey().mount(), oldest.getValue(), Math::max);
     }
     expire(name, epochMillis);

@@ -36,21 +36,25 @@ final class MarkedKeys {
   void add(String id, List<ObjectName> names) {
     expire();
     remove(id);
-    if (names.isEmpty() || count + names.size() > MOST_KEYS) {
+    if (names.isEmpty() || count + weight(names) > MOST_KEYS) {
       throw new IllegalArgumentException(
           "cannot mark %d keys: %d are marked, the limit is %d"
-              .formatted(names.size(), count, MOST_KEYS));
+              .formatted(weight(names), count, MOST_KEYS));
     }
     marks.put(id, new Mark(names, nanoTime.getAsLong()));
     names.forEach(name -> writes.merge(name, 1, Integer::sum));
-    count += names.size();
+    count += weight(names);
+  }
+
+  private static int weight(List<ObjectName> names) {
+    return names.stream().mapToInt(KnownVersions::weight).sum();
   }
 
   void remove(String id) {
     Mark mark = marks.remove(id);
     if (mark != null) {
       mark.names.forEach(name -> writes.computeIfPresent(name, (_, n) -> n == 1 ? null : n - 1));
-      count -= mark.names.size();
+      count -= weight(mark.names);
     }
   }
 

@@ -35,6 +35,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -113,6 +114,19 @@ class OutageTest {
     open();
     open();
     assertThat(origin.heads).hasValue(3);
+  }
+
+  @Test
+  void fewer_long_keys_are_marked_and_remembered() {
+    KnownVersions versions = resolver.versions();
+    List<ObjectName> names =
+        IntStream.range(0, 10_000)
+            .mapToObj(i -> new ObjectName(name.mount(), i + "k".repeat(1_000)))
+            .toList();
+    assertThatThrownBy(() -> versions.mark("write", names)).hasMessageContaining("limit");
+    names.forEach(versions::forget);
+    assertThat(versions.entries().count()).isLessThan(names.size());
+    assertThat(versions.isReplacedSince(names.getFirst(), 1)).isTrue();
   }
 
   @Test

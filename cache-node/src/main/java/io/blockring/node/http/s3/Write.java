@@ -33,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 final class Write {
   private static final String COPY_SOURCE = "x-amz-copy-source";
   private static final int MAX_DELETED_KEYS = 1_000;
+
+  /** Of one DeleteObjects. An escaped character takes up to six times its memory. */
+  private static final int MAX_ESCAPED = 20_000;
+
   private static final Duration HEAD_DEADLINE = Duration.ofSeconds(10);
   private static final Pattern SOURCE = Pattern.compile("([^?]+)(?:\\?versionId=([^&]+))?");
   private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
@@ -227,6 +231,18 @@ final class Write {
           S3Code.MALFORMED_XML,
           "DeleteObjects takes well-formed XML with 1 to %d objects; found %d"
               .formatted(MAX_DELETED_KEYS, objects.size()));
+    }
+    long escaped =
+        objects.stream()
+            .flatMap(object -> object.children().stream())
+            .flatMapToInt(field -> field.text().chars())
+            .filter(c -> "&<>\"\r\n\t".indexOf(c) >= 0)
+            .count();
+    if (escaped > MAX_ESCAPED) {
+      throw new S3Exception(
+          S3Code.MALFORMED_XML,
+          "The objects have %d characters that XML escapes, the limit is %d"
+              .formatted(escaped, MAX_ESCAPED));
     }
     Xml xml = Xml.ofS3("Delete");
     for (XmlElement object : objects) {

@@ -303,6 +303,12 @@ class S3WritesTest {
   }
 
   @Test
+  void a_deletion_that_escaping_would_inflate_is_refused() {
+    String[] keys = Collections.nCopies(21, "\"".repeat(1_000)).toArray(String[]::new);
+    assertThatThrownBy(() -> delete(one, keys)).hasMessageContaining("21000 characters");
+  }
+
+  @Test
   void a_plus_in_a_copy_source_is_a_blank() throws Exception {
     put(one, "data", "x y", content(1));
     put(one, "data", "x+y", content(2));
