@@ -83,7 +83,8 @@ final class Scrub {
     Place place = block.place();
     try {
       BlockKey key = keyOf(block, file);
-      new StoredBlock(disk, key, block.fingerprint(), place, file).verify();
+      new StoredBlock(disk, key, block.fingerprint(), place, file, /* usesRecentHeaders= */ false)
+          .verify();
       disk.health.reads.succeeded();
       scrubbedBytes = scrubbedBytes + place.length();
     } catch (IOException e) {

@@ -32,6 +32,8 @@ final class StoredBlock implements BlockLease {
   private final long position;
   private final AtomicBoolean isClosed = new AtomicBoolean();
 
+  private final boolean usesRecentHeaders;
+
   /** Null until it has been read and proved. */
   private volatile @Nullable BlockHeader header;
 
@@ -43,16 +45,23 @@ final class StoredBlock implements BlockLease {
 
   /** The slot is held already. */
   StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
-    this(disk, key, fingerprint, place, disk.files.of(place.slot()));
-    this.header = disk.headers.get(key, place);
+    this(disk, key, fingerprint, place, disk.files.of(place.slot()), true);
   }
 
   /**
    * The slot is held already.
    *
    * @param file of the slot's segment, however it was opened
+   * @param usesRecentHeaders false when the header must be read from the file
    */
-  StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place, DiskFile file) {
+  StoredBlock(
+      Disk disk,
+      BlockKey key,
+      long fingerprint,
+      Place place,
+      DiskFile file,
+      boolean usesRecentHeaders) {
+    this.usesRecentHeaders = usesRecentHeaders;
     this.disk = disk;
     this.key = key;
     this.fingerprint = fingerprint;
@@ -85,7 +94,7 @@ final class StoredBlock implements BlockLease {
   public boolean isInPageCache(int offset, int length) {
     Objects.checkFromIndexSize(offset, length, length());
     boolean isHeaderThere =
-        header != null
+        isHeaderProved()
             || file.isInPageCache(
                 disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
     if (!isHeaderThere || length == 0) {
@@ -129,7 +138,18 @@ final class StoredBlock implements BlockLease {
 
   /** Whether the header need not be read any more. */
   boolean isHeaderProved() {
-    return header != null;
+    return provedHeader() != null;
+  }
+
+  /** Looked up on first use: proved bytes leave without their header. */
+  private @Nullable BlockHeader provedHeader() {
+    if (header == null && usesRecentHeaders) {
+      BlockHeader recent = disk.headers.get(key, place);
+      if (recent != null) {
+        header = recent;
+      }
+    }
+    return header;
   }
 
   @Override
@@ -310,7 +330,7 @@ final class StoredBlock implements BlockLease {
 
   /** The header, proved; null when it would have to wait. */
   private @Nullable BlockHeader header(boolean mayWait) throws IOException {
-    BlockHeader known = header;
+    BlockHeader known = provedHeader();
     if (known == null) {
       ByteBuffer bytes = disk.buffers.take();
       try {

@@ -15,12 +15,8 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * GetObject and HeadObject. One response is of one version, whole or reset.
- *
- * @param deadline how long an open may take, and a read without a byte
- */
-record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
+/** GetObject and HeadObject. One response is of one version, whole or reset. */
+final class ObjectAnswers {
   /** How often an object may be overwritten between open and first byte before we say so. */
   private static final int MAX_OPENS = 3;
 
@@ -38,6 +34,24 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
           "response-content-encoding", "Content-Encoding");
 
   private static final int MAX_OVERRIDE_CHARACTERS = 1024;
+
+  private record EncodedHeaders(OpenObject object, String lines) {}
+
+  private final Namespace namespace;
+  private final Details details;
+  private final Duration deadline;
+
+  /** By the identity of the open object, which lasts while it is fresh. A race encodes again. */
+  private final @Nullable EncodedHeaders[] recent = new EncodedHeaders[256];
+
+  /**
+   * @param deadline how long an open may take, and a read without a byte
+   */
+  ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
+    this.namespace = namespace;
+    this.details = details;
+    this.deadline = deadline;
+  }
 
   void answer(Mount mount, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
@@ -65,12 +79,14 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
 
   private void answer(OpenObject opened, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
-    OpenObject object = details.withEtag(opened);
-    if (!request.parameters().isEmpty()) {
+    boolean isPlain = request.isPlainRead();
+    boolean isConditional = request.isConditional();
+    OpenObject object = isPlain && !isConditional ? opened : details.withEtag(opened);
+    if (!isPlain) {
       requireVersion(request, object);
     }
     String range = request.header("range");
-    if (request.isConditional()) {
+    if (isConditional) {
       switch (Preconditions.check(request, object.etag(), object.lastModifiedEpochMillis())) {
         case FAILED -> throw preconditionFailed(object);
         case NOT_MODIFIED -> {
@@ -89,26 +105,25 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
     long size = object.size();
     long offset = 0;
     long length = size;
-    BucketDetails.Part numbered = numberedPart(object, request, reply);
-    switch (numbered == null ? ByteRange.of(range, size) : rangeOf(numbered, size)) {
-      case ByteRange.Whole _ -> reply.begin(200);
-      case ByteRange.Part part -> {
-        offset = part.offset();
-        length = part.length();
-        reply.begin(206).header("Content-Range", part.contentRange(size));
-      }
-      case ByteRange.Unsatisfiable _ -> throw invalidRange(request, object);
+    BucketDetails.Part numbered = isPlain ? null : numberedPart(object, request, reply);
+    ByteRange wanted = numbered == null ? ByteRange.of(range, size) : rangeOf(numbered, size);
+    if (wanted instanceof ByteRange.Unsatisfiable) {
+      throw invalidRange(request, object);
+    }
+    reply.begin(wanted instanceof ByteRange.Part ? 206 : 200);
+    if (isPlain) {
+      describeAsBefore(opened, reply);
+    } else {
+      describeContent(object, reply);
+      override(request, reply);
+    }
+    if (wanted instanceof ByteRange.Part part) {
+      offset = part.offset();
+      length = part.length();
+      reply.header("Content-Range", part.contentRange(size));
     }
     if (numbered != null && numbered.count() > 0) {
       reply.header("x-amz-mp-parts-count", Integer.toString(numbered.count()));
-    }
-    describe(object, reply);
-    if (object.contentType().isEmpty()) {
-      reply.header("Content-Type", "binary/octet-stream");
-    }
-    object.headers().forEach(reply::header);
-    if (!request.parameters().isEmpty()) {
-      override(request, reply);
     }
     reply.body(length);
     if (request.isHead() || length == 0) {
@@ -171,6 +186,28 @@ record ObjectAnswers(Namespace namespace, Details details, Duration deadline) {
   /** As S3 has it, {@code null} is the name of the version of an object without versions. */
   private static String nameOfVersion(OpenObject object) {
     return object.versionId().isEmpty() ? "null" : object.versionId();
+  }
+
+  /**
+   * Checks and encodes an object's headers once for all its plain reads. The reply has none yet.
+   */
+  private void describeAsBefore(OpenObject opened, S3Reply reply) {
+    int index = Math.floorMod(System.identityHashCode(opened), recent.length);
+    EncodedHeaders known = recent[index];
+    if (known == null || known.object != opened) {
+      describeContent(details.withEtag(opened), reply);
+      known = new EncodedHeaders(opened, reply.appendHeaders(new StringBuilder()).toString());
+      recent[index] = known;
+    }
+    reply.replaceHeaders(known.lines);
+  }
+
+  private static void describeContent(OpenObject object, S3Reply reply) {
+    describe(object, reply);
+    if (object.contentType().isEmpty()) {
+      reply.header("Content-Type", "binary/octet-stream");
+    }
+    object.headers().forEach(reply::header);
   }
 
   private static void describe(OpenObject object, S3Reply reply) {

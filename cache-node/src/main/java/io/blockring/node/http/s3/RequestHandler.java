@@ -44,7 +44,7 @@ final class RequestHandler {
   /** Called on the event loop; never waits. */
   void handle(S3Request request, S3Reply reply) {
     counters.requests.increment();
-    if (isPlainRead(request)) {
+    if (request.isPlainRead()) {
       run(reply, () -> service.answer(request, reply));
     }
     if (!reply.isBegun()) {
@@ -56,16 +56,6 @@ final class RequestHandler {
   void refuse(S3Exception refusal, S3Reply reply) {
     counters.requests.increment();
     run(reply, () -> reply.end(refusal));
-  }
-
-  /** Whether this is GetObject or HeadObject, with at most a signature or an SDK's tag as query. */
-  private static boolean isPlainRead(S3Request request) {
-    for (S3Request.Parameter parameter : request.parameters()) {
-      if (!parameter.name().equals("x-id") && !parameter.name().startsWith("X-Amz-")) {
-        return false;
-      }
-    }
-    return !request.key().isEmpty() && (request.method().equals("GET") || request.isHead());
   }
 
   private void run(S3Reply reply, Step step) {

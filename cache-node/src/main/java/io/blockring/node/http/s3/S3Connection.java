@@ -6,7 +6,9 @@ import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.HttpConnection;
 import io.netty.channel.socket.SocketChannel;
+import java.net.InetAddress;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A connection of the S3 port: reads each request's line, and gives the request to the handler. */
@@ -17,32 +19,39 @@ final class S3Connection extends HttpConnection {
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
 
   private final RequestHandler handler;
-  private final S3Settings settings;
-  private final String address;
+  private final String domain;
+  private final InetAddress address;
   private @Nullable S3Reply reply;
 
-  S3Connection(
+  private S3Connection(
       SocketChannel channel,
-      S3Settings settings,
+      Limits limits,
       ConnectionLimit connections,
-      RequestHandler handler) {
-    super(
-        channel,
+      RequestHandler handler,
+      String domain) {
+    super(channel, limits, connections);
+    this.handler = handler;
+    this.domain = domain;
+    this.address = channel.remoteAddress().getAddress();
+    handler.counters.connections.incrementAndGet();
+  }
+
+  /** Makes the connections of one port, which share their limits. */
+  static Function<SocketChannel, S3Connection> factory(
+      S3Settings settings, ConnectionLimit connections, RequestHandler handler) {
+    Limits limits =
         new Limits(
             settings.limits().maxHeaderBytes(),
             IDLE_TIMEOUT,
             HEAD_TIMEOUT,
-            settings.limits().stallDeadline()),
-        connections);
-    this.handler = handler;
-    this.settings = settings;
-    this.address = channel.remoteAddress().getAddress().getHostAddress();
-    handler.counters.connections.incrementAndGet();
+            settings.limits().stallDeadline());
+    String domain = settings.domain();
+    return channel -> new S3Connection(channel, limits, connections, handler, domain);
   }
 
   /** The client's IP address. */
   String address() {
-    return address;
+    return address.getHostAddress();
   }
 
   @Override
@@ -58,7 +67,7 @@ final class S3Connection extends HttpConnection {
         new S3Reply(this, handler, line, trace, openBody(head), isLast || head.asksToClose());
     reply = begun;
     try {
-      handler.handle(S3Request.parse(line.method(), line.target(), head, settings.domain()), begun);
+      handler.handle(S3Request.parse(line.method(), line.target(), head, domain), begun);
     } catch (S3Exception e) {
       handler.refuse(e, begun);
     }
@@ -66,7 +75,7 @@ final class S3Connection extends HttpConnection {
 
   @Override
   protected void onBadHead(BadHead kind, String message) {
-    int most = settings.limits().maxHeaderBytes();
+    int most = handler.limits.maxHeaderBytes();
     S3Exception refusal =
         kind == BadHead.TOO_LARGE
             ? new S3Exception(

@@ -17,6 +17,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -38,7 +39,6 @@ public final class S3Endpoint implements AutoCloseable {
   private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(5);
 
   private final S3Settings settings;
-  private final @Nullable SSLContext tls;
   private final S3Counters counters = new S3Counters();
   private final RequestHandler requests;
   private final HttpPort<S3Connection> http;
@@ -59,19 +59,21 @@ public final class S3Endpoint implements AutoCloseable {
       Namespace namespace,
       @Nullable Writes writes) {
     this.settings = settings;
-    this.tls = tls == null ? null : contextOf(tls);
+    SSLContext context = tls == null ? null : contextOf(tls);
     ConnectionLimit connections =
         new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
     this.requests =
         new RequestHandler(
             new S3Service(settings, namespace, connections, writes), settings.limits(), counters);
+    Function<SocketChannel, S3Connection> plain =
+        S3Connection.factory(settings, connections, requests);
     this.http =
         new HttpPort<>(
             new EventLoops("s3", settings.limits().eventLoops(), Epoll.isAvailable()),
             connections,
             PooledByteBufAllocator.DEFAULT,
             settings.limits().sendBufferBytes(),
-            channel -> accept(channel, connections));
+            context == null ? plain : channel -> plain.apply(withTls(channel, context)));
   }
 
   /** For health checks. */
@@ -125,14 +127,12 @@ public final class S3Endpoint implements AutoCloseable {
     }
   }
 
-  private S3Connection accept(SocketChannel channel, ConnectionLimit connections) {
-    if (tls != null) {
-      SSLEngine engine = tls.createSSLEngine();
-      engine.setUseClientMode(false);
-      engine.setEnabledProtocols(new String[] {"TLSv1.3", "TLSv1.2"});
-      channel.pipeline().addLast(new SslHandler(engine));
-    }
-    return new S3Connection(channel, settings, connections, requests);
+  private static SocketChannel withTls(SocketChannel channel, SSLContext tls) {
+    SSLEngine engine = tls.createSSLEngine();
+    engine.setUseClientMode(false);
+    engine.setEnabledProtocols(new String[] {"TLSv1.3", "TLSv1.2"});
+    channel.pipeline().addLast(new SslHandler(engine));
+    return channel;
   }
 
   /** Goes on serving, but closes each connection after its next response, and says so in it. */

@@ -72,8 +72,9 @@ final class S3Reply implements LeaseSink {
   private final Semaphore window = new Semaphore(WINDOW - 1);
 
   /** Names and values in turn. */
-  private final List<String> headers = new ArrayList<>(24);
+  private final List<String> headers = new ArrayList<>();
 
+  private String encodedHeaders = "";
   private @Nullable Thread thread;
   private volatile boolean isReaderGone;
   private volatile boolean isStalled;
@@ -159,8 +160,23 @@ final class S3Reply implements LeaseSink {
     // A source that was interrupted might still write into the segment: it is not used again.
     segment = null;
     this.status = status;
-    headers.clear();
+    replaceHeaders("");
     return this;
+  }
+
+  /** Sets lines that {@link #appendHeaders} made. Later headers must have other names. */
+  void replaceHeaders(String lines) {
+    headers.clear();
+    encodedHeaders = lines;
+  }
+
+  /** Appends the headers that were set so far, each behind a line break. */
+  StringBuilder appendHeaders(StringBuilder head) {
+    head.append(encodedHeaders);
+    for (int i = 0; i < headers.size(); i += 2) {
+      head.append("\r\n").append(headers.get(i)).append(": ").append(headers.get(i + 1));
+    }
+    return head;
   }
 
   /** Leaves out what cannot stand in a header, and empty values except user metadata. */
@@ -204,12 +220,12 @@ final class S3Reply implements LeaseSink {
     head.append("\r\nDate: ").append(HttpDates.date(System.currentTimeMillis()));
     head.append("\r\nx-amz-request-id: ").append(requestId);
     head.append("\r\nx-blockring-trace: ").append(traceId);
-    for (int i = 0; i < headers.size(); i += 2) {
-      head.append("\r\n").append(headers.get(i)).append(": ").append(headers.get(i + 1));
-    }
-    head.append(isLast ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
+    appendHeaders(head).append(isLast ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
     byte[] bytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
-    return connection.channel().alloc().directBuffer(bytes.length).writeBytes(bytes);
+    // The pool would set up a cache for each virtual thread.
+    return isOnEventLoop()
+        ? connection.channel().alloc().directBuffer(bytes.length).writeBytes(bytes)
+        : Unpooled.wrappedBuffer(bytes);
   }
 
   /** Ends a response without a body, or one to HEAD. */

@@ -121,6 +121,16 @@ record S3Request(
         && parameters.stream().noneMatch(parameter -> parameter.name.equalsIgnoreCase(source));
   }
 
+  /** Whether this is GetObject or HeadObject, with at most a signature or an SDK's tag as query. */
+  boolean isPlainRead() {
+    for (Parameter parameter : parameters) {
+      if (!parameter.name.equals("x-id") && !parameter.name.startsWith("X-Amz-")) {
+        return false;
+      }
+    }
+    return !key.isEmpty() && (method.equals("GET") || isHead());
+  }
+
   boolean isHead() {
     return method.equals("HEAD");
   }

@@ -89,7 +89,8 @@ final class S3Service {
               S3Code.SLOW_DOWN, "Please reduce your request rate: " + connections.refusal())
           .retryAfter(Duration.ofSeconds(1));
     }
-    if (writes.takes(request, asker)) {
+    boolean isPlainRead = request.isPlainRead();
+    if (!isPlainRead && writes.takes(request, asker)) {
       writes.answer(request, asker, reply);
       return;
     }
@@ -117,7 +118,7 @@ final class S3Service {
       }
     }
     try {
-      if (DetailAnswers.takes(request)) {
+      if (!isPlainRead && DetailAnswers.takes(request)) {
         detailAnswers.answer(mount, request, reply);
       } else if (request.key().isEmpty()) {
         buckets.answer(mount, request, reply);

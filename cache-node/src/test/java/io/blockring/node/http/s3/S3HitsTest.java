@@ -96,6 +96,19 @@ class S3HitsTest {
     }
   }
 
+  @Test
+  void the_headers_of_one_read_do_not_reach_the_next() throws IOException {
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      RawHttp.Response overridden = http.get("/m/k?response-content-type=text/x", range(0, 9));
+      RawHttp.Response plain = http.get("/m/k", range(5, 3));
+
+      assertThat(overridden.header("content-type")).isEqualTo("text/x");
+      assertThat(plain.header("content-type")).isEqualTo("binary/octet-stream");
+      assertThat(plain.header("content-range")).isEqualTo("bytes 5-7/" + CONTENT.length);
+      assertThat(plain.header("etag")).isNotEmpty().isEqualTo(overridden.header("etag"));
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {4_096, 65_536, 2 * BLOCK})
   void a_block_that_rots_after_its_proof_is_fetched_again(int length) throws IOException {
