@@ -3,6 +3,7 @@ package io.blockring.benchmarks.hitpath;
 import io.blockring.benchmarks.Fleet;
 import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Spread;
+import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.EmbeddedBucket;
 import io.blockring.demo.LocalNode;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -23,6 +25,7 @@ final class Downloads {
   /** Read first, so that the compilers have seen the path. */
   private static final SampleFile WARM_UP = SampleFile.ofBytes("warm-up.bin", 1L << 30, 2);
 
+  private static final int WARM_UP_READS = 12;
   private static final double GIGABYTES = FILE.size() / 1e9;
   private static final long STREAM_BYTES_PER_SECOND = 90_000_000;
   private static final String PATH = "/" + Fleet.MOUNT + "/" + FILE.path();
@@ -40,8 +43,12 @@ final class Downloads {
     servers.add(FILE);
     String path = "/" + ServingNode.MOUNT + "/" + FILE.path();
     get("node, first read", node.node().ports().s3(), path, node.pids());
+    // A disk that lags stores only a part of the first read, and the compilers need some reads too.
+    for (int i = 0; i < WARM_UP_READS; i++) {
+      get("node, warm-up", node.node().ports().s3(), path, node.pids());
+    }
     List<Double> ratios = new ArrayList<>();
-    for (int i = 0; i < turns; i++) {
+    for (int i = 0; i < 3 * turns; i++) {
       ratios.add(
           get("node", node.node().ports().s3(), path, node.pids()).cpuPerGb
               / get("nginx tuned", nginx.port(), "/" + FILE.path(), nginx.pids()).cpuPerGb);
@@ -60,12 +67,36 @@ final class Downloads {
         fleet.cachectl("warmup", path, "--wait").orFail();
       }
       get("3 nodes, warm-up", fleet, WARM_UP_PATH);
-      get("3 nodes, warm-up", fleet, WARM_UP_PATH);
+      awaitCopies(fleet);
+      for (int i = 0; i < WARM_UP_READS; i++) {
+        get("3 nodes, warm-up", fleet, WARM_UP_PATH);
+      }
       Cost first = get("3 nodes, first read", fleet, PATH);
+      awaitCopies(fleet);
       get("3 nodes, second read", fleet, PATH);
       get("3 nodes, third read", fleet, PATH);
       Goal.atMost("3 nodes, first read, CPU seconds per GB of all nodes", first.cpuPerGb, 1.0);
     }
+  }
+
+  /**
+   * Copies that the disk could not take during a read are made later, and are not the next read's
+   * cost.
+   */
+  private static void awaitCopies(Fleet fleet) throws IOException, InterruptedException {
+    String pending = "blockring_local_copies_pending";
+    double before = fleet.cpuSeconds();
+    double late = fleet.metric(fleet.node(1), pending);
+    Await.until(
+        "the local copies are made",
+        Duration.ofMinutes(1),
+        () -> fleet.metric(fleet.node(1), pending) == 0 ? null : "some are pending");
+    System.out.printf(
+        Locale.ROOT,
+        "%.0f local copies after the read: %.2f CPU-s with compilers and polling; %.0f skipped%n",
+        late,
+        fleet.cpuSeconds() - before,
+        fleet.metric(fleet.node(1), "blockring_local_copies_skipped_total"));
   }
 
   /** One node in front of a bucket, with and without a limit on each of the bucket's streams. */
