@@ -9,7 +9,8 @@ public final class MountBenchmark {
   private MountBenchmark() {}
 
   /**
-   * @param arguments a work folder, the large file's MiB, the rounds, and the names of parts
+   * @param arguments a work folder, the large file's MiB, the rounds, the large directory's files,
+   *     and the names of parts
    */
   public static void main(String[] arguments) throws Exception {
     Path folder = Path.of(arguments[0]);
@@ -22,8 +23,8 @@ public final class MountBenchmark {
           .with("complete", large::complete)
           .with("crowd", work -> MountCrowd.run(work, mib))
           .with("small", work -> SmallFileRows.run(work, Integer.parseInt(arguments[2])))
-          .with("tools", LargeDirectory::run)
-          .run(folder, List.of(arguments).subList(3, arguments.length));
+          .with("tools", work -> LargeDirectory.run(work, Integer.parseInt(arguments[3])))
+          .run(folder, List.of(arguments).subList(4, arguments.length));
     }
   }
 }

@@ -33,7 +33,10 @@ final class SmallFileRows {
   private static final int THREADS = 16;
 
   /** A slower mount is judged by the files that it has read in this time. */
-  private static final Duration LONGEST_READ = Duration.ofSeconds(5);
+  private static final Duration LONGEST_READ = Duration.ofSeconds(3);
+
+  /** JuiceFS takes minutes to import all files, so the other mounts read this many at most. */
+  private static final int FILES_OF_OTHERS = 1_000;
 
   private record Result(
       MountedBy mount, int round, double cold, double again, double listSeconds) {}
@@ -45,13 +48,15 @@ final class SmallFileRows {
   static void run(Path work, int rounds) throws Exception {
     List<SampleFile> all = new ArrayList<>();
     for (int round = 0; round < rounds; round++) {
-      all.addAll(files("read/" + round));
+      List<SampleFile> files = files("read/" + round);
+      all.addAll(files);
+      write(files.subList(0, FILES_OF_OTHERS), work.resolve("source"));
     }
-    System.out.println("loading " + all.size() + " files takes some minutes");
-    write(all, work.resolve("source"));
+    System.out.println("loading " + all.size() + " files");
     List<Result> results = new ArrayList<>();
     try (WarmCluster cluster = new WarmCluster(work, work.resolve("source"), all);
         MountedBy.Group mounts = new MountedBy.Group()) {
+      System.out.println("warming up the nodes");
       // The nodes' own compilers warm up on a mount that is not measured.
       try (MountedBy first = MountedBy.blockring(work.resolve("first"), cluster.node())) {
         for (int round = 0; round < rounds; round++) {
@@ -94,7 +99,8 @@ final class SmallFileRows {
   }
 
   private static Result measure(MountedBy mount, int round) throws Exception {
-    List<SampleFile> files = files("read/" + round);
+    List<SampleFile> files =
+        files("read/" + round).subList(0, mount.isOurs() ? FILES : FILES_OF_OTHERS);
     double cpuBefore = mount.cpuSeconds();
     Pass cold = read(mount, files);
     double cpuMillis = 1e3 * (mount.cpuSeconds() - cpuBefore) / cold.files();

@@ -24,7 +24,7 @@ final class WarmCluster implements AutoCloseable {
 
   /**
    * @param source has the files
-   * @param objects the same files for an S3 origin; if empty, the source is the origin
+   * @param objects these files and maybe more, for an S3 origin; if empty, the source is the origin
    */
   WarmCluster(Path work, Path source, List<SampleFile> objects)
       throws IOException, InterruptedException {
