@@ -14,8 +14,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -33,7 +34,6 @@ public final class FileCopies implements AutoCloseable {
 
   private static final int CELL = Blocks.CELL_BYTES;
   private static final int LARGEST_READ = 1 << 20;
-  private static final int READ_WORKERS = 8;
   private static final long PROMOTE_AFTER_MILLIS = 200;
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(LARGEST_READ + CELL));
@@ -43,7 +43,7 @@ public final class FileCopies implements AutoCloseable {
    *
    * @param ownerOf gives blocks of one owner the same number
    * @param aheadBytes how far behind a read the blocks are fetched first
-   * @param deadline of one fetch in the background
+   * @param deadline of one fetch in the background; a call to the disk gets a quarter of it
    */
   public record Options(
       LocalDirectory directory,
@@ -61,7 +61,7 @@ public final class FileCopies implements AutoCloseable {
   private final OpenCopies open;
   private final Fetcher fetcher;
   private final Models models;
-  private final ExecutorService readers = Fetcher.workers("copy-read-", READ_WORKERS);
+  private final DiskCalls disk = new DiskCalls();
 
   /**
    * @param onComplete is called on a worker for each copy that becomes complete
@@ -91,9 +91,9 @@ public final class FileCopies implements AutoCloseable {
 
   /** Notes a use of a held version, and returns its copy if that is complete. */
   public @Nullable Path use(Version version) {
-    return options.directory().touch(version.digest())
-        ? options.directory().complete(version)
-        : null;
+    LocalDirectory directory = options.directory();
+    return disk.within(
+        diskMillis(), () -> directory.touch(version.digest()) ? directory.complete(version) : null);
   }
 
   /** How much of an object is on the disk; 100 only when the copy is complete. */
@@ -101,7 +101,8 @@ public final class FileCopies implements AutoCloseable {
     Version version = object.version();
     return version == null || version.size() < SMALLEST_BYTES
         ? 0
-        : options.directory().percent(version);
+        : Objects.requireNonNullElse(
+            disk.within(diskMillis(), () -> options.directory().percent(version)), 0);
   }
 
   /**
@@ -125,12 +126,14 @@ public final class FileCopies implements AutoCloseable {
             scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 4));
     open.hold(version.digest());
     try {
-      Copy copy = open.afterRead(object, count);
+      Copy known = open.current(version.digest());
+      Copy copy =
+          known != null ? known : onDisk(version, local, () -> open.afterRead(object, count));
       return copy != null
+          && !disk.isHanging()
           && awaitBlocks(copy, offset, count, local)
-          && readers
-              .submit(() -> deliver(copy, offset, count, receiver))
-              .get(local.remainingMillis(), TimeUnit.MILLISECONDS);
+          && Objects.requireNonNullElse(
+              onDisk(version, local, () -> deliver(copy, offset, count, receiver)), false);
     } catch (TimeoutException | ReadException e) {
       return false;
     } catch (InterruptedException e) {
@@ -141,6 +144,24 @@ public final class FileCopies implements AutoCloseable {
     } finally {
       open.release(version.digest());
     }
+  }
+
+  /** The call holds the version itself, because closing a file would wait for a late call. */
+  private <T> @Nullable T onDisk(Version version, ReadScope scope, Callable<@Nullable T> call) {
+    return disk.within(
+        Math.min(diskMillis(), scope.remainingMillis()),
+        () -> {
+          open.hold(version.digest());
+          try {
+            return call.call();
+          } finally {
+            open.release(version.digest());
+          }
+        });
+  }
+
+  private long diskMillis() {
+    return options.deadline().toMillis() / 4;
   }
 
   private boolean awaitBlocks(Copy copy, long offset, int count, ReadScope scope)
@@ -221,6 +242,6 @@ public final class FileCopies implements AutoCloseable {
   public void close() {
     models.close();
     fetcher.close();
-    readers.close();
+    disk.close();
   }
 }

@@ -84,7 +84,12 @@ final class OpenCopies {
         use.copy = open(object, version);
       }
     }
-    Copy copy = use.copy;
+    return current(version.digest());
+  }
+
+  /** The open copy of a held version, or null. Never waits for the disk. */
+  @Nullable Copy current(Digest digest) {
+    Copy copy = Objects.requireNonNull(uses.get(digest)).copy;
     return copy == null || copy.isDiscarded() ? null : copy;
   }
 

@@ -179,6 +179,21 @@ class LocalFilesTest {
   }
 
   @Test
+  void a_hanging_disk_is_a_miss_until_it_answers_again() throws Exception {
+    OpenObject file = copy(put("f", SIZE));
+    OpenObject other = put("other", SIZE);
+    // An eviction that hangs holds this lock.
+    synchronized (directory) {
+      assertThat(local.copies().read(other, 0, BLOCK, _ -> {}, ReadScope.forReader(20))).isFalse();
+      assertThat(local.open(1, 1, file)).isZero();
+      assertThat(read(file, 0, BLOCK)).isFalse();
+      local.release(1, 1);
+    }
+    await(() -> read(file, 0, BLOCK));
+    assertThat(local.open(1, 2, file)).isPositive();
+  }
+
+  @Test
   void a_planted_directory_is_refused_before_anything_is_written() throws Exception {
     Path scratch = Files.createDirectory(home.resolve("scratch"));
     Path victim = Files.createDirectory(home.resolve("victim"));
