@@ -45,7 +45,7 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
       pending.answer(pieces.stream().map(Piece::bytes).toArray(ByteBuffer[]::new));
       for (Piece piece : pieces) {
         if (piece.window().isTakenAfter(piece.count())) {
-          windows.drop(object, piece.window());
+          windows.dropTaken(object, piece.window());
         }
       }
     } finally {
@@ -84,7 +84,7 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
     int size = Windows.bytes(Objects.requireNonNull(object.version()));
     long end = Math.min(object.size(), from + bytes);
     for (long at = (from + size - 1) / size * size; at < end; at += size) {
-      windows.ahead(object, at, scope);
+      windows.ahead(object, at, at - from < size, scope);
     }
   }
 

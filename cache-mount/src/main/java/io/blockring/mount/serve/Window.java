@@ -10,6 +10,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.mount.kernel.Errno;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,8 @@ final class Window {
   private final ByteBuffer bytes;
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger served = new AtomicInteger();
+
+  private volatile long wantedNanos = System.nanoTime();
 
   // Guarded by this.
   private int arrived;
@@ -50,6 +53,15 @@ final class Window {
 
   boolean covers(long offset, int count) {
     return offset >= start && offset + count <= start + length;
+  }
+
+  /** Notes that a reader takes these bytes now, or soon. */
+  void noteWanted() {
+    wantedNanos = System.nanoTime();
+  }
+
+  boolean isUnwantedFor(Duration time) {
+    return System.nanoTime() - wantedNanos >= time.toNanos();
   }
 
   /** Adds a reference, unless all were released. */
@@ -124,6 +136,7 @@ final class Window {
    * @return whether it has taken as many as there are: it keeps them itself now
    */
   boolean isTakenAfter(int count) {
+    noteWanted();
     return served.addAndGet(count) >= length;
   }
 

@@ -8,10 +8,13 @@ import io.blockring.client.namespace.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,12 +25,19 @@ final class Windows {
   /** Of a window, and of a buffer. */
   static final int BYTES = 4 * 1024 * 1024;
 
+  /** Read-ahead evicts no younger window, or many streams would evict each other's next bytes. */
+  private static final Duration ABANDONED_AFTER = Duration.ofMillis(500);
+
+  private static final int MOST_TAKEN = 1024;
+
   private record Place(Digest version, long index) {}
 
   private final Namespace cluster;
   private final ByteBudget budget;
   // Guarded by this. The map holds each of its windows.
   private final Map<Place, Window> shared = new LinkedHashMap<>(64, 0.75f, true);
+  // Guarded by this. Places that the page cache probably has, oldest first.
+  private final SequencedSet<Place> taken = new LinkedHashSet<>();
 
   /**
    * @param memoryBytes of all buffers together; at least four of them
@@ -62,6 +72,11 @@ final class Windows {
         loan.close();
         return other;
       }
+      Place place = place(object, offset);
+      if (taken.contains(place)) {
+        // The kernel has not kept this file's bytes.
+        taken.removeIf(earlier -> earlier.version().equals(place.version()));
+      }
       window = share(object, offset, loan);
       window.hold();
     }
@@ -69,17 +84,25 @@ final class Windows {
     return window;
   }
 
-  /** Starts to fetch a window that is not there, if a buffer is to spare. */
-  void ahead(OpenObject object, long offset, ReadScope scope) {
+  /**
+   * Starts to fetch a window that is neither here nor in the page cache, if a buffer is to spare.
+   *
+   * @param isNext whether the reader needs this window next; later ones share half of the buffers
+   */
+  void ahead(OpenObject object, long offset, boolean isNext, ReadScope scope) {
     Window window;
     synchronized (this) {
       Window known = shared.get(place(object, offset));
       if (known != null && !known.isFailed()) {
+        known.noteWanted();
         return;
       }
-      ByteBudget.Loan loan = budget.borrowIfQuiet();
-      if (loan == null && dropEldest()) {
-        loan = budget.borrowIfQuiet();
+      if (taken.contains(place(object, offset))) {
+        return;
+      }
+      ByteBudget.Loan loan = borrowAhead(isNext);
+      while (loan == null && dropEldest(ABANDONED_AFTER)) {
+        loan = borrowAhead(isNext);
       }
       if (loan == null) {
         return;
@@ -101,6 +124,24 @@ final class Windows {
     if (shared.remove(place(object, window.start()), window)) {
       window.letGo();
     }
+  }
+
+  /** Drops a window whose bytes the kernel has taken. */
+  synchronized void dropTaken(OpenObject object, Window window) {
+    Place place = place(object, window.start());
+    if (shared.remove(place, window)) {
+      window.letGo();
+      taken.addLast(place);
+    }
+    if (taken.size() > MOST_TAKEN) {
+      taken.removeFirst();
+    }
+  }
+
+  private ByteBudget.@Nullable Loan borrowAhead(boolean isNext) {
+    return isNext || budget.bytesInFlight() < budget.totalBytes() / 2
+        ? budget.borrowIfQuiet()
+        : null;
   }
 
   /** Called with the lock held. */
@@ -134,7 +175,7 @@ final class Windows {
 
   private ByteBudget.Loan borrow(ReadScope scope) throws ErrnoException {
     ByteBudget.Loan loan = budget.borrow(0);
-    while (loan == null && dropEldest()) {
+    while (loan == null && dropEldest(Duration.ZERO)) {
       loan = budget.borrow(0);
     }
     if (loan == null) {
@@ -148,11 +189,11 @@ final class Windows {
     return loan;
   }
 
-  /** False when there is none that has ended. */
-  private synchronized boolean dropEldest() {
+  /** False when no window has ended and was unwanted for that long. */
+  private synchronized boolean dropEldest(Duration unwanted) {
     for (Iterator<Window> windows = shared.values().iterator(); windows.hasNext(); ) {
       Window window = windows.next();
-      if (window.isEnded()) {
+      if (window.isEnded() && window.isUnwantedFor(unwanted)) {
         windows.remove();
         window.letGo();
         return true;

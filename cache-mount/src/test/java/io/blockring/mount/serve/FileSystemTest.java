@@ -147,6 +147,26 @@ class FileSystemTest {
   }
 
   @Test
+  void read_ahead_skips_what_another_stream_gave_the_kernel_until_the_kernel_asks_again()
+      throws Exception {
+    cluster.put("f", 12 * FakeCluster.BLOCK, "1");
+    stream(6, 12);
+    stream(0, 6);
+    assertThat(cluster.fetches).as("each block once").hasSize(12);
+    cluster.fetches.clear();
+    stream(0, 12);
+    assertThat(cluster.fetches).anyMatch(f -> f.trafficClass() == TrafficClass.READ_AHEAD);
+  }
+
+  private void stream(long firstBlock, long endBlock) throws Exception {
+    long handle = openFile("f");
+    for (long block = firstBlock; block < endBlock; block++) {
+      long at = block * FakeCluster.BLOCK;
+      assertBytes(kernel.read(handle, at, FakeCluster.BLOCK).bytes(), "1", at, FakeCluster.BLOCK);
+    }
+  }
+
+  @Test
   void a_read_that_breaks_off_goes_on_and_a_failed_read_ahead_is_asked_for_again()
       throws Exception {
     int size = 16 * FakeCluster.BLOCK;
