@@ -11,10 +11,10 @@ from urllib.parse import parse_qs, urlsplit
 import boto3
 import pytest
 
-from stage import HERE, Stage, status
+from stage import HERE, Stage, cases_in, status
 
 STAGE = Stage(**json.loads(os.environ["STAGE"]))
-WRITE_CASES = {name for file in HERE.glob("s3-tests-writes.txt") for name in file.read_text().split()}
+WRITE_CASES = set((HERE / "s3-tests-writes.txt").read_text().split())  # With the failing cases in its comments.
 ADMINISTRATION = {"acl", "cors", "encryption", "legal-hold", "lifecycle", "object-lock", "ownershipControls",
                   "policy", "publicAccessBlock", "retention"}
 requests = collections.Counter()
@@ -27,7 +27,7 @@ def pytest_runtest_call(item):
     running = item.name
     yield
     running = None
-    if item.name in (HERE / "needs-moto.txt").read_text().splitlines():
+    if item.name in cases_in("needs-moto.txt"):
         status("POST", f"{STAGE.bucket}/moto-api/reset")  # The suite cannot empty a bucket of 1,000 keys on moto.
 
 

@@ -22,6 +22,11 @@ INSTALL = {"versitygw": "go install github.com/versity/versitygw/cmd/versitygw@v
            "moto_server": "pip install 'moto[server]'"}
 
 
+def cases_in(pattern):
+    """The names in the lists beside this file, without comments."""
+    return [line for file in sorted(HERE.glob(pattern)) for line in file.read_text().splitlines() if line.startswith("test_")]
+
+
 def status(method, url, document=None):
     """The status of the answer; 0 when nobody answers."""
     body = document and json.dumps(document).encode()

@@ -69,6 +69,10 @@ public interface BucketDetails {
   Part part(String key, String etag, int number, long deadlineNanos)
       throws OriginException, Rejection;
 
+  /** The {@code x-amz-checksum-*} headers of an object; none when the key has another ETag now. */
+  Map<String, String> checksums(String key, String etag, long deadlineNanos)
+      throws OriginException, Rejection;
+
   /** The owner of the first object under a prefix. */
   Owner owner(String prefix, long deadlineNanos) throws OriginException, Rejection;
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +32,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ChecksumMode;
 import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -67,6 +69,31 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
         range.matches() ? Long.parseLong(range.group(1)) : -1,
         requireNonNullElse(head.contentLength(), -1L),
         requireNonNullElse(head.partsCount(), 0));
+  }
+
+  @Override
+  public Map<String, String> checksums(String key, String etag, long deadlineNanos)
+      throws OriginException, Rejection {
+    var head =
+        ask(
+            "HEAD " + origin.address(key),
+            false,
+            deadlineNanos,
+            s3 ->
+                s3.headObject(
+                    r ->
+                        r.bucket(bucket)
+                            .key(mountPrefix + key)
+                            .checksumMode(ChecksumMode.ENABLED)));
+    if (!S3Identities.quoted(head.eTag()).equals(etag)) {
+      return Map.of();
+    }
+    Map<String, String> checksums = new HashMap<>();
+    head.sdkHttpResponse()
+        .forEachHeader(
+            (name, values) -> checksums.put(name.toLowerCase(Locale.ROOT), values.getFirst()));
+    checksums.keySet().removeIf(name -> !name.startsWith("x-amz-checksum-"));
+    return Map.copyOf(checksums);
   }
 
   @Override

@@ -91,7 +91,7 @@ record BucketAnswers(Namespace namespace, Details details, String region, Durati
             query.request().parameterOr("key-marker", ""),
             query.request().parameterOr("version-id-marker", ""));
     VersionPage page;
-    if (details.hasBucket(mount)) {
+    if (details.hasBucket(mount) && query.maxKeys() > 0) {
       page =
           details.ask(
               mount,

@@ -4,7 +4,6 @@ import io.blockring.client.namespace.Digest;
 import io.blockring.client.origin.ObjectChecksum;
 import io.blockring.client.origin.s3.S3Relay;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Base64;
@@ -27,7 +26,7 @@ final class CheckedBody {
   static final String DECODED_LENGTH = "x-amz-decoded-content-length";
 
   private final S3Request request;
-  private final InputStream in;
+  private final TimedInput in;
   private final String payloadHash;
   private final @Nullable AwsChunks chunks;
   private final @Nullable MessageDigest sha256;
@@ -43,7 +42,7 @@ final class CheckedBody {
    * @param hasOwnChecksums false when the {@code x-amz-checksum-*} headers are not about this body
    */
   CheckedBody(
-      S3Request request, InputStream in, SigV4.@Nullable Chain signatures, boolean hasOwnChecksums)
+      S3Request request, TimedInput in, SigV4.@Nullable Chain signatures, boolean hasOwnChecksums)
       throws S3Exception {
     this.request = request;
     this.in = in;
@@ -138,13 +137,23 @@ final class CheckedBody {
   }
 
   /** The next {@link #PIECE_BYTES}, or the rest. An empty body has one empty piece. */
-  byte[] next() throws IOException, S3Exception {
+  byte[] next() throws S3Exception {
     return next(PIECE_BYTES);
   }
 
   /** The same with another size. */
-  byte[] next(int most) throws IOException, S3Exception {
+  byte[] next(int most) throws S3Exception {
     byte[] piece = new byte[(int) Math.min(left, most)];
+    in.beginPiece(piece.length);
+    try {
+      fill(piece);
+    } catch (IOException e) {
+      throw new S3Exception(S3Code.REQUEST_TIMEOUT, "The body broke off: " + e.getMessage());
+    }
+    return piece;
+  }
+
+  private void fill(byte[] piece) throws IOException, S3Exception {
     if (chunks != null) {
       chunks.readFully(piece);
     } else if (in.readNBytes(piece, 0, piece.length) < piece.length) {
@@ -156,7 +165,6 @@ final class CheckedBody {
       check();
     }
     left -= piece.length;
-    return piece;
   }
 
   private void check() throws IOException, S3Exception {

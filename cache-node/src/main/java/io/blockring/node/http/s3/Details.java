@@ -17,22 +17,27 @@ import io.blockring.client.read.ReadScope;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
-/** Asks a mount's bucket for details, and remembers parts and owners. Safe for many threads. */
+/**
+ * Asks a mount's bucket for details, and remembers parts, checksums and owners. Safe for many
+ * threads.
+ */
 final class Details {
   /** Owns the mounts, and the files of directories. */
   static final Owner BLOCKRING = new Owner("blockring", "blockring");
 
   private static final int MAX_PART_NUMBER = 10_000;
   private static final int MAX_KNOWN_PARTS = 100_000;
+  private static final int MAX_KNOWN_CHECKSUMS = 10_000;
 
-  /** A listing goes out without owners rather than late. */
-  private static final Duration OWNER_DEADLINE = Duration.ofSeconds(2);
+  /** An answer goes out without owners or checksums rather than late. */
+  private static final Duration OPTIONAL_DEADLINE = Duration.ofSeconds(2);
 
   /** One call of a bucket. */
   interface Question<T> {
@@ -44,6 +49,8 @@ final class Details {
   private final Namespace namespace;
   private final Cache<PartKey, Future<Part>> parts =
       Caffeine.newBuilder().maximumSize(MAX_KNOWN_PARTS).build();
+  private final Cache<Digest, Future<Map<String, String>>> checksums =
+      Caffeine.newBuilder().maximumSize(MAX_KNOWN_CHECKSUMS).build();
   private final Cache<MountId, Future<Owner>> owners =
       Caffeine.newBuilder().expireAfterWrite(Duration.ofHours(1)).build();
 
@@ -113,12 +120,33 @@ final class Details {
     if (!hasBucket(mount)) {
       return BLOCKRING;
     }
-    long deadlineNanos = System.nanoTime() + OWNER_DEADLINE.toNanos();
+    long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
     try {
       return once(
           owners, mount.id(), () -> ask(mount, key, bucket -> bucket.owner(key, deadlineNanos)));
     } catch (S3Exception | ReadException e) {
       return Owner.UNKNOWN;
+    }
+  }
+
+  /** The checksum headers of a whole object; none when the bucket does not give them in time. */
+  Map<String, String> checksums(OpenObject object) {
+    Mount mount = object.mount();
+    if (object.etag().isEmpty() || !hasBucket(mount)) {
+      return Map.of();
+    }
+    String key = object.name().key();
+    // The same bytes can be written again with another kind of checksum.
+    String written = object.versionId() + "@" + object.lastModifiedEpochMillis();
+    Digest version = Digest.of("checksums", mount.id().toString(), key, object.etag(), written);
+    long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
+    try {
+      return once(
+          checksums,
+          version,
+          () -> ask(mount, key, bucket -> bucket.checksums(key, object.etag(), deadlineNanos)));
+    } catch (S3Exception | ReadException e) {
+      return Map.of();
     }
   }
 

@@ -56,7 +56,8 @@ final class ObjectAnswers {
   void answer(Mount mount, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
     if (reply.isOnEventLoop()) {
-      OpenObject known = namespace.openAtOnce(mount, request.key());
+      OpenObject known =
+          wantsChecksums(request) ? null : namespace.openAtOnce(mount, request.key());
       if (known != null) {
         answer(known, request, reply);
       }
@@ -121,6 +122,8 @@ final class ObjectAnswers {
       offset = part.offset();
       length = part.length();
       reply.header("Content-Range", part.contentRange(size));
+    } else if (wantsChecksums(request)) {
+      details.checksums(object).forEach(reply::header);
     }
     if (numbered != null && numbered.count() > 0) {
       reply.header("x-amz-mp-parts-count", Integer.toString(numbered.count()));
@@ -131,6 +134,13 @@ final class ObjectAnswers {
     } else {
       send(opened, offset, length, reply);
     }
+  }
+
+  /**
+   * Only for HEAD: SDKs send this header with every GET, and a hit must not wait for the bucket.
+   */
+  private static boolean wantsChecksums(S3Request request) {
+    return request.isHead() && "ENABLED".equalsIgnoreCase(request.header("x-amz-checksum-mode"));
   }
 
   private void send(OpenObject object, long offset, long length, S3Reply reply)

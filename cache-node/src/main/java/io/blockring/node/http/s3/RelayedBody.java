@@ -107,8 +107,6 @@ final class RelayedBody extends InputStream {
         return;
       } catch (S3Exception e) {
         refusal = e;
-      } catch (IOException e) {
-        refusal = new S3Exception(S3Code.REQUEST_TIMEOUT, "The body broke off: " + e.getMessage());
       }
     }
     throw new IOException(refusal);

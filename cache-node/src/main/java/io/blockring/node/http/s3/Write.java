@@ -67,7 +67,7 @@ final class Write {
     this.query = WriteOperation.query(request);
     this.headers = WriteOperation.headers(request);
     switch (operation) {
-      case PUT_OBJECT, DELETE_OBJECT, COMPLETE_UPLOAD ->
+      case PUT_OBJECT, DELETE_OBJECT, COMPLETE_UPLOAD, PUT_TAGS, DELETE_TAGS ->
           changed.add(allowed(mount.name(), request.key()));
       case CREATE_UPLOAD, UPLOAD_PART, ABORT_UPLOAD, LIST_PARTS ->
           allowed(mount.name(), request.key());
@@ -178,7 +178,13 @@ final class Write {
         takeSpooled().forEach(body -> writes.spool().keep(part, body));
       }
       case ABORT_UPLOAD -> writes.spool().end(upload(), List.of());
-      case CREATE_UPLOAD, DELETE_OBJECT, DELETE_OBJECTS, LIST_PARTS, LIST_UPLOADS -> {}
+      case CREATE_UPLOAD,
+          DELETE_OBJECT,
+          DELETE_OBJECTS,
+          LIST_PARTS,
+          LIST_UPLOADS,
+          PUT_TAGS,
+          DELETE_TAGS -> {}
     }
   }
 
@@ -314,7 +320,7 @@ final class Write {
   }
 
   /** Stores on file systems make paths of keys and of ids. */
-  private static String withoutDotSegment(String name, String value) throws S3Exception {
+  static String withoutDotSegment(String name, String value) throws S3Exception {
     if (DOT_SEGMENT.matcher(value).find()) {
       throw S3Exception.argument(
           name, value, name + " has a segment . or .., which some stores resolve to another key");

@@ -68,7 +68,7 @@ final class WriteAnswers {
     CheckedBody body =
         new CheckedBody(
             request,
-            reply.requestBody(),
+            new TimedInput(reply.requestBody(), System::nanoTime),
             isSigned ? SigV4.chain(request, asker) : null,
             write.operation() != WriteOperation.COMPLETE_UPLOAD);
     long held = request.isUpload() ? 0 : body.length();

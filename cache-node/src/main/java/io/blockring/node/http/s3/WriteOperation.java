@@ -18,6 +18,8 @@ enum WriteOperation {
   PUT_OBJECT("PUT", List.of()),
   DELETE_OBJECT("DELETE", List.of(), "versionId"),
   DELETE_OBJECTS("POST", List.of("delete")),
+  PUT_TAGS("PUT", List.of("tagging"), "versionId"),
+  DELETE_TAGS("DELETE", List.of("tagging"), "versionId"),
   CREATE_UPLOAD("POST", List.of("uploads")),
   /** Also UploadPartCopy. */
   UPLOAD_PART("PUT", List.of("uploadId", "partNumber")),

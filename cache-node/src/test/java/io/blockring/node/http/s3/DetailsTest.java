@@ -150,6 +150,41 @@ class DetailsTest {
   }
 
   @Test
+  void only_a_head_of_the_whole_object_has_the_checksum_of_its_own_version() throws IOException {
+    String mode = "x-amz-checksum-mode: ENABLED";
+    String crc = "x-amz-checksum-crc32";
+    Answer bucketAnswer = new Answer(200, Map.of("ETag", "\"abc-3\"", crc, "AAAAAA=="), "");
+    // On a busy machine an answer may go out before the checksum has come.
+    long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+    do {
+      assertThat(System.nanoTime()).isLessThan(deadline);
+      script.add(bucketAnswer);
+    } while (!http.exchange("HEAD", "/models/k", mode).headers().containsKey(crc));
+    script.clear();
+    assertThat(http.exchange("HEAD", "/models/k", mode).header(crc)).isEqualTo("AAAAAA==");
+    assertThat(http.exchange("HEAD", "/models/k").headers()).doesNotContainKey(crc);
+    assertThat(http.exchange("HEAD", "/models/k", mode, "Range: bytes=0-1").headers())
+        .doesNotContainKey(crc);
+    assertThat(http.get("/models/k", mode, "Range: bytes=0-1").headers()).doesNotContainKey(crc);
+
+    namespace.put("models", "k", 100, "other", "");
+    for (Answer useless : List.of(new Answer(500, Map.of(), ""), bucketAnswer)) {
+      script.add(useless);
+      RawHttp.Response head = http.exchange("HEAD", "/models/k", mode);
+      assertThat(head.status()).isEqualTo(200);
+      assertThat(head.headers()).doesNotContainKey(crc);
+    }
+  }
+
+  @Test
+  void the_bucket_is_not_asked_for_a_version_that_is_a_path_or_for_no_versions()
+      throws IOException {
+    assertThat(http.get("/models/k?tagging&versionId=../secret").status()).isEqualTo(400);
+    assertThat(http.get("/models?versions&max-keys=0").text()).contains("<IsTruncated>false<");
+    assertThat(asked).isEmpty();
+  }
+
+  @Test
   void documents_and_rejections_are_the_buckets() throws IOException {
     String tags = "<Tagging><TagSet><Tag><Key>a</Key><Value>ü</Value></Tag></TagSet></Tagging>";
     script.add(new Answer(200, Map.of("x-amz-version-id", "7"), tags));

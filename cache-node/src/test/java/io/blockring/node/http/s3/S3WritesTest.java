@@ -207,6 +207,8 @@ class S3WritesTest {
     assertRefused("AccessDenied", () -> delete(team, "team/a", "secret"));
     assertRefused("AccessDenied", () -> copy(team, "data", "secret", "team/c"));
     assertRefused("AccessDenied", () -> copy(team, "all", "prod/secret", "team/c"));
+    assertRefused(
+        "AccessDenied", () -> team.deleteObjectTagging(d -> d.bucket("data").key("secret")));
     assertRefused("AccessDenied", () -> team.listMultipartUploads(l -> l.bucket("data")));
     assertRefused("InvalidArgument", () -> delete(team, "team/../secret"));
     assertRefused("InvalidArgument", () -> copy(team, "data", "team/../secret", "team/c"));
