@@ -61,7 +61,16 @@ public final class Gatherer {
         throws ControlException;
   }
 
-  private record Answer(String node, @Nullable Figures figures, String reason) {}
+  /** Any other question to one node. */
+  @FunctionalInterface
+  public interface Query<T> {
+    T ask(Node node, Duration deadline) throws ControlException;
+  }
+
+  /** The answers to a {@link Query}, by node id, and the nodes that gave none. */
+  public record Answers<T>(Map<String, T> byNode, List<Unanswered> unanswered) {}
+
+  private record Answer<T>(String node, @Nullable T value, String reason) {}
 
   private final Supplier<List<Node>> nodes;
   private final Question question;
@@ -104,50 +113,64 @@ public final class Gatherer {
   /** Figures of a longer time. */
   public Gathered gather(Duration window) throws InterruptedException {
     long epochMillis = System.currentTimeMillis();
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    Semaphore permits = new Semaphore(AT_ONCE);
-    List<Future<Answer>> asked = new ArrayList<>();
-    Map<String, Figures> byNode = new TreeMap<>();
-    List<Unanswered> unanswered = new ArrayList<>();
     FiguresRequest request =
         FiguresRequest.newBuilder().setWindowMillis((int) window.toMillis()).build();
+    Answers<Figures> answers =
+        ask(PATIENCE, AT_ONCE, (node, deadline) -> question.ask(node.address(), request, deadline));
+    return new Gathered(epochMillis, answers.byNode(), answers.unanswered());
+  }
+
+  /**
+   * Asks every node that is alive.
+   *
+   * @param patience for all answers together
+   * @param atOnce the most nodes that are asked at the same time
+   */
+  public <T> Answers<T> ask(Duration patience, int atOnce, Query<T> query)
+      throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + patience.toNanos();
+    Semaphore permits = new Semaphore(atOnce);
+    List<Future<Answer<T>>> asked = new ArrayList<>();
+    Map<String, T> byNode = new TreeMap<>();
+    List<Unanswered> unanswered = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Node node : nodes.get()) {
-        asked.add(threads.submit(() -> answer(node, request, deadlineNanos, permits)));
+        asked.add(threads.submit(() -> answer(node, query, patience, deadlineNanos, permits)));
       }
-      for (Future<Answer> future : asked) {
-        Answer answer = of(future);
-        if (answer.figures() == null) {
+      for (Future<Answer<T>> future : asked) {
+        Answer<T> answer = of(future);
+        if (answer.value() == null) {
           unanswered.add(
               Unanswered.newBuilder().setNode(answer.node()).setReason(answer.reason()).build());
         } else {
-          byNode.put(answer.node(), answer.figures());
+          byNode.put(answer.node(), answer.value());
         }
       }
     }
-    return new Gathered(epochMillis, byNode, unanswered);
+    return new Answers<>(byNode, unanswered);
   }
 
-  private Answer answer(Node node, FiguresRequest request, long deadlineNanos, Semaphore permits)
+  private static <T> Answer<T> answer(
+      Node node, Query<T> query, Duration patience, long deadlineNanos, Semaphore permits)
       throws InterruptedException {
     if (!node.absence().isEmpty()) {
-      return new Answer(node.id(), null, node.absence());
+      return new Answer<>(node.id(), null, node.absence());
     }
     if (!permits.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-      return new Answer(
-          node.id(), null, "not asked: others took all " + PATIENCE.toMillis() + " ms");
+      return new Answer<>(
+          node.id(), null, "not asked: others took all " + patience.toMillis() + " ms");
     }
     try {
       Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-      return new Answer(node.id(), question.ask(node.address(), request, left), "");
+      return new Answer<>(node.id(), query.ask(node, left), "");
     } catch (ControlException e) {
-      return new Answer(node.id(), null, String.valueOf(e.getMessage()));
+      return new Answer<>(node.id(), null, String.valueOf(e.getMessage()));
     } finally {
       permits.release();
     }
   }
 
-  private static Answer of(Future<Answer> future) throws InterruptedException {
+  private static <T> Answer<T> of(Future<Answer<T>> future) throws InterruptedException {
     try {
       return future.get();
     } catch (ExecutionException e) {
