@@ -42,7 +42,7 @@ final class Rules {
       Map.of(
           "ring", List.of(),
           "client", List.of("ring", "wire"),
-          "mount", List.of("client", "ring"),
+          "mount", List.of("client", "ring", "wire.csi"),
           "warmup", List.of("client", "ring", "wire"),
           "mirror", List.of("client", "ring", "wire"),
           "ui", List.of(),
@@ -58,6 +58,7 @@ final class Rules {
               List.of(
                   "io.blockring.client.cluster",
                   "io.blockring.node.control",
+                  "io.blockring.mount.csi",
                   // It makes an array of the services there.
                   "io.blockring.node.Listeners"),
           "io.vertx", List.of("io.blockring.node.http.admin", "io.blockring.node.http.HttpServers"),
@@ -72,6 +73,8 @@ final class Rules {
                   "io.blockring.node.http.HttpServers",
                   // See ADR 0039.
                   "io.blockring.node.http.s3",
+                  // gRPC needs Netty's channel for a Unix socket. See ADR 0043.
+                  "io.blockring.mount.csi.CsiPlugin",
                   // gRPC takes Netty's settings of TLS, and no others that say version and session.
                   "io.blockring.node.control.ControlServer"),
           "io.micrometer", List.of("io.blockring.node.metrics"),

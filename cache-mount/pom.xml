@@ -25,6 +25,11 @@
   <build>
     <finalName>cache-mount</finalName>
     <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <executions><execution><goals><goal>generate</goal></goals></execution></executions>
+      </plugin>
       <!-- Starts without Maven: java -jar target/cache-mount.jar, whose manifest names the jars in target/lib. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -12,7 +12,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands {@code cachectl mount} and {@code cachectl umount}. */
+/** The commands {@code cachectl mount}, {@code umount} and {@code csi}. */
 @Command(name = "cachectl", synopsisSubcommandLabel = "COMMAND")
 public final class Mount implements Runnable {
   /** Of the one line that says what is wrong. */
@@ -30,9 +30,9 @@ public final class Mount implements Runnable {
   private Mount() {}
 
   /**
-   * Runs one of the two commands.
+   * Runs one of the commands.
    *
-   * @param arguments {@code mount} or {@code umount}, and what belongs to it
+   * @param arguments the command's name, and what belongs to it
    */
   public static void main(String[] arguments) {
     System.setProperty("logback.configurationFile", "mount-logback.xml");
@@ -44,7 +44,8 @@ public final class Mount implements Runnable {
     CommandLine line =
         new CommandLine(new Mount())
             .addSubcommand(new MountCommand(arguments))
-            .addSubcommand(new UmountCommand());
+            .addSubcommand(new UmountCommand())
+            .addSubcommand(new CsiCommand());
     // A supervisor runs its daemons in /, and names the directory where the user has mounted.
     Path base = Path.of(System.getenv().getOrDefault("CACHECTL_WORKING_DIRECTORY", ""));
     return withUnits(line)
@@ -71,7 +72,7 @@ public final class Mount implements Runnable {
   /** No command was named. */
   @Override
   public void run() {
-    throw new ParameterException(new CommandLine(this), "name a command: mount or umount");
+    throw new ParameterException(new CommandLine(this), "name a command: mount, umount or csi");
   }
 
   private static int refuse(ParameterException failure) {

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -166,6 +167,68 @@ class MountIT {
     Path list = Files.writeString(home.resolve("SHA256SUMS"), sums);
     Ended checked = MountedDirectory.run("sha256sum", "--quiet", "-c", list.toString());
     assertThat(checked.status()).as(checked.output()).isZero();
+  }
+
+  @Test
+  void a_csi_volume_outlives_the_plugin_and_the_whole_mount() throws Exception {
+    try (Kubelet kubelet = new Kubelet(directory("k1"))) {
+      assertThatThrownBy(() -> kubelet.publish("a", "/")).hasMessageContaining("is absent");
+      Path inside;
+      try (var _ = MountedDirectory.mount("/", kubelet.host(), stage.node(1))) {
+        kubelet.publish("a", "/models/sd");
+        kubelet.publish("dead", "/models/sd");
+        inside = kubelet.startContainer("a");
+        assertThatThrownBy(() -> Files.createFile(inside.resolve("x")))
+            .hasMessageContaining("Read-only");
+        kubelet.killAndRestartPlugin();
+        kubelet.publish("a", "/models/sd");
+        assertThat(Files.readString(Path.of("/proc/self/mounts")))
+            .containsOnlyOnce("" + kubelet.volume("a"));
+        assertThat(inside.resolve("model_index.json")).isNotEmptyFile();
+      }
+      Path weights = inside.resolve("weights.bin");
+      assertThatThrownBy(() -> Files.readAllBytes(weights)).hasMessageContaining("not connected");
+      kubelet.unpublish("dead");
+      kubelet.shell(DEAD_MOUNT.replace("$0", "$0/host"));
+      assertThatThrownBy(() -> kubelet.publish("b", "/")).hasMessageContaining("is dead");
+
+      kubelet.shell("mount --bind --make-private '" + mounted.path("") + "' $0/host");
+      Await.until("the container reads again", WITHIN, () -> Files.exists(weights) ? null : "dead");
+      assertThat(weights).hasSameBinaryContentAs(mounted.path(WEIGHTS.path()));
+      csiRefusesWrongPaths(kubelet);
+      kubelet.unpublish("a");
+      kubelet.unpublish("a");
+      assertThat(kubelet.volume("a")).doesNotExist();
+      assertThat(Files.readString(Path.of("/proc/self/mounts"))).doesNotContain(home + "/k1/pods/");
+    }
+  }
+
+  private static void csiRefusesWrongPaths(Kubelet kubelet) throws Exception {
+    // A mount has no links, so another file system has to bring one.
+    kubelet.shell("mount -t tmpfs other $0/host/datasets && ln -s / $0/host/datasets/link");
+    Map.of(
+            "", "must be an absolute path",
+            "/models/../..", "must be without . and ..",
+            "/models2", "this host mounts only /models",
+            "/models/typo", "has no folder /models/typo",
+            "/models/big.bin", "must be a folder",
+            "/models/datasets/link/etc", "does not serve")
+        .forEach(
+            (path, why) ->
+                assertThatThrownBy(() -> kubelet.publish("b", path)).hasMessageContaining(why));
+    assertThatThrownBy(() -> kubelet.publish("a", "/models"))
+        .hasMessageContaining("ALREADY_EXISTS");
+  }
+
+  @Test
+  void csi_sanity_passes() throws Exception {
+    String program = System.getenv().getOrDefault("CSI_SANITY", "");
+    assumeTrue(!program.isEmpty(), "CSI_SANITY does not name the program csi-sanity; see .ci/run");
+    try (Kubelet kubelet = new Kubelet(directory("k2"))) {
+      kubelet.shell("mount --bind --make-private '" + mounted.path("") + "' $0/host");
+      Ended ended = CsiSanity.run(program, kubelet.socket(), directory("k2"), "/models/sd");
+      assertThat(ended.output()).contains("SUCCESS! -- 11 Passed | 0 Failed");
+    }
   }
 
   @Test

@@ -24,6 +24,7 @@ final class Libc {
   static final int MS_RDONLY = 1;
   static final int MS_NOSUID = 2;
   static final int MS_NODEV = 4;
+  static final int MS_BIND = 4096;
   static final int MNT_DETACH = 2;
 
   private static final int STATFS_BYTES = 256;

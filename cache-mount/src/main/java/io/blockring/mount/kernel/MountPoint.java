@@ -1,10 +1,13 @@
 package io.blockring.mount.kernel;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MountPoint(Path target) {
   private static final Duration PROBE = Duration.ofSeconds(5);
+  private static final String DELETED = "//deleted";
 
   /** The file system type of all Blockring mounts. */
   static final String TYPE = "fuse.blockring";
@@ -25,11 +29,26 @@ public record MountPoint(Path target) {
    * One mount.
    *
    * @param device {@code major:minor}
+   * @param root the folder of the file system that a bind mount shows; otherwise {@code /}
    * @param source what was mounted, as {@code blockring:/models}
    */
-  public record Mounted(String device, String target, String type, String source) {
+  public record Mounted(String device, String root, String target, String type, String source) {
     public boolean isOurs() {
       return type.equals(TYPE);
+    }
+
+    /** The path of the cluster that a mount of ours shows. */
+    public Path path() {
+      return Path.of("/", source.replaceFirst("^blockring:", ""), root.replace(DELETED, ""));
+    }
+
+    public boolean shows(Path path) {
+      return isOurs() && path().equals(path);
+    }
+
+    /** Whether the kernel has dropped the bound folder. Nothing can be mounted over it then. */
+    public boolean isDeleted() {
+      return root.endsWith(DELETED);
     }
   }
 
@@ -58,7 +77,8 @@ public record MountPoint(Path target) {
     return state == null ? State.SILENT : state;
   }
 
-  private State ask() {
+  /** Asks a mount whether it lives, and waits as long as the mount hangs. */
+  public State ask() {
     try {
       Libc.statfs(target.toString());
       return State.ALIVE;
@@ -66,6 +86,11 @@ public record MountPoint(Path target) {
       boolean isDead = e.errno() == Errno.ENOTCONN || e.errno() == Errno.ECONNABORTED;
       return isDead ? State.STALE : State.ALIVE;
     }
+  }
+
+  /** Shows a folder here, over what is mounted already, with the flags of the folder's mount. */
+  public void bind(Path folder) throws SystemCallException {
+    Libc.mount(folder.toString(), target.toString(), "", Libc.MS_BIND, "");
   }
 
   /** Unmounts; refused with {@link Errno#EBUSY} while files are open. */
@@ -100,18 +125,20 @@ public record MountPoint(Path target) {
 
   /** What is mounted at exactly this directory; the topmost of several. */
   public @Nullable Mounted mounted() throws IOException {
-    return at(Files.readAllLines(Path.of("/proc/self/mountinfo")), target.toString());
+    return table().get(target.toString());
   }
 
-  static @Nullable Mounted at(List<String> table, String target) {
-    Mounted last = null;
-    for (String line : table) {
-      Mounted mounted = parse(line);
-      if (mounted.target().equals(target)) {
-        last = mounted;
-      }
-    }
-    return last;
+  /** The topmost mount at each directory that has one. */
+  public static Map<String, Mounted> table() throws IOException {
+    // Not readAllLines, which fails when anybody has mounted at a name that is not UTF-8.
+    byte[] bytes = Files.readAllBytes(Path.of("/proc/self/mountinfo"));
+    return table(List.of(new String(bytes, StandardCharsets.UTF_8).split("\n")));
+  }
+
+  static Map<String, Mounted> table(List<String> lines) {
+    Map<String, Mounted> table = new HashMap<>();
+    lines.stream().map(MountPoint::parse).forEach(one -> table.put(one.target(), one));
+    return table;
   }
 
   /** See proc(5): the fields after the hyphen come after a varying number of optional ones. */
@@ -122,7 +149,11 @@ public record MountPoint(Path target) {
       hyphen++;
     }
     return new Mounted(
-        fields[2], unescape(fields[4]), fields[hyphen + 1], unescape(fields[hyphen + 2]));
+        fields[2],
+        unescape(fields[3]),
+        unescape(fields[4]),
+        fields[hyphen + 1],
+        unescape(fields[hyphen + 2]));
   }
 
   /** The kernel writes space, tab, newline and backslash in octal. */

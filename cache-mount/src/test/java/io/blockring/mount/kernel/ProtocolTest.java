@@ -141,10 +141,10 @@ class ProtocolTest {
             "22 1 0:20 / /mnt/a\\040b rw,relatime shared:1 - tmpfs tmpfs rw",
             "23 1 0:52 / /mnt/a\\040b ro,nosuid - fuse.blockring blockring:/models ro",
             "24 1 0:53 / /mnt ro - fuse.blockring blockring:/ ro");
-    MountPoint.Mounted mounted = MountPoint.at(table, "/mnt/a b");
+    MountPoint.Mounted mounted = MountPoint.table(table).get("/mnt/a b");
     assertThat(mounted)
         .isEqualTo(
-            new MountPoint.Mounted("0:52", "/mnt/a b", "fuse.blockring", "blockring:/models"));
-    assertThat(MountPoint.at(table, "/mnt/a")).isNull();
+            new MountPoint.Mounted("0:52", "/", "/mnt/a b", "fuse.blockring", "blockring:/models"));
+    assertThat(MountPoint.table(table).get("/mnt/a")).isNull();
   }
 }

@@ -1,0 +1,92 @@
+package io.blockring.mount.csi;
+
+import io.blockring.wire.csi.Empty;
+import io.blockring.wire.csi.NodeGetInfoResponse;
+import io.blockring.wire.csi.NodeGrpc;
+import io.blockring.wire.csi.NodePublishVolumeRequest;
+import io.blockring.wire.csi.NodeUnpublishVolumeRequest;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/** Checks the kubelet's requests for volumes. The kubelet shows errors as events of the pod. */
+final class NodeService extends NodeGrpc.NodeImplBase {
+  private final String nodeName;
+  private final Volumes volumes;
+
+  NodeService(String nodeName, Volumes volumes) {
+    this.nodeName = nodeName;
+    this.volumes = volumes;
+  }
+
+  @Override
+  public void nodeGetInfo(Empty request, StreamObserver<NodeGetInfoResponse> reply) {
+    CsiPlugin.send(reply, NodeGetInfoResponse.newBuilder().setNodeId(nodeName).build());
+  }
+
+  @Override
+  public void nodeGetCapabilities(Empty request, StreamObserver<Empty> reply) {
+    CsiPlugin.send(reply, Empty.getDefaultInstance());
+  }
+
+  @Override
+  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<Empty> reply) {
+    try {
+      Path target = target(request.getVolumeId(), request.getTargetPath());
+      require(request.getVolumeCapability().hasMount(), "volumeMode", "Block", "Filesystem");
+      for (String flag : request.getVolumeCapability().getMount().getMountFlagsList()) {
+        require(flag.matches("ro|nosuid|nodev"), "a mount option", flag, "ro, nosuid or nodev");
+      }
+      for (String name : request.getVolumeContextMap().keySet()) {
+        boolean isOfKubernetes = name.contains("/");
+        require(name.equals("path") || isOfKubernetes, "a volume attribute", name, "path");
+      }
+      String path = request.getVolumeContextOrDefault("path", "");
+      volumes.publish(path("the volume attribute path", path), target);
+      CsiPlugin.send(reply, Empty.getDefaultInstance());
+    } catch (IOException | StatusException e) {
+      fail(reply, e);
+    }
+  }
+
+  @Override
+  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<Empty> reply) {
+    try {
+      volumes.unpublish(target(request.getVolumeId(), request.getTargetPath()));
+      CsiPlugin.send(reply, Empty.getDefaultInstance());
+    } catch (IOException | StatusException e) {
+      fail(reply, e);
+    }
+  }
+
+  private static Path target(String volumeId, String written) throws StatusException {
+    require(!volumeId.isEmpty(), "volume_id", "", "given");
+    Path target = path("target_path", written);
+    require(target.getNameCount() > 0, "target_path", written, "below /");
+    return target;
+  }
+
+  private static Path path(String input, String written) throws StatusException {
+    require(written.startsWith("/") && !written.contains("\0"), input, written, "an absolute path");
+    Path path = Path.of(written);
+    require(path.equals(path.normalize()), input, written, "without . and ..");
+    return path;
+  }
+
+  private static void require(boolean isRight, String input, String value, String limit)
+      throws StatusException {
+    if (!isRight) {
+      String message = "%s is '%s', but must be %s".formatted(input, value, limit);
+      throw Status.INVALID_ARGUMENT.withDescription(message).asException();
+    }
+  }
+
+  private static void fail(StreamObserver<Empty> reply, Exception e) {
+    reply.onError(
+        e instanceof StatusException
+            ? e
+            : Status.INTERNAL.withDescription(e.toString()).asException());
+  }
+}

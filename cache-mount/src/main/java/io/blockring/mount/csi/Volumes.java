@@ -1,0 +1,217 @@
+package io.blockring.mount.csi;
+
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.MountPoint;
+import io.blockring.mount.kernel.MountPoint.Mounted;
+import io.blockring.mount.kernel.SystemCallException;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The volumes of this host's pods. Each is a bind mount, and read-only because the host's mount is.
+ * The kernel's table of mounts is the only record of them. Safe for many threads.
+ */
+final class Volumes {
+  private static final Logger LOG = LoggerFactory.getLogger(Volumes.class);
+
+  /** A look-up in a mount that hangs cannot be broken off, and keeps its thread. */
+  static final int MOST_LOOKUPS = 32;
+
+  private final MountPoint host;
+  private final Semaphore lookups = new Semaphore(MOST_LOOKUPS);
+  private final Set<MountPoint> changing = ConcurrentHashMap.newKeySet();
+
+  /** Volumes whose failed repair is in the log. Only the thread of {@link #repair} uses the set. */
+  private final Set<Mounted> reported = new HashSet<>();
+
+  Volumes(MountPoint host) {
+    this.host = host;
+  }
+
+  /** Shows a path of the cluster at a directory. Harmless when the directory shows it already. */
+  void publish(Path path, Path directory) throws IOException, StatusException {
+    Path folder = lookUp(path);
+    MountPoint volume = pointAt(directory);
+    change(
+        volume,
+        () -> {
+          if (Context.current().isCancelled()) {
+            throw Status.CANCELLED.asException(); // The pod may be gone by now.
+          }
+          Mounted before = volume.mounted();
+          if (before == null) {
+            Files.createDirectories(volume.target());
+          } else if (!before.shows(path)) {
+            throw failure(Status.ALREADY_EXISTS, directory + " has another mount than " + path);
+          } else if (before.device().equals(host.device())) {
+            return;
+          }
+          bind(path, folder, volume);
+        });
+  }
+
+  /** Removes a volume and its directory, also when the host's mount is dead. Harmless twice. */
+  void unpublish(Path directory) throws IOException, StatusException {
+    if (Files.notExists(directory.resolveSibling("."))) {
+      return;
+    }
+    MountPoint volume = pointAt(directory);
+    change(
+        volume,
+        () -> {
+          detachAll(volume);
+          Files.deleteIfExists(volume.target());
+          LOG.info("removed {}", directory);
+        });
+  }
+
+  /** Binds the host's mount over the volumes that an earlier mount has left. For one thread. */
+  void repair() throws IOException {
+    Map<String, Mounted> table = MountPoint.table();
+    reported.retainAll(table.values());
+    Mounted current = table.get(host.target().toString());
+    if (current == null || !current.isOurs()) {
+      return;
+    }
+    for (Mounted old : table.values()) {
+      try {
+        if (old.isOurs() && !old.device().equals(current.device()) && isOfThisDriver(old)) {
+          repair(old);
+        }
+      } catch (IOException | StatusException e) {
+        if (reported.add(old)) {
+          LOG.warn("{} is not repaired yet: {}", old.target(), e.getMessage());
+        }
+      }
+    }
+  }
+
+  private void repair(Mounted old) throws IOException, StatusException {
+    Path folder = lookUp(old.path());
+    MountPoint volume = new MountPoint(Path.of(old.target()));
+    change(
+        volume,
+        () -> {
+          if (old.equals(volume.mounted())) {
+            bind(old.path(), folder, volume);
+          }
+        });
+  }
+
+  /** Other drivers, such as Fluid's, bind Blockring mounts too. The kubelet notes the driver. */
+  private static boolean isOfThisDriver(Mounted mounted) throws IOException {
+    Path note = Path.of(mounted.target()).resolveSibling("vol_data.json");
+    return mounted.target().contains("/kubernetes.io~csi/")
+        && Files.exists(note)
+        && Files.readString(note).contains("\"driverName\":\"" + CsiPlugin.NAME + "\"");
+  }
+
+  /** Returns the folder in the host's mount that has a path of the cluster. */
+  private Path lookUp(Path path) throws IOException, StatusException {
+    Mounted mounted = host.mounted();
+    if (mounted == null || !mounted.isOurs()) {
+      throw unavailable("is absent");
+    }
+    if (!path.startsWith(mounted.path())) {
+      throw failure(Status.NOT_FOUND, "this host mounts only " + mounted.path() + ", not " + path);
+    }
+    if (!lookups.tryAcquire()) {
+      throw unavailable("has not answered " + MOST_LOOKUPS + " look-ups yet");
+    }
+    try {
+      if (host.ask() != MountPoint.State.ALIVE) {
+        throw unavailable("is dead");
+      }
+      Path folder = host.target().resolve(mounted.path().relativize(path));
+      if (!Files.readAttributes(folder, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+          .isDirectory()) {
+        throw failure(Status.INVALID_ARGUMENT, "path is '" + path + "', but must be a folder");
+      }
+      return folder;
+    } catch (NoSuchFileException e) {
+      throw failure(Status.NOT_FOUND, "the cluster has no folder " + path);
+    } finally {
+      lookups.release();
+    }
+  }
+
+  /**
+   * An old mount stays below the new one: it is the way by which the new one reaches containers.
+   */
+  private void bind(Path path, Path folder, MountPoint volume) throws IOException, StatusException {
+    try {
+      volume.bind(folder);
+    } catch (SystemCallException e) {
+      Mounted old = volume.mounted();
+      if (e.errno() != Errno.ENOENT || old == null || !old.isDeleted()) {
+        throw e;
+      }
+      LOG.warn("the kernel has dropped the folder of {}: restart its containers", volume.target());
+      detachAll(volume);
+      volume.bind(folder);
+    }
+    // The host's mount may have gone since the look-up, or another file system covers the folder.
+    Mounted bound = volume.mounted();
+    if (bound == null || !bound.shows(path)) {
+      volume.detach();
+      throw unavailable("does not serve " + folder);
+    }
+    LOG.info("bound {} at {}", path, volume.target());
+  }
+
+  private static void detachAll(MountPoint volume) throws IOException {
+    for (Mounted top = volume.mounted(); top != null && top.isOurs(); top = volume.mounted()) {
+      volume.detach();
+    }
+  }
+
+  /** Resolves links only above the directory, which may be a dead mount. */
+  private static MountPoint pointAt(Path directory) throws IOException, StatusException {
+    Path real = directory.resolveSibling(".").toRealPath().resolve(directory.getFileName());
+    MountPoint point = new MountPoint(real);
+    if (point.mounted() == null && Files.isSymbolicLink(real)) {
+      throw failure(Status.INVALID_ARGUMENT, "target_path " + directory + " is a link");
+    }
+    return point;
+  }
+
+  private interface Change {
+    void run() throws IOException, StatusException;
+  }
+
+  private void change(MountPoint volume, Change change) throws IOException, StatusException {
+    if (!changing.add(volume)) {
+      throw failure(Status.ABORTED, "another call is changing " + volume.target());
+    }
+    try {
+      change.run();
+    } finally {
+      changing.remove(volume);
+    }
+  }
+
+  private StatusException unavailable(String trouble) {
+    return failure(
+        Status.UNAVAILABLE,
+        "the Blockring mount at %s %s; see the log of cachectl mount on this host"
+            .formatted(host.target(), trouble));
+  }
+
+  private static StatusException failure(Status status, String message) {
+    return status.withDescription(message).asException();
+  }
+}
