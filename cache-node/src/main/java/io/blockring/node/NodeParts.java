@@ -477,7 +477,8 @@ final class NodeParts implements AutoCloseable {
                 reading.keys,
                 reading.versions,
                 operating.figures::figures,
-                listings),
+                listings,
+                operating.warmups::checkGate),
             reading.held,
             new ListingCalls(reading.indexes));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);

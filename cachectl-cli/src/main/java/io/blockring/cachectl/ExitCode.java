@@ -5,7 +5,7 @@ package io.blockring.cachectl;
  * it has one that fits.
  */
 public enum ExitCode {
-  OK(0, "done; `status`: all is well; `warmup --wait`: complete"),
+  OK(0, "done; `status`: all is well; `warmup --wait`, `gate`: complete"),
   DEGRADED(
       1,
       "`status`: something is broken, readers do not notice; `diff`, `verify`: something"
@@ -16,7 +16,7 @@ public enum ExitCode {
           + " something"),
   INCOMPLETE(
       3,
-      "`warmup --wait`, `pin`, `purge`, `import`: something is missing, or it was cancelled; `node"
+      "`warmup --wait`, `gate`, `pin`, `purge`, `import`: something is missing, or it was cancelled; `node"
           + " drain --wait`: `--timeout` was over"),
   DOES_NOT_FIT(
       4,

@@ -60,6 +60,38 @@ class CommandsTest {
             """);
   }
 
+  private Reply gate(String state) {
+    return Reply.json(node.example("GET /api/v1/gate").replace("complete", state));
+  }
+
+  @Test
+  void gate_waits_through_a_busy_node_and_logs_each_change_once() {
+    node.script(
+        "GET /api/v1/gate",
+        Reply.error(503, "busy"),
+        gate("checking"),
+        gate("fits"),
+        gate("fits"),
+        gate("incomplete"),
+        gate("complete"));
+    Cli.Run run = cli.run("gate", "/models/sd", "--exclude", "*.a", "--exclude", "*.b");
+    assertThat(run.code()).isZero();
+    assertThat(run.out().lines())
+        .hasSize(3)
+        .endsWith("open: /models/sd is 100 % resident, 400.0 MiB of 400.0 MiB");
+    assertThat(lastRequest()).contains("exclude=*.a%0A*.b");
+  }
+
+  @Test
+  void gate_opens_for_no_state_but_complete() {
+    for (String state : List.of("fits", "does_not_fit", "incomplete", "checking", "unheard_of")) {
+      node.script("GET /api/v1/gate", gate(state));
+      assertThat(cli.run("gate", "/models/sd", "--timeout", "1ms").code()).as(state).isEqualTo(3);
+    }
+    node.script("GET /api/v1/gate", Reply.error(403, "forbidden"));
+    assertThat(cli.run("gate", "/models/sd").code()).isEqualTo(77);
+  }
+
   @Test
   void status_ends_with_0_when_well_and_2_when_readers_notice() {
     String example = node.example("GET /api/v1/status");

@@ -62,6 +62,7 @@ class SecurityIT {
         trainer: {accessKeyId: TRAINER, secretAccessKey: trainers-secret-key}
         oncall: {role: operator, token: %s}
         grafana: {token: readers-token-readers-token}
+        pod: {token: pods-token-pods-token-pods-token, paths: [/models/sd]}
       """
           .formatted(OPERATOR);
 
@@ -227,6 +228,10 @@ class SecurityIT {
     refused(node, "nobodys-token-nobodys-token", Request.get("status"), "no key of this node");
     refused(node, "readers-token-readers-token", change, "takes an operator's");
     assertThat(ask(node, OPERATOR, change).number("weight")).isEqualTo(2);
+    String pod = "pods-token-pods-token-pods-token";
+    assertThat(ask(node, pod, Request.get("gate").with("path", "/models/sd")).text("state"))
+        .isEqualTo("checking");
+    refused(node, pod, Request.get("gate").with("path", "/models/sdxl"), "not /models/sdxl");
     Address plain = new Address("127.0.0.1", node.ports().admin());
     assertThatThrownBy(
             () ->

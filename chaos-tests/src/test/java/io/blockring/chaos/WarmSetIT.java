@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
+import io.blockring.cachectl.command.Cachectl;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
@@ -22,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
@@ -93,9 +96,23 @@ class WarmSetIT {
       assertThat(client.ask(Request.get("warmups", "all", "history")).objects("runs"))
           .as("runs before and after")
           .isNotEmpty();
+      for (LocalNode node : stage.nodes()) {
+        assertThat(gate(node, "/models/set", "--max-age=1m")).as("gate at " + node.name()).isZero();
+      }
+      assertThat(gate(owner, "/models/se")).as("gate of a typo").isEqualTo(66);
       purgesAll(client, stage, files, unique);
+      assertThat(gate(owner, "/models/set", "--once")).as("gate after a purge").isEqualTo(3);
       keepsTwoOfEachBlock(client, stage, files.get(6));
     }
+  }
+
+  /** Returns the exit status of {@code cachectl gate}. */
+  private static int gate(LocalNode node, String... arguments) {
+    String address = node.host().bound() + ":" + node.ports().admin();
+    Stream<String> first = Stream.of("gate", "--timeout=3m", "--address", address);
+    return Cachectl.run(
+        new Environment(Map.of(), System.out, System.out, System.err, false, Thread::sleep),
+        Stream.concat(first, Stream.of(arguments)).toArray(String[]::new));
   }
 
   private static ClusterPlan ofSmallBlocks(ClusterPlan plan) {

@@ -19,6 +19,7 @@ import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ForgetKnownRequest;
+import io.blockring.wire.v1.GateRequest;
 import io.blockring.wire.v1.IndexPartRequest;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
@@ -35,6 +36,7 @@ import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.VersionOffer;
+import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WriteMark;
 import io.grpc.BindableService;
 import io.grpc.Channel;
@@ -387,6 +389,12 @@ public final class ControlClient implements AutoCloseable {
   public Figures figures(ControlAddress node, FiguresRequest request, Duration deadline)
       throws ControlException {
     return call(node, deadline, stub -> stub.getFigures(request));
+  }
+
+  /** What this node has found out about a gate's path. */
+  public Warmup checkGate(ControlAddress node, GateRequest request, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, stub -> stub.checkGate(request));
   }
 
   /** Pins, unpins or evicts blocks of a version that this node holds. */

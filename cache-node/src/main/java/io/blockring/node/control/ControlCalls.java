@@ -24,6 +24,7 @@ import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.ForgetKnownRequest;
+import io.blockring.wire.v1.GateRequest;
 import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.NotFound;
@@ -36,6 +37,7 @@ import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.VersionOffer;
 import io.blockring.wire.v1.VersionOfferReply;
+import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Working;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMarkReply;
@@ -79,6 +81,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
   private final VersionHandover handover;
   private final Function<Duration, Figures> figures;
   private final MountTable.Listings listings;
+  private final Function<GateRequest, Warmup> gates;
 
   /**
    * @param handover takes what members knew of the keys that this node resolves now
@@ -91,13 +94,15 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
       OwnResolver keys,
       VersionHandover handover,
       Function<Duration, Figures> figures,
-      MountTable.Listings listings) {
+      MountTable.Listings listings,
+      Function<GateRequest, Warmup> gates) {
     this.clusterName = clusterName;
     this.cluster = cluster;
     this.keys = keys;
     this.handover = handover;
     this.figures = figures;
     this.listings = listings;
+    this.gates = gates;
   }
 
   @Override
@@ -308,6 +313,11 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
     // Not negative and bounded by what is kept, whatever was sent.
     long millis = Integer.toUnsignedLong(request.getWindowMillis());
     answer(reply, () -> figures.apply(Duration.ofMillis(millis)));
+  }
+
+  @Override
+  public void checkGate(GateRequest request, StreamObserver<Warmup> reply) {
+    answer(reply, () -> gates.apply(request));
   }
 
   static <T> void answer(StreamObserver<T> reply, Supplier<T> call) {

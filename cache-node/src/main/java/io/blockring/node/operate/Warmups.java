@@ -13,12 +13,14 @@ import io.blockring.node.http.admin.Reply;
 import io.blockring.node.http.admin.Route;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
+import io.blockring.warmup.GateChecks;
 import io.blockring.warmup.WarmSetRecords;
 import io.blockring.warmup.WarmSetRecords.Entry;
 import io.blockring.warmup.WarmSetRunner;
 import io.blockring.warmup.WarmSets;
 import io.blockring.warmup.WarmupCluster;
 import io.blockring.wire.v1.FiguresRequest;
+import io.blockring.wire.v1.GateRequest;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord.Goal;
@@ -54,6 +56,7 @@ public final class Warmups implements AutoCloseable {
   private final ControlClient control;
   private final StoredWarmSets sets;
   private final WarmSetRunner runner;
+  private final GateChecks gates;
   private final Map<State, LongAdder> ended = new EnumMap<>(State.class);
 
   /** By record id: what the member that runs a set has reported last. */
@@ -68,6 +71,7 @@ public final class Warmups implements AutoCloseable {
       ended.put(state, new LongAdder());
     }
     this.runner = new WarmSetRunner(sets, owners, run -> adder(run.getState()).increment());
+    this.gates = new GateChecks(owners, sets::owners);
     sets.onChange(runner::poke);
     sets.onChange(lastHeard::clear);
   }
@@ -85,6 +89,7 @@ public final class Warmups implements AutoCloseable {
   /** A warm set is sent and shown as the message that nodes keep of it. */
   public List<Route> routes(Namespace namespace) {
     return List.of(
+        new GateApi(cluster, control, namespace, gates).route(),
         Route.of("GET", "warmups", call -> Map.of("warmups", all())),
         Route.of("POST", "warmups", call -> post(call, namespace)),
         Route.of("GET", "warmups/{id}", call -> one(call.variable("id"))),
@@ -110,13 +115,21 @@ public final class Warmups implements AutoCloseable {
     if (!isNamed) {
       sent.setName("w-" + ReadScope.newTraceId());
     }
-    WarmSet set;
+    return new Reply.Json(201, put(checked(sent), isNamed), List.of());
+  }
+
+  static WarmSet checked(WarmSet.Builder sent) throws OperationException {
     try {
-      set = WarmSets.checked(sent.build());
+      return WarmSets.checked(sent.build());
     } catch (IllegalArgumentException e) {
       throw new OperationException(OperationException.Kind.INVALID, String.valueOf(e.getMessage()));
     }
-    return new Reply.Json(201, put(set, isNamed), List.of());
+  }
+
+  /** Answers a member that a gate has asked. Never blocks. */
+  public Warmup checkGate(GateRequest request) {
+    return gates.ask(
+        WarmSets.checked(request.getSet()), Duration.ofMillis(request.getMaxAgeMillis()));
   }
 
   Warmup put(WarmSet set, boolean isNamed) throws OperationException {
@@ -323,5 +336,6 @@ public final class Warmups implements AutoCloseable {
   @Override
   public void close() {
     runner.close();
+    gates.close();
   }
 }

@@ -58,6 +58,7 @@ import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Topology;
+import io.blockring.wire.v1.Warmup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -177,7 +178,8 @@ class ControlPortTest {
             keys,
             new VersionHandover(resolver.versions(), mounts, client, cluster::view),
             ControlPortTest::figures,
-            MountTable.Bound::list),
+            MountTable.Bound::list,
+            _ -> Warmup.getDefaultInstance()),
         new BlockCalls(
             keys,
             store,

@@ -65,7 +65,8 @@ public record Login(String token, String caFile) {
     return socket;
   }
 
-  private SSLContext context() throws CommandFailure {
+  /** Believes the certificates that the authority has signed. */
+  public SSLContext context() throws CommandFailure {
     try {
       if (caFile.isEmpty()) {
         return SSLContext.getDefault();

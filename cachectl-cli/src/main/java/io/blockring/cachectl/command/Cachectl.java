@@ -61,6 +61,7 @@ public final class Cachectl {
     COMMANDS.put("get", GetCommand::new);
     COMMANDS.put("import", ImportCommand::new);
     COMMANDS.put("warmup", WarmupCommand::new);
+    COMMANDS.put("gate", GateCommand::new);
     COMMANDS.put("verify", VerifyCommand::new);
     COMMANDS.put("pin", KeepCommand.Pin::new);
     COMMANDS.put("unpin", KeepCommand.Unpin::new);

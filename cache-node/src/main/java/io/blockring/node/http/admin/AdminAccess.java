@@ -33,6 +33,7 @@ public final class AdminAccess {
           "/api/v1/find",
           "/api/v1/usage",
           "/api/v1/stat",
+          "/api/v1/gate",
           "/api/v1/object");
 
   private final Supplier<ApiKeys> keys;

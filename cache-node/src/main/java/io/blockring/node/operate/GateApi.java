@@ -1,0 +1,59 @@
+package io.blockring.node.operate;
+
+import io.blockring.client.Namespace;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.namespace.Digest;
+import io.blockring.node.http.admin.Call;
+import io.blockring.node.http.admin.MountPath;
+import io.blockring.node.http.admin.OperationException;
+import io.blockring.node.http.admin.Route;
+import io.blockring.node.membership.Cluster;
+import io.blockring.node.membership.Member;
+import io.blockring.warmup.GateChecks;
+import io.blockring.wire.v1.GateRequest;
+import io.blockring.wire.v1.WarmSet;
+import io.blockring.wire.v1.Warmup;
+import java.time.Duration;
+
+/** Answers {@code cachectl gate}. One member checks each path, whichever nodes the pods ask. */
+record GateApi(Cluster cluster, ControlClient control, Namespace namespace, GateChecks checks) {
+  private static final Duration PATIENCE = Duration.ofSeconds(1);
+
+  Route route() {
+    return Route.of("GET", "gate", this::answer, "path", "include", "exclude", "maxAgeMillis");
+  }
+
+  private Warmup answer(Call call) throws OperationException {
+    String path = call.parameter("path");
+    if (!call.asker().mayRead(path) && !path.endsWith("/")) {
+      path += "/"; // A key for a folder learns nothing of a file with the folder's name.
+    }
+    call.requireMayRead(path);
+    MountPath.of(namespace, call.asker(), "path", path);
+    WarmSet.Builder set =
+        WarmSet.newBuilder()
+            .setName("gate")
+            .setDryRun(true)
+            .addPaths(path)
+            .addAllInclude(call.parameter("include", "").lines().toList())
+            .addAllExclude(call.parameter("exclude", "").lines().toList());
+    Warmup answer = ask(Warmups.checked(set), call.wholeNumber("maxAgeMillis"));
+    // Reasons name buckets and members' addresses.
+    return call.asker().isLimited() ? answer.toBuilder().clearFirstFailures().build() : answer;
+  }
+
+  private Warmup ask(WarmSet set, long maxAgeMillis) {
+    Member checker = cluster.view().owner(Digest.of("gate", set.getPaths(0)).high()).orElse(null);
+    if (checker != null && !checker.isSelf()) {
+      try {
+        GateRequest request =
+            GateRequest.newBuilder().setSet(set).setMaxAgeMillis(maxAgeMillis).build();
+        return control.checkGate(checker.address().control(), request, PATIENCE);
+      } catch (ControlException e) {
+        // That member is busy, dead or of an older version. This node can check as well.
+      }
+    }
+    return checks.ask(set, Duration.ofMillis(maxAgeMillis));
+  }
+}

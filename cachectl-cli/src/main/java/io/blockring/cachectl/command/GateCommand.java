@@ -1,0 +1,203 @@
+package io.blockring.cachectl.command;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.ExitCode;
+import io.blockring.cachectl.admin.AdminClient;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Request;
+import io.blockring.cachectl.screen.Human;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "gate",
+    description = {
+      "Waits until every block of a path is on the SSDs. Fetches nothing; a reader's key is enough.",
+      "Exits with status 0 when the gate is open, 3 when it is closed at --timeout, and 66 when"
+          + " the path has no bytes."
+    },
+    footer = {
+      "  cachectl gate /models/sd --timeout 30m",
+      "  cachectl gate /models/sd --once --max-age 1m",
+      "  cachectl gate /models/sd --label blockring.io/sd --node-name gpu-01"
+    })
+final class GateCommand implements Callable<Integer> {
+  private static final Duration POLL = Duration.ofMillis(500);
+  private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(3);
+  private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LABEL_MAX_AGE = Duration.ofSeconds(30);
+  private static final Duration NO_TIMEOUT = Duration.ofDays(3650);
+
+  private final Invocation invocation;
+  private String lastLine = "";
+
+  @Parameters(paramLabel = "PATH", description = "A file or a folder, as /models/sd.")
+  private String path = "";
+
+  @Option(names = "--include", paramLabel = "PATTERN", description = "As for the warm-up.")
+  private List<String> include = List.of();
+
+  @Option(names = "--exclude", paramLabel = "PATTERN", description = "As for the warm-up.")
+  private List<String> exclude = List.of();
+
+  @Option(names = "--once", description = "Exit after one check, as a probe does.")
+  private boolean isOnce;
+
+  @Option(
+      names = "--max-age",
+      paramLabel = "TIME",
+      description = "Accept a check that began this long ago. Default: 0s; 30s with --label.")
+  private @Nullable Duration maxAge;
+
+  @Option(
+      names = "--label",
+      paramLabel = "KEY",
+      description = "Run until stopped. The Kubernetes node has KEY=warm while the gate is open.")
+  private String label = "";
+
+  @Option(names = "--node-name", paramLabel = "NAME", description = "The node for --label.")
+  private String nodeName = "";
+
+  GateCommand(Invocation invocation) {
+    this.invocation = invocation;
+  }
+
+  @Override
+  public Integer call() throws CommandFailure, InterruptedException {
+    if (label.isEmpty() != nodeName.isEmpty() || (isOnce && !label.isEmpty())) {
+      throw new CommandFailure(
+          ExitCode.USAGE, "--label and --node-name must be given together, and without --once");
+    }
+    if (!label.isEmpty()) {
+      KubernetesNode node = KubernetesNode.inCluster(invocation.environment(), nodeName);
+      keep(new NodeLabel(node, label, invocation.environment().err()));
+    }
+    Json answer = isOnce ? check(deadline(CHECK_TIMEOUT)) : await();
+    show(answer);
+    return switch (answer.text("state")) {
+      case "complete" -> ExitCode.OK.code();
+      case "not_found" -> ExitCode.NOT_FOUND.code();
+      default -> ExitCode.INCOMPLETE.code();
+    };
+  }
+
+  private Json await() throws CommandFailure, InterruptedException {
+    long deadline = deadline(NO_TIMEOUT);
+    Json answer = check(deadline);
+    while (!is(answer, "complete") && !is(answer, "not_found") && !isOver(deadline)) {
+      show(answer);
+      long nanos = Math.clamp(deadline - System.nanoTime(), 0, BETWEEN_CHECKS.toNanos());
+      invocation.environment().pause().pause(Duration.ofNanos(nanos));
+      Json next = check(deadline);
+      answer = is(next, "checking") ? answer : next; // At the deadline, the last result says more.
+    }
+    return answer;
+  }
+
+  /** Never returns. A gate that cannot be checked is closed. */
+  private void keep(NodeLabel nodeLabel) throws CommandFailure, InterruptedException {
+    maxAge = Objects.requireNonNullElse(maxAge, LABEL_MAX_AGE);
+    Runtime.getRuntime().addShutdownHook(new Thread(nodeLabel::close, "remove-label"));
+    while (true) {
+      boolean isOpen = false;
+      try {
+        Json answer = check(deadline(CHECK_TIMEOUT));
+        show(answer);
+        isOpen = is(answer, "complete");
+      } catch (CommandFailure e) {
+        if (!mayPass(e)) {
+          throw e;
+        }
+      }
+      nodeLabel.update(isOpen);
+      invocation.environment().pause().pause(BETWEEN_CHECKS);
+    }
+  }
+
+  /** Asks until a check has ended that is young enough. At the deadline the state is checking. */
+  private Json check(long deadline) throws CommandFailure, InterruptedException {
+    AdminClient client = invocation.clientOfWait(); // Reads a rotated token anew.
+    Request request =
+        Request.get("gate")
+            .with("path", path)
+            .with("include", String.join("\n", include))
+            .with("exclude", String.join("\n", exclude));
+    long since = System.nanoTime();
+    while (true) {
+      Duration age =
+          Objects.requireNonNullElse(maxAge, Duration.ZERO).plusNanos(System.nanoTime() - since);
+      try {
+        Json answer = client.ask(request.with("maxAgeMillis", Long.toString(age.toMillis())));
+        if (!is(answer, "checking") || isOver(deadline)) {
+          return answer;
+        }
+        invocation.environment().pause().pause(POLL);
+      } catch (CommandFailure e) {
+        if (!mayPass(e) || isOver(deadline)) {
+          throw e;
+        }
+        if (isNew("closed: " + e.getMessage())) {
+          invocation.environment().err().println(lastLine);
+        }
+        invocation.environment().pause().pause(POLL.multipliedBy(2));
+        since = System.nanoTime(); // A check from the beginning of a long outage is stale.
+      }
+    }
+  }
+
+  private void show(Json answer) throws CommandFailure {
+    if (isNew(line(answer))) {
+      invocation.print(answer, lastLine);
+      invocation.out().flush();
+    }
+  }
+
+  private boolean isNew(String line) {
+    boolean isNew = !line.equals(lastLine);
+    lastLine = line;
+    return isNew;
+  }
+
+  private String line(Json answer) throws CommandFailure {
+    String amounts =
+        "%s is %d %% resident, %s of %s"
+            .formatted(
+                path,
+                (int) (WarmupView.fraction(answer) * 100),
+                Human.bytes(answer.object("bytes").number("resident")),
+                Human.bytes(answer.object("bytes").number("total")));
+    List<Json> failures = answer.objects("firstFailures");
+    String why = failures.isEmpty() ? "" : ": " + failures.getFirst().text("reason");
+    return switch (answer.text("state")) {
+      case "complete" -> "open: " + amounts;
+      case "fits" -> "closed: " + amounts + "; a warm-up has to fetch the rest";
+      case "does_not_fit" -> "closed: " + amounts + "; the rest does not fit" + why;
+      case "not_found" -> "closed: no bytes are at or below " + path;
+      case "checking" -> "closed: no check of " + path + " has ended within --timeout";
+      default -> "closed: " + path + " could not be checked" + why;
+    };
+  }
+
+  private long deadline(Duration otherwise) {
+    return System.nanoTime()
+        + Objects.requireNonNullElse(invocation.timeout(), otherwise).toNanos();
+  }
+
+  private static boolean isOver(long deadline) {
+    return System.nanoTime() - deadline >= 0;
+  }
+
+  private static boolean is(Json answer, String state) throws CommandFailure {
+    return answer.text("state").equals(state);
+  }
+
+  private static boolean mayPass(CommandFailure failure) {
+    return failure.exitCode() == ExitCode.UNAVAILABLE || failure.exitCode() == ExitCode.BUSY;
+  }
+}

@@ -1,0 +1,150 @@
+package io.blockring.warmup;
+
+import io.blockring.wire.v1.WarmSet;
+import io.blockring.wire.v1.Warmup;
+import io.blockring.wire.v1.Warmup.State;
+import io.blockring.wire.v1.WarmupAmount;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells gates whether a path is resident now. All who ask for the same path share one dry run. See
+ * ADR 0044. Safe for many threads.
+ */
+public final class GateChecks implements AutoCloseable {
+  static final int MOST_RUNNING = 8;
+  private static final int MOST_REMEMBERED = 256;
+
+  /** The least pause between two checks of a path. A long check is followed by as long a pause. */
+  static final Duration REST = Duration.ofSeconds(2);
+
+  /** Buckets bill requests: the checks of a path get 100 a second. */
+  private static final Duration REST_PER_REQUEST = Duration.ofMillis(10);
+
+  /** A check that nobody has asked for during this time gives up its place. */
+  static final Duration ABANDONED = Duration.ofMinutes(1);
+
+  /** A result is as old as the beginning of its check, and holds only for the owners of then. */
+  private record Result(Warmup end, long beganNanos, String owners) {}
+
+  private static final class Gate {
+    private @Nullable Result result;
+    private @Nullable WarmupRun running;
+    private long restsUntilNanos;
+    private long askedNanos;
+
+    void cancel() {
+      if (running != null) {
+        running.cancel();
+      }
+    }
+  }
+
+  private final WarmupCluster cluster;
+  private final Supplier<String> owners;
+  private final WarmupClock clock;
+  private final Executor threads;
+
+  /** The least recently asked is first. Guarded by this, as are the gates and the count. */
+  private final SequencedMap<WarmSet, Gate> gates = new LinkedHashMap<>();
+
+  private int running;
+
+  /**
+   * @param owners as {@link WarmSetRecords#owners}
+   */
+  public GateChecks(WarmupCluster cluster, Supplier<String> owners) {
+    this(cluster, owners, WarmupClock.SYSTEM, task -> Thread.ofVirtual().name("gate").start(task));
+  }
+
+  GateChecks(WarmupCluster cluster, Supplier<String> owners, WarmupClock clock, Executor threads) {
+    this.cluster = cluster;
+    this.owners = owners;
+    this.clock = clock;
+    this.threads = threads;
+  }
+
+  /**
+   * Returns the end of a check that began at most {@code maxAge} ago. Never waits: without such a
+   * check the state is CHECKING, and the caller asks again.
+   */
+  public synchronized Warmup ask(WarmSet set, Duration maxAge) {
+    long now = clock.nanoTime();
+    Gate gate = gateOf(set, now);
+    Result result = gate.result;
+    if (result != null && result.owners().equals(owners.get())) {
+      Duration age = Duration.ofNanos(now - result.beganNanos());
+      if (age.compareTo(maxAge) <= 0) {
+        if (age.multipliedBy(2).compareTo(maxAge) > 0) {
+          beginIfAllowed(set, gate, now); // Ahead of need, so that regular callers never wait.
+        }
+        return result.end();
+      }
+    }
+    beginIfAllowed(set, gate, now);
+    return Warmup.newBuilder()
+        .setSet(set)
+        .setState(State.CHECKING)
+        .setObjects(WarmupAmount.getDefaultInstance())
+        .setBytes(WarmupAmount.getDefaultInstance())
+        .build();
+  }
+
+  private Gate gateOf(WarmSet set, long now) {
+    Gate gate = gates.get(set);
+    if (gate == null) {
+      gate = new Gate();
+      gate.restsUntilNanos = now;
+    }
+    gate.askedNanos = now;
+    gates.putLast(set, gate);
+    if (gates.size() > MOST_REMEMBERED) {
+      gates.pollFirstEntry().getValue().cancel();
+    }
+    return gate;
+  }
+
+  private void beginIfAllowed(WarmSet set, Gate gate, long now) {
+    if (gate.running != null || now - gate.restsUntilNanos < 0) {
+      return;
+    }
+    if (running == MOST_RUNNING) {
+      gates.values().stream()
+          .filter(other -> now - other.askedNanos >= ABANDONED.toNanos())
+          .forEach(Gate::cancel);
+      return;
+    }
+    WarmSet dry = set.toBuilder().setDryRun(true).build();
+    WarmupRun run = new WarmupRun(cluster, dry, new PinnedVersions(), _ -> false, List.of(), clock);
+    String ownersNow = owners.get();
+    gate.running = run;
+    running++;
+    threads.execute(
+        () -> end(gate, new Result(verdict(run.run()), now, ownersNow), run.requests()));
+  }
+
+  /** A folder with only empty files, such as {@code .keep}, has no model yet. */
+  private static Warmup verdict(Warmup end) {
+    boolean isEmpty = end.getState() == State.COMPLETE && end.getBytes().getTotal() == 0;
+    return isEmpty ? end.toBuilder().setState(State.NOT_FOUND).build() : end;
+  }
+
+  private synchronized void end(Gate gate, Result result, long requests) {
+    long now = clock.nanoTime();
+    long costNanos = Math.max(now - result.beganNanos(), requests * REST_PER_REQUEST.toNanos());
+    gate.restsUntilNanos = now + Math.max(REST.toNanos(), costNanos);
+    gate.result = result.end().getState() == State.CANCELLED ? null : result;
+    gate.running = null;
+    running--;
+  }
+
+  @Override
+  public synchronized void close() {
+    gates.values().forEach(Gate::cancel);
+  }
+}
