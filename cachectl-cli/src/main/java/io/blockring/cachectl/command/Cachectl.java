@@ -72,6 +72,7 @@ public final class Cachectl {
     COMMANDS.put("export", ApplyCommand.Exporter::new);
     COMMANDS.put("origin", MountsCommand.Origin::new);
     COMMANDS.put("init", InitCommand::new);
+    COMMANDS.put("kubernetes-node", KubernetesNodeCommand::new);
     COMMANDS.put("ca", CredentialsCommand.Ca::new);
     COMMANDS.put("token", CredentialsCommand.Token::new);
     COMMANDS.put("context", ContextCommand::new);

@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.init.BucketCheck;
+import io.blockring.cachectl.init.ChartFiles;
 import io.blockring.cachectl.init.InitDirectory;
 import io.blockring.cachectl.init.Installation;
 import io.blockring.client.credentials.SecretFile;
@@ -73,6 +74,12 @@ final class InitCommand implements Callable<Integer> {
   private String members = "";
 
   @Option(
+      names = "--kubernetes",
+      paramLabel = "NAMESPACE",
+      description = "Write values and Secrets for the Helm chart. Not with --members.")
+  private String namespace = "";
+
+  @Option(
       names = "--trusted-network",
       description = "Use tokens without TLS. Reads cost less CPU, and nothing is encrypted.")
   private boolean isNetworkTrusted;
@@ -98,7 +105,15 @@ final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
+    if (!namespace.isEmpty() && !members.isEmpty()) {
+      throw new CommandFailure(
+          ExitCode.USAGE,
+          "--kubernetes and --members exclude each other: the chart selects its servers by label");
+    }
     try {
+      if (!namespace.isEmpty()) {
+        members = new ChartFiles(namespace).service();
+      }
       if (bucket.isEmpty()) {
         askQuestions();
       }
@@ -183,6 +198,9 @@ final class InitCommand implements Callable<Integer> {
     for (String server : servers) {
       directory.write(server, expiry);
     }
+    if (!namespace.isEmpty()) {
+      new ChartFiles(namespace).write(directory);
+    }
     if (invocation.isJson()) {
       invocation
           .out()
@@ -198,6 +216,10 @@ final class InitCommand implements Callable<Integer> {
     Installation installation = directory.installation();
     PrintStream out = invocation.out();
     out.printf("Wrote %s. Keep it secret, and renew its credentials before %s.%n", root, expiry);
+    if (!namespace.isEmpty()) {
+      out.print(new ChartFiles(namespace).nextSteps(forShell(directory.folder(members))));
+      return;
+    }
     out.println("\nStart the nodes, where the package is installed:");
     for (String server : servers) {
       String folder = forShell(directory.folder(server));

@@ -116,7 +116,7 @@ public record Installation(
     return "'" + text.replace("'", "''") + "'";
   }
 
-  private static void require(String option, String value, String pattern, String form) {
+  static void require(String option, String value, String pattern, String form) {
     if (!value.matches(pattern)) {
       throw new IllegalArgumentException(
           "%s is '%s', but must be %s".formatted(option, value, form));

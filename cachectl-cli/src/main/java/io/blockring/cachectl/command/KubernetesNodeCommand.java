@@ -1,0 +1,59 @@
+package io.blockring.cachectl.command;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.ExitCode;
+import io.blockring.cachectl.admin.Json;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** For the chart's {@code lifecycle.sh}: the image has neither kubectl nor curl. */
+@Command(
+    name = "kubernetes-node",
+    hidden = true,
+    description = {
+      "Prints facts of a Kubernetes node, for the pods of the Helm chart.",
+      "Each line is 'label KEY=VALUE', 'taint KEY' or 'deleted'."
+    },
+    footer = "  cachectl kubernetes-node gpu-01")
+final class KubernetesNodeCommand implements Callable<Integer> {
+  private final Invocation invocation;
+
+  @Parameters(paramLabel = "NAME", description = "As in kubectl get nodes.")
+  private String name = "";
+
+  KubernetesNodeCommand(Invocation invocation) {
+    this.invocation = invocation;
+  }
+
+  @Override
+  public Integer call() throws CommandFailure, InterruptedException {
+    KubernetesNode node = KubernetesNode.inCluster(invocation.environment(), name);
+    try {
+      facts(node.send("GET", "")).forEach(invocation.out()::println);
+    } catch (IOException e) {
+      throw new CommandFailure(ExitCode.UNAVAILABLE, node.url() + " does not answer: " + e);
+    }
+    return ExitCode.OK.code();
+  }
+
+  private static List<String> facts(Json node) throws CommandFailure {
+    List<String> facts = new ArrayList<>();
+    Json labels = node.object("metadata").object("labels");
+    for (String key : labels.names()) {
+      facts.add("label " + key + "=" + labels.text(key));
+    }
+    if (node.object("spec").has("taints")) {
+      for (Json taint : node.object("spec").objects("taints")) {
+        facts.add("taint " + taint.text("key"));
+      }
+    }
+    if (node.object("metadata").has("deletionTimestamp")) {
+      facts.add("deleted");
+    }
+    return facts;
+  }
+}

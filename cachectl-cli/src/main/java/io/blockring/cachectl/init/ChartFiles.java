@@ -1,0 +1,80 @@
+package io.blockring.cachectl.init;
+
+import io.blockring.client.credentials.SecretFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * What the Helm chart needs, for a release with the name {@code blockring}. All pods share the
+ * credentials of one server, whose name is that of the chart's Service.
+ */
+public record ChartFiles(String namespace) {
+  private static final String NEXT_STEPS =
+      """
+
+      Install the chart, in the source tree:
+        kubectl create namespace %1$s
+        kubectl label namespace %1$s pod-security.kubernetes.io/enforce=privileged
+        kubectl -n %1$s create secret generic blockring --from-file %2$s/etc
+        helm -n %1$s install blockring docker/helm -f %2$s/values.yaml --set image.repository=IMAGE
+
+      In each namespace with readers:
+        kubectl create secret generic blockring-reader --from-file %2$s/reader
+      """;
+
+  public ChartFiles {
+    Installation.require(
+        "--kubernetes",
+        namespace,
+        "[a-z0-9]([a-z0-9-]{0,47}[a-z0-9])?",
+        "a namespace: 1 to 49 of a-z, 0-9 and dash");
+  }
+
+  public String service() {
+    return "blockring." + namespace + ".svc";
+  }
+
+  /** Turns the folder that {@link InitDirectory#write} has written into values and two Secrets. */
+  public void write(InitDirectory directory) throws IOException {
+    Path folder = directory.folder(service());
+    for (String forSystemd : List.of("install.sh", "etc/node.yaml", "etc/mount.env")) {
+      Files.delete(folder.resolve(forSystemd));
+    }
+    SecretFile.create(folder.resolve("values.yaml"), values(directory.installation()));
+    // Pods get some of these as variables, so none ends with a line break.
+    SecretFile.create(folder.resolve("etc/operator.token"), read(directory, "operator.token"));
+    SecretFile.create(folder.resolve("etc/metrics.token"), read(directory, "metrics.token"));
+    SecretFile.create(folder.resolve("reader/token"), read(directory, "metrics.token"));
+    SecretFile.create(
+        folder.resolve("reader/secretAccessKey"),
+        read(directory, "s3.env").replaceFirst("(?s).*AWS_SECRET_ACCESS_KEY=(\\S+).*", "$1"));
+    if (directory.installation().isEncrypted()) {
+      Files.copy(folder.resolve("etc/ca.pem"), folder.resolve("reader/ca.pem"));
+    }
+  }
+
+  /** The commands that install the folder, which is quoted for a shell. */
+  public String nextSteps(String folder) {
+    return NEXT_STEPS.formatted(namespace, folder);
+  }
+
+  private static String values(Installation installation) {
+    List<String> disks =
+        installation.disks().stream()
+            .map(
+                disk ->
+                    "{path: %s, budget: %s}"
+                        .formatted(Path.of(disk.path()).getParent(), disk.budget()))
+            .toList();
+    return "# Written by cachectl init; holds no secret. All keys: docker/helm/values.yaml.\n"
+        + "trustedNetwork: %s\ndisks: %s\nsettings:\n"
+            .formatted(installation.isNetworkTrusted(), disks)
+        + installation.bucket().settings(Installation.ETC).indent(2);
+  }
+
+  private static String read(InitDirectory directory, String name) throws IOException {
+    return Files.readString(directory.root().resolve(name)).strip();
+  }
+}

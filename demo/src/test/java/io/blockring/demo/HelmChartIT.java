@@ -1,0 +1,214 @@
+package io.blockring.demo;
+
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.blockring.cachectl.Environment;
+import io.blockring.cachectl.command.Cachectl;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.Settings;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.yaml.snakeyaml.Yaml;
+
+/** The chart without a cluster. docker/helm/cluster-test.sh runs the chart on Kubernetes. */
+class HelmChartIT {
+  private static final Path CHART = Path.of("../docker/helm");
+  private static final String FOLDER = "servers/blockring.cache.svc";
+  private static final String EXAMPLE =
+      " . -n cache --kube-version 1.34.0 -f examples/values.yaml ";
+  private static final String TEMPLATE = "helm template blockring" + EXAMPLE;
+  private static final String FROM_INIT = "-f \"$WORK\"/" + FOLDER + "/values.yaml ";
+
+  @TempDir Path work;
+
+  @Test
+  void the_chart_and_its_examples_have_the_version_of_the_programs() throws Exception {
+    String version =
+        matches("<version>(.*)</version>", Files.readString(Path.of("../pom.xml"))).getFirst();
+    for (String file :
+        List.of("Chart.yaml", "examples/reader.yaml", "../../docs/operate/kubernetes.md")) {
+      assertThat(
+              matches(
+                  "(?:appVersion: |example/blockring:)(\\S+)",
+                  Files.readString(CHART.resolve(file))))
+          .as(file)
+          .containsOnly(version);
+    }
+  }
+
+  @Test
+  void a_node_accepts_the_settings_with_tls() throws Exception {
+    init("--disks /a:1GiB,/b:2GiB");
+    run(0, "helm lint --strict" + EXAMPLE + FROM_INIT);
+    // Helm reads the numbers of a file as floating-point numbers.
+    NodeSettings node = settings("-f <(echo 'settings: {handoff: {rate: 2000000000}}')");
+    assertThat(node.security().mtls().isOn()).isTrue();
+    assertThat(node.store().budgetBytes(node.node())).isEqualTo(3L << 30);
+    assertThat(node.handoff().rate().bytes()).isEqualTo(2_000_000_000L);
+    assertThat(node.mounts()).containsOnlyKeys("models");
+    assertThat(work.resolve(FOLDER, "reader").toFile().list())
+        .containsOnly("ca.pem", "token", "secretAccessKey");
+    assertThat(work.resolve("keys.yaml"))
+        .content()
+        .contains(
+            "secretAccessKey: '"
+                + Files.readString(work.resolve(FOLDER, "reader/secretAccessKey"))
+                + "'");
+  }
+
+  @Test
+  void a_node_accepts_the_settings_with_tokens() throws Exception {
+    init("--trusted-network");
+    NodeSettings node = settings("--set 'gate.labels=null,settings.security.hostNames={proxy}'");
+    assertThat(node.security().cluster().isOn()).isTrue();
+    assertThat(node.security().hostNames()).containsExactly("proxy", "blockring.cache.svc");
+  }
+
+  @Test
+  void wrong_values_are_refused_by_name() throws Exception {
+    assumeInstalled("helm");
+    assertThat(run(1, TEMPLATE + "--set mount.enable=true,stateDir=here"))
+        .contains("enable", "stateDir");
+    assertThat(run(1, TEMPLATE + "--set hostNetwork=true")).contains("networkPolicy.enabled");
+    assertThat(run(1, TEMPLATE + "--set settings.node.id=a")).contains("settings.node.id is set");
+  }
+
+  @Test
+  void kubeconform_accepts_all_objects_and_finds_a_planted_typo() throws Exception {
+    assumeInstalled("kubeconform");
+    assumeTrue(
+        System.getenv("KUBERNETES_SCHEMAS") != null,
+        "KUBERNETES_SCHEMAS names no folder of schemas; .ci/run sets it");
+    init("--disks /nvme");
+    String typo = "{apiVersion: v1, kind: Service, metadata: {name: planted}, spec: {prots: []}}";
+    Files.writeString(work.resolve("all.yaml"), run(0, TEMPLATE + FROM_INIT) + "\n---\n" + typo);
+    // Kubernetes has no schema of a ServiceMonitor.
+    String command =
+        """
+        kubeconform -n 1 -summary -skip ServiceMonitor \
+          -schema-location "$KUBERNETES_SCHEMAS/{{.ResourceKind}}{{.KindSuffix}}.json" \
+          "$WORK/all.yaml" examples/reader.yaml
+        """;
+    assertThat(run(1, command)).contains("planted is invalid", "Invalid: 1, Errors: 0, Skipped: 1");
+  }
+
+  @Test
+  void a_node_drains_only_when_its_server_leaves() throws Exception {
+    for (String stays :
+        List.of("label gpu=true", "label gpu=true\ntaint node.kubernetes.io/unschedulable", "")) {
+      assertThat(lifecycle("stop", "a.b", stays))
+          .contains("keeps its blocks")
+          .doesNotContain("node drain");
+    }
+    for (String leaves :
+        List.of("label gpu=false", "label gpu=true\ntaint leaving", "label gpu=true\ndeleted")) {
+      assertThat(lifecycle("stop", "a.b", leaves)).contains("node drain a-b ");
+    }
+  }
+
+  @Test
+  void a_start_ends_only_the_drain_of_an_earlier_pod() throws Exception {
+    assertThat(lifecycle("serve", "a", "label zone=z")).doesNotContain("undrain");
+    lifecycle("stop", "a", "deleted");
+    assertThat(lifecycle("serve", "a", "label zone=z")).contains("node undrain a");
+    assertThat(lifecycle("serve", "a", "label zone=z")).doesNotContain("undrain");
+  }
+
+  @Test
+  void id_and_zone_come_from_the_server_and_a_restart_needs_no_api_server() throws Exception {
+    String first = lifecycle("serve", "long.".repeat(20) + "a", "label ozone=x\nlabel zone=z");
+    assertThat(first).containsPattern("--node.id=[a-z0-9-]{63} --node.zone=z\n");
+    assertThat(lifecycle("serve", "long.".repeat(20) + "b", ""))
+        .contains("--node.zone=z")
+        .isNotEqualTo(first);
+  }
+
+  /** Runs the script with a cachectl that echoes. Empty facts: the API server does not answer. */
+  private String lifecycle(String verb, String server, String facts) throws Exception {
+    return run(
+        0,
+        """
+        export SERVER=%s FACTS='%s' STATE_DIR="$WORK" TMPDIR="$WORK" PATH="$WORK:$PATH"
+        export ZONE_LABEL=zone SELECTOR=gpu=true DRAIN_TAINTS='other leaving' DRAIN_SECONDS=9
+        echo 'if [ $1 = kubernetes-node ]; then echo "${FACTS:?}"; else echo "$@"; fi' >"$WORK/cachectl"
+        touch "$WORK/sleep"
+        chmod +x "$WORK"/{cachectl,sleep}
+        set -o pipefail
+        bash lifecycle.sh %s | cat  # cat also waits for the script's background job
+        """
+            .formatted(server, facts, verb));
+  }
+
+  private void init(String options) throws Exception {
+    assumeInstalled("helm");
+    Path key = SecretFile.create(work.resolve("key"), "id\nsecret\n");
+    String line =
+        "init --kubernetes cache --no-check --bucket s3://acme --bucket-key %s --dir %s %s"
+            .formatted(key, work, options);
+    PrintStream out = new PrintStream(OutputStream.nullOutputStream());
+    Environment environment = new Environment(Map.of(), out, out, System.err, false, _ -> {});
+    assertThat(Cachectl.run(environment, line.split(" "))).isZero();
+  }
+
+  /** Reads the rendered file and variables as a node does. The Secret must have the named files. */
+  private NodeSettings settings(String options) throws Exception {
+    Map<String, String> variables = new HashMap<>();
+    String yaml = "";
+    for (Object document : new Yaml().loadAll(run(0, TEMPLATE + FROM_INIT + options))) {
+      JsonNode object = new ObjectMapper().valueToTree(document);
+      yaml = object.at("/data/node.yaml").asText(yaml);
+      for (JsonNode variable : object.at("/spec/template/spec/containers/0/env")) {
+        variables.put(variable.path("name").asText(), variable.path("value").asText("10.0.0.1"));
+      }
+    }
+    variables.remove("BLOCKRING_JAVA_OPTIONS"); // As the launcher does.
+    assertThat(work.resolve(FOLDER, "etc").toFile().list())
+        .containsAll(matches("/etc/blockring/(\\S+)", yaml));
+    return Settings.read(
+        List.of("--config=" + Files.writeString(work.resolve("node.yaml"), yaml)), variables);
+  }
+
+  private static List<String> matches(String pattern, String text) {
+    return Pattern.compile(pattern).matcher(text).results().map(match -> match.group(1)).toList();
+  }
+
+  private void assumeInstalled(String program) throws Exception {
+    assumeTrue(
+        !run(0, "command -v " + program + " || true").isEmpty(), program + " is not on the PATH");
+  }
+
+  /** Returns standard output; of a command that shall fail, also standard error. */
+  private String run(int status, String command) throws Exception {
+    Path output = work.resolve("output");
+    ProcessBuilder builder =
+        new ProcessBuilder("bash", "-c", command)
+            .directory(CHART.toFile())
+            .redirectOutput(output.toFile())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .redirectErrorStream(status != 0);
+    builder.environment().put("WORK", work.toString());
+    Process process = builder.start();
+    try {
+      assertThat(process.waitFor(5, MINUTES)).as("%s ends", command).isTrue();
+      assertThat(process.exitValue())
+          .as("%s%n%s", command, Files.readString(output))
+          .isEqualTo(status);
+      return Files.readString(output);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+}

@@ -1,0 +1,68 @@
+#!/bin/bash
+# Starts and stops the chart's nodes and mounts (ADR 0042).
+#   lifecycle.sh serve | mount DIRECTORY OPTION… | stop
+# The pod sets SERVER and ZONE_LABEL. A node's pod also sets STATE_DIR, SELECTOR, DRAIN_TAINTS and DRAIN_SECONDS.
+set -euo pipefail
+
+# Exists after this script has drained the node. Only then does the next start end the drain.
+readonly DRAINED=${STATE_DIR-}/drained-by-pod
+
+# An id has no dot and at most 63 characters.
+node_id() {
+  local id=${SERVER//./-}
+  ((${#id} <= 63)) || id=${id:0:54}-$(sha256sum <<<"$SERVER" | cut -c 1-8)
+  echo "$id"
+}
+
+# TMPDIR lasts as long as the pod, so a container restarts without the API server.
+zone() {
+  local saved=${TMPDIR:-/tmp}/server
+  [ -s "$saved" ] || cachectl kubernetes-node "$SERVER" >"$saved" || return
+  sed -n "s|^label $ZONE_LABEL=||p" "$saved"
+}
+
+# Prints why the server leaves. Fails when the server stays, or when the API server does not answer.
+reason_to_leave() {
+  local facts taint label
+  facts=$(cachectl kubernetes-node "$SERVER") || return
+  grep -x deleted <<<"$facts" && return
+  for taint in $DRAIN_TAINTS; do
+    grep -xF "taint $taint" <<<"$facts" && return
+  done
+  for label in $SELECTOR; do
+    grep -qxF "label $label" <<<"$facts" || { echo "no label $label" && return; }
+  done
+  return 1
+}
+
+drain_if_leaving() {
+  local reason
+  if ! reason=$(reason_to_leave); then
+    echo "$SERVER is not known to leave, so its node keeps its blocks"
+    return
+  fi
+  echo "$SERVER leaves ($reason), so its node hands its blocks over"
+  touch "$DRAINED"
+  # The pod ends in any case, so pins without room must not hold up the other blocks.
+  cachectl node drain "$(node_id)" --force --wait --timeout "${DRAIN_SECONDS}s"
+}
+
+undrain() {
+  until sleep 5 && cachectl node undrain "$(node_id)"; do :; done
+  rm "$DRAINED"
+}
+
+case $1 in
+  serve)
+    zone=$(zone)
+    if [ -e "$DRAINED" ]; then undrain & fi
+    exec cachectl serve /etc/chart/node.yaml --node.id="$(node_id)" --node.zone="$zone"
+    ;;
+  mount)
+    zone=$(zone)
+    # mkdir fails on a dead mount, which cachectl clears.
+    mkdir -p "$2" || true
+    exec cachectl mount / "${@:2}" --foreground --allow-other ${zone:+"--zone=$zone"}
+    ;;
+  stop) drain_if_leaving ;;
+esac

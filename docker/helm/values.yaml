@@ -1,0 +1,108 @@
+# The guide is docs/operate/kubernetes.md. A "node" is a Blockring node; a "server" is a Kubernetes Node.
+
+image:
+  # Required: where you have pushed the image of docker/Dockerfile.
+  repository: ""
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Such as [{name: registry}].
+  pullSecrets: []
+
+# The Secret with the files that `cachectl init --kubernetes` writes. Nodes find them in /etc/blockring.
+secretName: blockring
+# Tokens without TLS, for a Secret from `cachectl init --trusted-network`.
+trustedNetwork: false
+
+# The servers that run the chart's pods. NVIDIA's GPU operator sets this label.
+# Your labels are added to it; `nvidia.com/gpu.present: null` removes it.
+nodeSelector:
+  nvidia.com/gpu.present: "true"
+tolerations:
+  - {key: nvidia.com/gpu, operator: Exists}
+priorityClassName: ""
+# The label that names a server's zone or rack. A server without the label has no zone.
+zoneLabel: topology.kubernetes.io/zone
+# Nodes and mounts use the server's own network. Needs networkPolicy.enabled: false.
+hostNetwork: false
+
+# Mounted SSDs of every server, such as [{path: /nvme, budget: 80%}]. Blocks go to PATH/RELEASE.NAMESPACE.
+# Empty: 10GiB in stateDir.
+disks: []
+# The node's id and the cluster state go to STATE_DIR/RELEASE.NAMESPACE on each server.
+stateDir: /var/lib/blockring-pods
+
+# Any keys of docs/reference/settings.md, above all `mounts`. A change restarts the nodes.
+settings: {}
+
+node:
+  # A memory limit also bounds the page cache, which serves the fastest hits.
+  resources:
+    requests: {cpu: "1", memory: 2Gi}
+  javaOptions: ""
+  env: []
+  # More volumes, such as the directory of a file:// mount.
+  volumes: []
+  volumeMounts: []
+  podAnnotations: {}
+  # For access to the bucket without a key, such as eks.amazonaws.com/role-arn.
+  serviceAccountAnnotations: {}
+  # Pause between two nodes of a rolling upgrade, in which readers learn the new address.
+  minReadySeconds: 15
+
+# A node hands its blocks over before it stops, but only when its server leaves: the server is being deleted,
+# has one of these taints, or no longer matches nodeSelector.
+drain:
+  # The longest handover. 0: nodes never drain by themselves.
+  timeoutSeconds: 1800
+  taints: [blockring.io/leaving, ToBeDeletedByClusterAutoscaler, karpenter.sh/disrupted]
+
+service:
+  # Cluster: from Kubernetes 1.34, a reader gets its own server's node while that node is ready. Before 1.34, any node.
+  # Local: a reader gets its own server's node, or no answer.
+  internalTrafficPolicy: Cluster
+
+# Who may connect, besides the chart's own pods. Each list has NetworkPolicy peers; an empty list admits nobody.
+networkPolicy:
+  enabled: true
+  # Port 7070.
+  s3: [{namespaceSelector: {}}]
+  # Port 7073: gates, cachectl, Prometheus.
+  admin: [{namespaceSelector: {}}]
+  # Ports 7071 and 7072: Java clients and mounts of your own.
+  clients: []
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 15s
+
+# A privileged pod on each server shows all files of the cluster at HOST_PATH/files.
+mount:
+  enabled: false
+  hostPath: /mnt/blockring
+  # Whole files on the server's SSD, such as {path: /nvme, size: 500GiB}.
+  localCopies: {}
+  # More options of `cachectl mount`, such as [--gid=2000, --mode=0440].
+  options: []
+  # A new pod breaks the open files of its server. So an upgrade waits until you delete the old pod.
+  updateStrategy: OnDelete
+  resources:
+    requests: {cpu: 250m, memory: 1Gi}
+
+# A privileged pod on each server gives folders of HOST_PATH/files to other pods. Enable it in one release only.
+csi:
+  enabled: false
+  # With inline volumes, everybody who may create a pod can read all files. Otherwise pods need a PersistentVolume.
+  inlineVolumes: false
+  kubeletDir: /var/lib/kubelet
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+
+gate:
+  # With {sd: /models/sd}, servers have the label blockring.io/sd=warm while that path is warm.
+  labels: {}
+  # For each label.
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
