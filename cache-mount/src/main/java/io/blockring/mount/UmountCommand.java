@@ -60,7 +60,9 @@ final class UmountCommand implements Callable<Integer> {
       throw e.errno() == Errno.EBUSY
           ? new MountFailure(
               MountFailure.CONFLICT,
-              "%s is in use (fuser -vm %s shows by whom); --lazy takes it away nevertheless"
+              ("%s is in use (fuser -vm %s shows by whom). Stop those programs, then unmount"
+                      + " again. With --lazy they keep their open files, but every new open of this path"
+                      + " fails")
                   .formatted(target, target),
               e)
           : Target.refused(e);

@@ -25,6 +25,16 @@ import org.roaringbitmap.RoaringBitmap;
  */
 final class Forecast {
 
+  static final String NO_OWNER =
+      "no member would have weight: every read would go to the bucket. Check the"
+          + " weights with cachectl nodes. First add a node, undrain one, or give one a"
+          + " weight";
+
+  private static final String PINS_ADVICE =
+      ". The pins without room would be lost, and their readers would wait for the"
+          + " bucket. Check what is pinned with cachectl warmup list and cachectl status."
+          + " First add a node, or free room with cachectl unpin or cachectl warmup remove";
+
   private final Ring before;
   private final Ring after;
   private final Map<String, FigureSample> stores;
@@ -190,7 +200,7 @@ final class Forecast {
   /** Empty when the pins have room, or their new owners do not answer. */
   private String refusal(List<PlannedShare> members) {
     if (after.isEmpty() && !before.isEmpty()) {
-      return "no member would have weight: every read would go to the bucket";
+      return NO_OWNER;
     }
     List<String> overfull = new ArrayList<>();
     for (PlannedShare member : members) {
@@ -204,7 +214,9 @@ final class Forecast {
                 .formatted(member.getId(), ByteSize.rounded(pins), ByteSize.rounded(room)));
       }
     }
-    return overfull.isEmpty() ? "" : "pinned blocks would have no room: " + shortened(overfull);
+    return overfull.isEmpty()
+        ? ""
+        : "pinned blocks would have no room: " + shortened(overfull) + PINS_ADVICE;
   }
 
   private static String shortened(List<String> texts) {

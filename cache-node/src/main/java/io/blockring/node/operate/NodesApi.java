@@ -77,10 +77,18 @@ public final class NodesApi {
 
   static Member drainable(Member member) throws OperationException {
     if (!member.isAlive()) {
-      throw conflict(member, "not alive and can give nothing away: wait for it, or remove it");
+      throw conflict(
+          member,
+          "not alive and can give nothing away. cachectl nodes shows for how long. Start"
+              + " it and drain it then. Removing it loses the blocks that only it has: cachectl"
+              + " node remove --dry-run shows what the bucket would send again");
     }
     if (member.isIsolated()) {
-      throw conflict(member, "isolated and gives nothing away: readmit it, or remove it");
+      throw conflict(
+          member,
+          "isolated and gives nothing away. cachectl status shows why. If that reason is"
+              + " over, readmit it and drain it then. Stopping and removing it loses the blocks"
+              + " that only it has, and the bucket sends them again");
     }
     return member;
   }
@@ -104,11 +112,10 @@ public final class NodesApi {
 
   private void requireOwnerLeft(Member before) throws OperationException {
     if (cluster.undoIfNoOwnerIsLeft(before)) {
-      throw new OperationException(
-          OperationException.Kind.CONFLICT,
-          "no member would have weight after a change at another node, so "
-              + before.id()
-              + " keeps its weight; force does it nevertheless");
+      throw RingApi.refusedUnlessForced(
+          before.id()
+              + " keeps its weight, because after a change at another node "
+              + Forecast.NO_OWNER);
     }
   }
 

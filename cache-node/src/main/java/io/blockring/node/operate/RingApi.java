@@ -144,9 +144,17 @@ public final class RingApi {
     change.accept(members);
     String refusal = plan(view, members).getRefusal();
     if (!refusal.isEmpty()) {
-      throw new OperationException(
-          OperationException.Kind.CONFLICT, refusal + "; force does it nevertheless");
+      throw refusedUnlessForced(refusal);
     }
+  }
+
+  /**
+   * @param refusal says what would be lost, what to check, and the safe way
+   */
+  static OperationException refusedUnlessForced(String refusal) {
+    return new OperationException(
+        OperationException.Kind.CONFLICT,
+        refusal + ". To accept the loss instead, add --force (in the API: force)");
   }
 
   private RingPlan plan(ClusterView view, Map<String, RingMember> members)

@@ -219,7 +219,8 @@ public final class StatusApi {
               "too much weight vanished at once, so no blocks are moved: waiting for "
                   + String.join(", ", held.subList(0, Math.min(5, held.size())))
                   + (held.size() > 5 ? " and " + (held.size() - 5) + " more" : "")
-                  + "; run cachectl repair --start if they will not return"));
+                  + ". Check their power and network: they return with their blocks. If they are"
+                  + " lost, run cachectl repair --start, and the bucket sends their blocks again"));
     }
   }
 

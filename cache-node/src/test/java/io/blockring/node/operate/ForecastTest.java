@@ -104,14 +104,14 @@ class ForecastTest {
   @Test
   void pins_without_room_are_refused_with_the_arithmetic() {
     assertThat(drainOfFullNodes(0, 45).getRefusal())
-        .isEqualTo("pinned blocks would have no room: b would pin 90.0 GiB and can pin 87.5 GiB");
+        .startsWith("pinned blocks would have no room: b would pin 90.0 GiB and can pin 87.5 GiB. ")
+        .contains("would be lost", "Check what is pinned", "First add a node");
   }
 
   @Test
   void a_ring_without_owners_is_refused() {
     RingPlan plan = Forecast.of(ring("a", 100), ring("a", 0), stores("a", 1), Map.of(), RATE);
-    assertThat(plan.getRefusal())
-        .isEqualTo("no member would have weight: every read would go to the bucket");
+    assertThat(plan.getRefusal()).isEqualTo(Forecast.NO_OWNER);
     assertThat(Forecast.of(ring("a", 0), ring("a", 9), stores("a", 1), Map.of(), RATE).getRefusal())
         .isEmpty();
   }

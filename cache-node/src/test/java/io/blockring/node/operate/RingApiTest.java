@@ -108,7 +108,10 @@ class RingApiTest {
   @Test
   void the_last_weight_is_not_taken_away() throws Exception {
     assertThat(plan("weight", "a=0").getRefusal())
-        .isEqualTo("no member would have weight: every read would go to the bucket");
+        .isEqualTo(
+            "no member would have weight: every read would go to the bucket. Check the"
+                + " weights with cachectl nodes. First add a node, undrain one, or give one a"
+                + " weight");
   }
 
   @Test

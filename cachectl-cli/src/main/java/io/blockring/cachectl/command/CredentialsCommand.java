@@ -189,7 +189,12 @@ abstract class CredentialsCommand {
     } catch (IllegalArgumentException e) {
       throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()));
     } catch (FileAlreadyExistsException e) {
-      throw new CommandFailure(ExitCode.CONFLICT, e.getFile() + " exists and is not replaced");
+      throw new CommandFailure(
+          ExitCode.CONFLICT,
+          e.getFile()
+              + " exists and is not replaced: a new authority or members' token locks out all"
+              + " who have the old one. Check who uses the file. Choose another name or --dir,"
+              + " and see Rotation in docs/operate/security.md");
     } catch (FileSystemException e) {
       throw new CommandFailure(ExitCode.CANNOT_WRITE, "cannot write " + e.getMessage());
     } catch (IOException e) {

@@ -47,7 +47,9 @@ final class DrainCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "Only says what it would do, as cachectl ring plan.")
   private boolean isDryRun;
 
-  @Option(names = "--force", description = "Even when the others have no room for its pins.")
+  @Option(
+      names = "--force",
+      description = "Accept lost pins, or a ring without weight. See --dry-run first.")
   private boolean isForced;
 
   DrainCommand(Invocation invocation) {

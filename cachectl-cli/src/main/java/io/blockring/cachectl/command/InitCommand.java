@@ -184,7 +184,8 @@ final class InitCommand implements Callable<Integer> {
       throw new CommandFailure(
           ExitCode.CONFLICT,
           root.resolve("servers")
-              + " has every server already. Delete a server's folder to write it again");
+              + " has every server already. A folder that is written again loses your edits."
+              + " Move a server's folder away, run init again, and compare the two");
     }
     if (!isCheckSkipped) {
       BucketCheck.run(directory.installation().bucket(), invocation.environment());

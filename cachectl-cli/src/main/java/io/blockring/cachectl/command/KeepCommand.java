@@ -199,6 +199,13 @@ abstract sealed class KeepCommand implements Callable<Integer> {
       },
       footer = {"  cachectl purge /models/sd", "  cachectl purge /models/sd /models/llm --yes"})
   static final class Purge extends KeepCommand {
+    private static final String PURGE_WARNING =
+        """
+        All nodes would forget everything below %s, pinned or not.
+        The bucket must send it again, so it is unreadable while the bucket is down.
+        Check its size with cachectl du, and the bucket with cachectl status.
+        To free room only, use cachectl evict: it keeps pinned blocks.""";
+
     @Option(names = "--yes", description = "Do not ask; needed where nobody can be asked.")
     private boolean isCertain;
 
@@ -216,18 +223,18 @@ abstract sealed class KeepCommand implements Callable<Integer> {
       if (isCertain) {
         return;
       }
-      String question =
-          "Forget everything below "
-              + String.join(", ", all)
-              + " on all nodes, pinned or not? [y/N]";
+      String warning = PURGE_WARNING.formatted(String.join(", ", all));
       String answer;
       try {
-        answer = at.environment().ask(question);
+        answer = at.environment().ask(warning + "\nPurge? [y/N]");
       } catch (IOException e) {
-        throw new CommandFailure(ExitCode.USAGE, "nobody could be asked (" + e + "): add --yes");
+        answer = null; // A broken terminal is as good as none.
       }
       if (answer == null) {
-        throw new CommandFailure(ExitCode.USAGE, "nobody is there to be asked: add --yes");
+        throw new CommandFailure(
+            ExitCode.USAGE,
+            warning
+                + "\nNothing was purged, because no terminal can confirm it. --yes confirms it.");
       }
       if (!answer.equalsIgnoreCase("y") && !answer.equalsIgnoreCase("yes")) {
         throw new CommandFailure(ExitCode.INCOMPLETE, "nothing was purged");

@@ -105,7 +105,10 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
                 description = "Absolute; usually GiB of SSD; 0 to 1000000.")
             int weight,
         @Option(names = "--dry-run", description = DRY_RUN) boolean isDryRun,
-        @Option(names = "--force", description = "Even when pins are lost.") boolean isForced)
+        @Option(
+                names = "--force",
+                description = "Accept lost pins, or a ring without weight. See --dry-run first.")
+            boolean isForced)
         throws CommandFailure {
       if (isDryRun) {
         return RingCommand.dryRun(invocation, "weight", node + "=" + weight);
@@ -180,7 +183,9 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
     int remove(
         @Parameters(paramLabel = "NODE", description = ID) String node,
         @Option(names = "--dry-run", description = DRY_RUN) boolean isDryRun,
-        @Option(names = "--force", description = "Even when pins are lost; not while alive.")
+        @Option(
+                names = "--force",
+                description = "Accept lost pins, or a ring without weight. See --dry-run first.")
             boolean isForced)
         throws CommandFailure {
       if (isDryRun) {

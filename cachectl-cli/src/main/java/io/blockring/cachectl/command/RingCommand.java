@@ -76,7 +76,7 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
               paramLabel = "ID:WEIGHT[:ZONE]",
               description = "A node that is to join.")
           @Nullable List<String> added,
-      @Option(names = "--remove", paramLabel = "ID", description = "A node that is to leave.")
+      @Option(names = "--remove", paramLabel = "NODE", description = "A node that is to leave.")
           @Nullable List<String> removed,
       @Option(
               names = "--weight",
@@ -168,7 +168,11 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
     @Override
     public Integer call() throws CommandFailure {
       if (!isStarted) {
-        throw new CommandFailure(ExitCode.USAGE, "name what to do: --start");
+        throw new CommandFailure(
+            ExitCode.USAGE,
+            "--start gives up the nodes that are away, and the bucket sends their blocks"
+                + " again. Check who is away with cachectl nodes, and the cost with cachectl ring"
+                + " plan --remove NODE. If the nodes can return, wait: they keep their blocks");
       }
       Json answer = invocation.client().ask(Request.post(Json.object(), "repair", "start"));
       List<String> nodes = answer.texts("nodes");

@@ -42,7 +42,7 @@ public final class BucketCheck {
         throw new CommandFailure(
             ExitCode.UNAVAILABLE,
             bucket.url()
-                + " cannot be read, so nothing was written. Check --bucket-key, --endpoint, --region and --path-style, or add --no-check if only the servers reach the bucket");
+                + " cannot be read, so nothing was written. Check --bucket-key, --endpoint, --region and --path-style, or add --no-check if only the servers reach the bucket. A wrong setting then shows only when the nodes run: check them with cachectl doctor");
       }
     } finally {
       check.destroyForcibly();
