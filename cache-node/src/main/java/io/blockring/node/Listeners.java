@@ -10,6 +10,7 @@ import io.blockring.node.config.StartException;
 import io.blockring.node.control.BlockCalls;
 import io.blockring.node.control.ControlCalls;
 import io.blockring.node.control.ControlServer;
+import io.blockring.node.control.DoctorCalls;
 import io.blockring.node.control.ListingCalls;
 import io.blockring.node.http.admin.AdminAccess;
 import io.blockring.node.http.admin.AdminServer;
@@ -44,9 +45,10 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
       ControlClient control,
       ControlCalls calls,
       BlockCalls blocks,
-      ListingCalls listings)
+      ListingCalls listings,
+      DoctorCalls doctor)
       throws StartException {
-    control.answerSelf(calls, blocks, listings);
+    control.answerSelf(calls, blocks, listings, doctor);
     ControlServer server =
         closeables.add(
             new ControlServer(
@@ -56,7 +58,8 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
                 ControlServer.Limits.of(settings.limits().connections()),
                 calls,
                 blocks,
-                listings));
+                listings,
+                doctor));
     health.watch("control", server.eventLoops());
     ClusterMeters.bindControl(metrics, server);
     return server.start();

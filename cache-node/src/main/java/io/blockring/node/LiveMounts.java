@@ -111,6 +111,13 @@ final class LiveMounts implements AutoCloseable {
     return open == null ? settings.mounts().get(mount) : open.settings();
   }
 
+  /** The settings of all open mounts, by name. */
+  Map<String, MountSettings> openMounts() {
+    Map<String, MountSettings> all = new TreeMap<>(settings.mounts());
+    live.forEach((name, open) -> all.put(name, open.settings()));
+    return all;
+  }
+
   /** The open mounts that show a bucket. */
   List<BucketMount> bucketMounts() {
     List<BucketMount> mounts = new ArrayList<>();

@@ -19,9 +19,17 @@ import io.blockring.node.config.StartException;
 import io.blockring.node.config.StateDirectory;
 import io.blockring.node.control.BlockCalls;
 import io.blockring.node.control.ControlCalls;
+import io.blockring.node.control.DoctorCalls;
 import io.blockring.node.control.ListingCalls;
 import io.blockring.node.declare.DeclaredMounts;
 import io.blockring.node.declare.DeclaredObjects;
+import io.blockring.node.doctor.BucketChecks;
+import io.blockring.node.doctor.CertificateChecks;
+import io.blockring.node.doctor.DiskChecks;
+import io.blockring.node.doctor.DoctorApi;
+import io.blockring.node.doctor.HostChecks;
+import io.blockring.node.doctor.OwnChecks;
+import io.blockring.node.doctor.PortChecks;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.figures.SampleHistory;
 import io.blockring.node.fill.FillCounters;
@@ -87,10 +95,14 @@ import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.Finding;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
@@ -480,7 +492,8 @@ final class NodeParts implements AutoCloseable {
                 listings,
                 operating.warmups::checkGate),
             reading.held,
-            new ListingCalls(reading.indexes));
+            new ListingCalls(reading.indexes),
+            new DoctorCalls(ownChecks(base, operating)::examine));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);
     S3Endpoint s3 = ports.s3(security, reading.namespace.with(listings), writes);
     int s3Port = ports.startS3(s3);
@@ -488,6 +501,26 @@ final class NodeParts implements AutoCloseable {
     closeables.add((AutoCloseable) () -> drainReaders(s3));
     return new MemberAddress(
         settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort, hazelcastPort());
+  }
+
+  private OwnChecks ownChecks(Base base, Operating operating) {
+    Map<String, Callable<List<Finding>>> checks = new HashMap<>();
+    checks.put(
+        "problems",
+        () -> OwnChecks.known(operating.figures.figures(Duration.ZERO).getProblemsList()));
+    checks.put("disks", () -> DiskChecks.run(base.store.statistics(), base.state.path()));
+    checks.put("limits", () -> HostChecks.limits(base.declared.withDeclared(), base.memory));
+    checks.put("kernel", HostChecks::kernel);
+    checks.put("ports", () -> PortChecks.run(base.cluster));
+    checks.put(
+        "buckets",
+        new BucketChecks(
+            operating.mounts::openMounts,
+            (place, mount) -> MountBindings.originSettings(settings, place, mount)));
+    checks.put(
+        "certificates",
+        () -> CertificateChecks.run(base.security, settings.advertisedHost(), Instant.now()));
+    return new OwnChecks(checks);
   }
 
   /** Lets load balancers send the readers elsewhere while all ports still answer. */
@@ -515,6 +548,8 @@ final class NodeParts implements AutoCloseable {
             operating.mounts::settingsOf,
             reading.resolver.versions(),
             base.security.events());
+    DoctorApi doctor =
+        new DoctorApi(gatherer, (node, deadline) -> base.control.examine(node.address(), deadline));
     RingApi ring = new RingApi(cluster, gatherer, settings.handoff().rate().bytes());
     return Stream.of(
             new StatusApi(
@@ -526,6 +561,7 @@ final class NodeParts implements AutoCloseable {
                 .routes(),
             new NodesApi(cluster, gatherer, ring).routes(),
             ring.routes(),
+            List.of(doctor.route()),
             new MountsApi(
                     cluster,
                     mounted.table,

@@ -208,6 +208,12 @@ class PortAttacksTest {
   }
 
   @Test
+  void the_doctor_takes_no_address_from_its_caller() throws Exception {
+    assertThat(send("POST /api/v1/doctor", "{'host': '10.0.0.1'}")).startsWith("HTTP/1.1 400");
+    assertThat(send("POST /api/v1/doctor", "{}")).containsPattern("examinedNodes\": ?1");
+  }
+
+  @Test
   void a_web_page_reads_nothing_under_its_own_name() throws Exception {
     for (var target : Map.of(s3, "/a/secret", blocks, "/", admin, "/metrics").entrySet()) {
       String request = "GET " + target.getValue();

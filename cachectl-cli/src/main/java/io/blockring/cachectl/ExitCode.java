@@ -9,11 +9,11 @@ public enum ExitCode {
   DEGRADED(
       1,
       "`status`: something is broken, readers do not notice; `diff`, `verify`: something"
-          + " differs"),
+          + " differs; `doctor`: a warning"),
   READERS_AFFECTED(
       2,
       "`status`: reads are slow, go to the bucket or fail; `origin probe`: the bucket refused"
-          + " something"),
+          + " something; `doctor`: a failure"),
   INCOMPLETE(
       3,
       "`warmup --wait`, `gate`, `pin`, `purge`, `import`: something is missing, or it was cancelled; `node"

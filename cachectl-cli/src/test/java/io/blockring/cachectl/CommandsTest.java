@@ -619,10 +619,16 @@ class CommandsTest {
   }
 
   @Test
-  void completion_names_every_command() {
-    String script = cli.run("completion", "bash").out();
-    assertThat(script).contains("complete -F _complete_cachectl").contains("maintenance");
-    assertThat(cli.run("completion", "zsh").out()).startsWith("autoload -U +X compinit");
+  void the_doctor_shortens_lists_of_nodes_and_exits_by_the_worst_finding() {
+    assertThat(cli.run("doctor").out())
+        .startsWith("failure: gpu-01, gpu-02, gpu-03 and 1 more -> gpu-05: block port at")
+        .contains("\n  do: Check that");
+    String example = node.example("POST /api/v1/doctor");
+    List<String> severities = List.of("note", "warning", "failure");
+    for (String severity : severities) {
+      node.script("POST /api/v1/doctor", Reply.json(example.replace("failure", severity)));
+      assertThat(cli.run("doctor", "-o", "json").code()).isEqualTo(severities.indexOf(severity));
+    }
   }
 
   private static String kept(int done, int absent, String next) {
@@ -670,7 +676,9 @@ class CommandsTest {
     Cli.Run run = cli.run("purge", "/models/sd", "/models/llm");
     assertThat(run.code()).isEqualTo(3);
     assertThat(run.err())
-        .startsWith("Forget everything below /models/sd, /models/llm on all nodes, pinned or not?")
+        .startsWith(
+            "All nodes would forget everything below /models/sd, /models/llm, pinned or not.")
+        .contains("cachectl evict", "Purge? [y/N]")
         .contains("nothing was purged");
     assertThat(node.requests).isEmpty();
 

@@ -14,6 +14,9 @@ import io.blockring.wire.v1.BlockOffer;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.DoctorGrpc;
+import io.blockring.wire.v1.Examination;
+import io.blockring.wire.v1.ExamineRequest;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.FillRequest;
@@ -395,6 +398,15 @@ public final class ControlClient implements AutoCloseable {
   public Warmup checkGate(ControlAddress node, GateRequest request, Duration deadline)
       throws ControlException {
     return call(node, deadline, stub -> stub.checkGate(request));
+  }
+
+  /** Has a node check its host, its buckets and its way to the other members. */
+  public Examination examine(ControlAddress node, Duration deadline) throws ControlException {
+    return call(
+        node,
+        deadline,
+        DoctorGrpc::newBlockingStub,
+        stub -> stub.examine(ExamineRequest.getDefaultInstance()));
   }
 
   /** Pins, unpins or evicts blocks of a version that this node holds. */

@@ -6,6 +6,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -39,6 +40,9 @@ public final class OriginCounters {
 
   /** How many requests may run at once now. */
   public final AtomicInteger concurrencyLimit = new AtomicInteger();
+
+  /** The bucket's own clock at its last listing, in whole seconds; 0 when it is not known. */
+  public final AtomicLong lastListingEpochMillis = new AtomicLong();
 
   private final Map<Kind, LongAdder> failed = new EnumMap<>(Kind.class);
 

@@ -63,6 +63,11 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
     return new MemoryPlan(kept, inFlight);
   }
 
+  /** All that a node with this heap may take. */
+  public long totalBytes(long heapBytes) {
+    return heapBytes + JVM_BYTES + keptBytes + inFlightBytes;
+  }
+
   /** Whether blocks of this size can be in flight. */
   public boolean fits(long blockBytes) {
     return inFlightBytes >= LEAST_BLOCKS * blockBytes;

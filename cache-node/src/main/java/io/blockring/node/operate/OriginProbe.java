@@ -51,8 +51,14 @@ public final class OriginProbe {
    * @throws IllegalArgumentException when the location cannot be opened with these settings
    */
   public static OriginFindings probe(String url, OriginSettings settings, long deadlineNanos) {
+    return probe(url, settings, new OriginCounters(), deadlineNanos);
+  }
+
+  /** The same, and counts the requests and their outcomes. */
+  public static OriginFindings probe(
+      String url, OriginSettings settings, OriginCounters counters, long deadlineNanos) {
     OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
-    try (Origin origin = Origins.open(settings, new OriginCounters())) {
+    try (Origin origin = Origins.open(settings, counters)) {
       String check = "list";
       try {
         ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, deadlineNanos);

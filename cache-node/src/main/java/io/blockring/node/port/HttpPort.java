@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The listening socket and the open connections of the S3 port or the block port. */
 public final class HttpPort<C extends HttpConnection> {
-  private static final int BACKLOG = 1024;
+  /** Connections that may wait to be accepted. */
+  public static final int BACKLOG = 1024;
 
   /** A smaller buffer would need two reads for a head. */
   private static final int LEAST_READ_BYTES = 4096;

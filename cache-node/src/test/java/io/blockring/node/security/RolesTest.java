@@ -33,6 +33,7 @@ import io.blockring.node.RunningNode;
 import io.blockring.node.control.ControlServer;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.DoctorGrpc;
 import io.blockring.wire.v1.ListingGrpc;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.StateExchange;
@@ -225,6 +226,7 @@ class RolesTest {
       return Stream.of(
               ControlGrpc.getServiceDescriptor(),
               BlocksGrpc.getServiceDescriptor(),
+              DoctorGrpc.getServiceDescriptor(),
               ListingGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
           .filter(method -> isAllowed(channel, method))

@@ -84,7 +84,7 @@ record S3Identities(IdentityMode mode) {
   }
 
   /** 0 when the header is missing or is no date. */
-  private static long epochMillis(SdkHttpResponse response, String name) {
+  static long epochMillis(SdkHttpResponse response, String name) {
     try {
       return DateUtils.parseRfc822Date(header(response, name)).toEpochMilli();
     } catch (DateTimeException e) {

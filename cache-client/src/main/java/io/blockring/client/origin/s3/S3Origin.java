@@ -187,7 +187,12 @@ public final class S3Origin implements Origin {
       throw new IllegalArgumentException("maxKeys: " + maxKeys + " is less than 1");
     }
     S3Listing.Ask ask =
-        (what, request) -> ask(what, deadlineNanos, () -> s3.listObjectsV2(request));
+        (what, request) -> {
+          var answer = ask(what, deadlineNanos, () -> s3.listObjectsV2(request));
+          counters.lastListingEpochMillis.set(
+              S3Identities.epochMillis(answer.sdkHttpResponse(), "Date"));
+          return answer;
+        };
     String after = startAfter == null ? "" : startAfter;
     S3Listing listing = new S3Listing(bucket, prefix, listPrefix, delimiter, after);
     ListPage page = listings.page(listing, maxKeys, ask, deadlineNanos);

@@ -14,6 +14,7 @@ import io.blockring.node.config.SettingsException;
 import io.blockring.node.control.FakeMember;
 import io.blockring.node.declare.DeclaredMounts;
 import io.blockring.node.declare.DeclaredObjects;
+import io.blockring.node.doctor.DoctorApi;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.MemberAddress;
@@ -36,7 +37,9 @@ import io.blockring.node.security.ApiKeys;
 import io.blockring.node.state.ClusterState;
 import io.blockring.node.state.RecordKey;
 import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.Problem;
 import java.nio.file.Path;
@@ -105,6 +108,14 @@ final class LoneNode implements AutoCloseable {
     RingApi ring = new RingApi(cluster, gatherer, 1_000_000_000);
     routes =
         Stream.of(
+                List.of(
+                    new DoctorApi(
+                            gatherer,
+                            (_, _) ->
+                                Examination.newBuilder()
+                                    .addFindings(Finding.getDefaultInstance())
+                                    .build())
+                        .route()),
                 new StatusApi(
                         "models",
                         cluster,
