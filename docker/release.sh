@@ -72,8 +72,8 @@ write_system_files() {
   mkdir -p "$usr"/{bin,lib/systemd/system,share/{man/man1,bash-completion/completions,zsh/site-functions}}
   ln -s /opt/blockring/bin/cachectl "$usr/bin/"
   cp docker/package/*.service "$usr/lib/systemd/system/"
-  "${cli[@]}" completion bash | sed 's/local commands="status nodes /&serve mount umount /' >"$usr/share/bash-completion/completions/cachectl"
-  cp docker/package/_cachectl "$usr/share/zsh/site-functions/"
+  "${cli[@]}" completion bash >"$usr/share/bash-completion/completions/cachectl"
+  "${cli[@]}" completion zsh >"$usr/share/zsh/site-functions/_cachectl"
   printf '## cachectl serve\n```\n%s\n```\n' "$("$jdk/bin/java" -jar cache-node/target/cache-node.jar --help)" |
     awk -v folder="$usr/share/man/man1" -v version="$version" -v date="${timestamp%T*}" -f docker/package/man.awk docs/reference/cachectl{,-mount}.md -
   gzip -9n "$usr"/share/man/man1/*

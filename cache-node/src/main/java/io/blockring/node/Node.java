@@ -29,7 +29,7 @@ public final class Node {
       Starts a node of a Blockring cluster.
 
         cachectl serve [FILE] [--SECTION.KEY=VALUE]...
-        cachectl serve --help | --version
+        cachectl serve --help | --version | --list-flags
 
       FILE holds the settings in YAML; --config FILE and BLOCKRING_CONFIG name it too.
       Flags override variables, and variables override the file.
@@ -56,6 +56,12 @@ public final class Node {
     }
     if (List.of(arguments).contains("--version")) {
       System.out.println("blockring " + StatusApi.version());
+      return;
+    }
+    if (List.of(arguments).contains("--list-flags")) {
+      System.out.println(
+          "--check\n--config=FILE\n--help\n--insecure\n--trusted-network\n--version");
+      Settings.flags().forEach(System.out::println);
       return;
     }
     if (System.getProperty("logback.configurationFile") == null) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -140,6 +142,28 @@ public final class Settings {
     GivenSettings given = nothing(KeysFileSettings.class);
     given.readYaml(file, text);
     return bind(given, KeysFileSettings.class);
+  }
+
+  /** The flag of each setting, such as {@code --mounts.NAME.replicas=VALUE}, for completion. */
+  public static List<String> flags() {
+    return Arrays.stream(NodeSettings.class.getRecordComponents())
+        .flatMap(section -> flags("--" + section.getName(), DEFAULTS.path(section.getName())))
+        .toList();
+  }
+
+  private static Stream<String> flags(String flag, JsonNode value) {
+    if (value.isObject()) {
+      return value.properties().stream()
+          .flatMap(key -> flags(flag + "." + key.getKey(), key.getValue()));
+    }
+    if (value.path(0).isObject()) {
+      return flags(flag + ".0", value.path(0));
+    }
+    if (flag.endsWith(".secretAccessKey") || flag.endsWith(".sessionToken")) {
+      return Stream.of(); // Secrets do not belong on a command line.
+    }
+    boolean isFile = flag.matches(".*(File|Dir|\\.(file|path|certificate|key|ca))");
+    return Stream.of(flag + (isFile ? "=FILE" : "=VALUE"));
   }
 
   /** The default of a key of every mount, such as {@code origin.url}. */

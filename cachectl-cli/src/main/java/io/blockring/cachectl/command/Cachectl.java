@@ -12,17 +12,13 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
+import java.util.Set;
 import java.util.function.Function;
-import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command {@code cachectl}. */
@@ -71,12 +67,13 @@ public final class Cachectl {
     COMMANDS.put("diff", ApplyCommand.Diff::new);
     COMMANDS.put("export", ApplyCommand.Exporter::new);
     COMMANDS.put("origin", MountsCommand.Origin::new);
+    COMMANDS.put("doctor", DoctorCommand::new);
     COMMANDS.put("init", InitCommand::new);
     COMMANDS.put("kubernetes-node", KubernetesNodeCommand::new);
     COMMANDS.put("ca", CredentialsCommand.Ca::new);
     COMMANDS.put("token", CredentialsCommand.Token::new);
     COMMANDS.put("context", ContextCommand::new);
-    COMMANDS.put("completion", Completion::new);
+    COMMANDS.put("completion", CompletionCommand::new);
   }
 
   private final Environment environment;
@@ -103,6 +100,10 @@ public final class Cachectl {
    * @return the {@link ExitCode}'s number
    */
   public static int run(Environment environment, String... arguments) {
+    if (arguments.length == 2 && arguments[0].equals("__complete")) {
+      CompletionCommand.answer(environment, arguments[1].equals("bash"));
+      return 0;
+    }
     int code = commandLine(environment, arguments).execute(arguments);
     if (environment.out().checkError() && code == 0) {
       environment.err().println("cachectl: standard output cannot be written");
@@ -122,8 +123,7 @@ public final class Cachectl {
     String version = Cachectl.class.getPackage().getImplementationVersion();
     line.getCommandSpec().version("blockring " + (version == null ? "development" : version));
     List<String> given = Arrays.asList(arguments);
-    boolean isAll =
-        given.contains("completion") || COMMANDS.keySet().stream().noneMatch(given::contains);
+    boolean isAll = COMMANDS.keySet().stream().noneMatch(given::contains);
     COMMANDS.forEach(
         (name, command) -> {
           if (isAll || given.contains(name)) {
@@ -142,6 +142,14 @@ public final class Cachectl {
         .setErr(new PrintWriter(environment.err(), true, StandardCharsets.UTF_8))
         .setParameterExceptionHandler((failure, unused) -> root.refuse(failure))
         .setExecutionExceptionHandler((failure, command, parsed) -> root.fail(failure));
+  }
+
+  static Set<String> commandNames() {
+    return COMMANDS.keySet();
+  }
+
+  Invocation invocation() {
+    return invocation;
   }
 
   private static void headExamples(CommandLine line) {
@@ -175,39 +183,5 @@ public final class Cachectl {
     environment.err().println("cachectl: a fault of cachectl itself; please report it:");
     failure.printStackTrace(environment.err());
     return ExitCode.INTERNAL.code();
-  }
-
-  @Command(
-      name = "completion",
-      description = "Prints a script that lets a shell complete commands and options.",
-      footer = {
-        "  source <(cachectl completion bash)",
-        "  cachectl completion zsh > ~/.zsh/cachectl.zsh    # then source it in ~/.zshrc"
-      })
-  static final class Completion implements Callable<Integer> {
-    private final Invocation invocation;
-
-    enum Shell {
-      bash,
-      zsh
-    }
-
-    @Spec private CommandSpec spec = CommandSpec.create();
-
-    @Parameters(index = "0", paramLabel = "bash|zsh", description = "The shell.")
-    private Shell shell = Shell.bash;
-
-    Completion(Invocation invocation) {
-      this.invocation = invocation;
-    }
-
-    @Override
-    public Integer call() {
-      if (shell == Shell.zsh) {
-        invocation.out().println("autoload -U +X compinit && compinit");
-      }
-      invocation.out().print(AutoComplete.bash("cachectl", spec.root().commandLine()));
-      return 0;
-    }
   }
 }

@@ -42,7 +42,7 @@ record ContextCommand(Invocation invocation) {
   }
 
   @Command(description = "Makes a context the current one.", footer = "  cachectl context use prod")
-  void use(@Parameters(paramLabel = "NAME", description = KNOWN) String name)
+  void use(@Parameters(paramLabel = "CONTEXT", description = KNOWN) String name)
       throws CommandFailure {
     ContextFile file = invocation.contexts();
     file.use(name);
@@ -84,7 +84,7 @@ record ContextCommand(Invocation invocation) {
   }
 
   @Command(description = "Forgets a context.", footer = "  cachectl context remove old")
-  void remove(@Parameters(paramLabel = "NAME", description = KNOWN) String name)
+  void remove(@Parameters(paramLabel = "CONTEXT", description = KNOWN) String name)
       throws CommandFailure {
     ContextFile file = invocation.contexts();
     file.remove(name);

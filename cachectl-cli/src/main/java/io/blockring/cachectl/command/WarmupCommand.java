@@ -232,7 +232,8 @@ final class WarmupCommand implements Callable<Integer> {
   @Command(
       description = "Shows one warm-up, what failed, and how its last runs ended.",
       footer = "  cachectl warmup show w-1")
-  void show(@Parameters(paramLabel = "NAME", description = KNOWN) String id) throws CommandFailure {
+  void show(@Parameters(paramLabel = "WARMUP", description = KNOWN) String id)
+      throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("warmups", id, "history"));
     invocation.print(answer, answer.objects("runs"), WarmupView.columns());
     if (!invocation.isJson()) {
@@ -243,7 +244,7 @@ final class WarmupCommand implements Callable<Integer> {
   @Command(
       description = "Stops a warm-up until it is resumed; what it brought in stays.",
       footer = "  cachectl warmup pause w-1")
-  void pause(@Parameters(paramLabel = "NAME", description = KNOWN) String id)
+  void pause(@Parameters(paramLabel = "WARMUP", description = KNOWN) String id)
       throws CommandFailure {
     showOne(Request.post("{}", "warmups", id, "pause"));
   }
@@ -251,7 +252,7 @@ final class WarmupCommand implements Callable<Integer> {
   @Command(
       description = "Runs a warm-up again: one that was paused or cancelled, or has ended.",
       footer = "  cachectl warmup resume w-1")
-  void resume(@Parameters(paramLabel = "NAME", description = KNOWN) String id)
+  void resume(@Parameters(paramLabel = "WARMUP", description = KNOWN) String id)
       throws CommandFailure {
     showOne(Request.post("{}", "warmups", id, "resume"));
   }
@@ -259,7 +260,7 @@ final class WarmupCommand implements Callable<Integer> {
   @Command(
       description = "Ends a warm-up, a kept one too; what it brought in stays.",
       footer = "  cachectl warmup cancel w-1")
-  void cancel(@Parameters(paramLabel = "NAME", description = KNOWN) String id)
+  void cancel(@Parameters(paramLabel = "WARMUP", description = KNOWN) String id)
       throws CommandFailure {
     showOne(Request.post("{}", "warmups", id, "cancel"));
   }
@@ -267,7 +268,7 @@ final class WarmupCommand implements Callable<Integer> {
   @Command(
       description = "Forgets a warm-up and unpins what it has pinned; what is resident stays.",
       footer = "  cachectl warmup remove sd")
-  void remove(@Parameters(paramLabel = "NAME", description = KNOWN) String id)
+  void remove(@Parameters(paramLabel = "WARMUP", description = KNOWN) String id)
       throws CommandFailure {
     Json answer = invocation.client().ask(Request.delete("warmups", id));
     invocation.print(answer, id + " is forgotten");
