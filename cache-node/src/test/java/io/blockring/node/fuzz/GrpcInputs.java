@@ -8,7 +8,6 @@ import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.DeclaredRecord;
-import io.blockring.wire.v1.DoctorGrpc;
 import io.blockring.wire.v1.IndexRecord;
 import io.blockring.wire.v1.KnownVersion;
 import io.blockring.wire.v1.ListingGrpc;
@@ -46,7 +45,6 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       Stream.of(
               ControlGrpc.getServiceDescriptor(),
               BlocksGrpc.getServiceDescriptor(),
-              DoctorGrpc.getServiceDescriptor(),
               ListingGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
           .toList();

@@ -29,7 +29,7 @@ final class OtherPrograms {
           "umount",
           List.of("DIR"),
           "csi",
-          List.of());
+          List.of("DIR"));
 
   private static final Pattern OPTION =
       Pattern.compile("^ {0,6}(?:-\\w, )?(--[\\w.-]+)(?:=(\\S+))?", Pattern.MULTILINE);
