@@ -26,6 +26,10 @@ enum Diagnosis {
       Severity.FAILURE,
       "Check that the target runs, and that its node.host and ports.host are right. Open"
           + " the port between all nodes in the firewall, security group or NetworkPolicy."),
+  HAZELCAST_PORT_UNREACHABLE(
+      Severity.WARNING,
+      "A node opens this port some seconds after it has joined. If the finding stays, open"
+          + " cluster.port between all nodes, and look for Hazelcast in the target's log."),
   OUTER_PORT_UNREACHABLE(
       Severity.NOTE,
       "Nodes do not need this port of each other. Open it if readers or cachectl on these"

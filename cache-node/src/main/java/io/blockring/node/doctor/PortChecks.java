@@ -43,7 +43,7 @@ public final class PortChecks {
             .filter(member -> !member.isSelf())
             .collect(Collectors.toMap(Member::id, Member::address));
     List<Finding> findings = new ArrayList<>(run(others, OwnChecks.NETWORK_TIME));
-    Map<ControlAddress, String> seeds = cluster.unreachableSeeds();
+    Map<ControlAddress, String> seeds = cluster.silentSeeds();
     if (!seeds.isEmpty()) {
       String message =
           "no answer from %d of the addresses in cluster.join: %s"
@@ -106,7 +106,7 @@ public final class PortChecks {
     return Stream.of(
             new Port("block port", address.blockPort(), Diagnosis.PORT_UNREACHABLE),
             new Port("control port", address.controlPort(), Diagnosis.PORT_UNREACHABLE),
-            new Port("Hazelcast port", address.clusterPort(), Diagnosis.PORT_UNREACHABLE),
+            new Port("Hazelcast port", address.clusterPort(), Diagnosis.HAZELCAST_PORT_UNREACHABLE),
             new Port("S3 port", address.s3Port(), Diagnosis.OUTER_PORT_UNREACHABLE),
             new Port("admin port", address.adminPort(), Diagnosis.OUTER_PORT_UNREACHABLE))
         .filter(port -> port.number > 0)

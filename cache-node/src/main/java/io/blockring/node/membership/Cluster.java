@@ -212,14 +212,22 @@ public final class Cluster implements AutoCloseable {
 
   /**
    * The seeds that have not answered since the start and were never members, each with its last
-   * error. Empty while the known members outnumber them: {@code cluster.join} may name servers that
-   * are not installed yet.
+   * error.
    */
-  public Map<ControlAddress, String> unreachableSeeds() {
+  public Map<ControlAddress, String> silentSeeds() {
     Map<ControlAddress, String> silent = exchanger.neverAnswered(seeds.get());
     if (!silent.isEmpty()) {
       silent.keySet().removeAll(records.controlAddresses());
     }
+    return silent;
+  }
+
+  /**
+   * The {@link #silentSeeds}, or none while the known members outnumber them: {@code cluster.join}
+   * may name servers that are not installed yet.
+   */
+  public Map<ControlAddress, String> unreachableSeeds() {
+    Map<ControlAddress, String> silent = silentSeeds();
     return silent.size() < view.members().size() ? Map.of() : silent;
   }
 
