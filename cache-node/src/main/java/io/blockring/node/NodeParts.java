@@ -428,7 +428,8 @@ final class NodeParts implements AutoCloseable {
             reading.namespace,
             new ChecksumComparison(reading.namespace, mounted.table));
     StoredWarmSets warmSets = new StoredWarmSets(cluster, base.clusterState);
-    Warmups warmups = closing(new Warmups(cluster, base.control, warmSets, owners));
+    OwnerCalls forGates = owners.with(reading.namespace.with(reading.indexes::listAnew));
+    Warmups warmups = closing(new Warmups(cluster, base.control, warmSets, owners, forGates));
     WarmupMeters.bind(metrics, warmups);
     Imports imports =
         closing(new Imports(reading.indexes, mounted.table, cluster, live::settingsOf));

@@ -131,6 +131,18 @@ public final class ListingIndexes implements AutoCloseable {
         return known;
       }
     }
+    return listAnew(mount, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+  }
+
+  /** The same from the bucket. The index answers only during an outage. */
+  public ListPage listAnew(
+      MountTable.Bound mount,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      long deadlineNanos)
+      throws OriginException {
     FutureTask<ListPage> request =
         new FutureTask<>(() -> mount.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
     Supplier<Future<ListPage>> start =

@@ -73,6 +73,11 @@ public final class OwnerCalls implements WarmupCluster {
     return new OwnerCalls(cluster, control, namespace, comparison, wanted);
   }
 
+  /** The same cluster, with the names of another namespace. */
+  public OwnerCalls with(Namespace other) {
+    return new OwnerCalls(cluster, control, other, comparison, replicas);
+  }
+
   @Override
   public ListPage list(String prefix, String startAfter, ReadScope scope) throws ReadException {
     MountPath path = MountPath.of(namespace, prefix);

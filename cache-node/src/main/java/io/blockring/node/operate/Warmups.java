@@ -62,8 +62,15 @@ public final class Warmups implements AutoCloseable {
   /** By record id: what the member that runs a set has reported last. */
   private final Map<String, Warmup> lastHeard = new ConcurrentHashMap<>();
 
+  /**
+   * @param forGates lists during an outage too: pods can start as long as they can read
+   */
   public Warmups(
-      Cluster cluster, ControlClient control, StoredWarmSets sets, WarmupCluster owners) {
+      Cluster cluster,
+      ControlClient control,
+      StoredWarmSets sets,
+      WarmupCluster owners,
+      WarmupCluster forGates) {
     this.cluster = cluster;
     this.control = control;
     this.sets = sets;
@@ -71,7 +78,7 @@ public final class Warmups implements AutoCloseable {
       ended.put(state, new LongAdder());
     }
     this.runner = new WarmSetRunner(sets, owners, run -> adder(run.getState()).increment());
-    this.gates = new GateChecks(owners, sets::owners);
+    this.gates = new GateChecks(forGates, sets::owners);
     sets.onChange(runner::poke);
     sets.onChange(lastHeard::clear);
   }

@@ -124,7 +124,11 @@ class MetricsTest {
         WarmupMeters.bind(
             metrics,
             new Warmups(
-                cluster, client, new StoredWarmSets(cluster, clusterState), new EmptyCluster()));
+                cluster,
+                client,
+                new StoredWarmSets(cluster, clusterState),
+                new EmptyCluster(),
+                new EmptyCluster()));
         ClusterRoutes routes = new ClusterRoutes(cluster::view, SECOND, System::nanoTime);
         try (ReplicaCopies copies =
             new ReplicaCopies(new MountTable(List.of()), routes, client::fill)) {

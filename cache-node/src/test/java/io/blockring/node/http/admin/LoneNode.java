@@ -91,7 +91,7 @@ final class LoneNode implements AutoCloseable {
     cluster.start(() -> 1024, "a", new MemberAddress("127.0.0.1", 7071, 7072, 7070, 7073, 0));
     Gatherer gatherer = Gatherer.of(cluster, control);
     StoredWarmSets sets = new StoredWarmSets(cluster, clusterState);
-    warmups = new Warmups(cluster, control, sets, new EmptyCluster());
+    warmups = new Warmups(cluster, control, sets, new EmptyCluster(), new EmptyCluster());
     NodeSettings own =
         Settings.read(
             List.of(
