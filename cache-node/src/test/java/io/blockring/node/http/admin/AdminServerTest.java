@@ -146,7 +146,7 @@ class AdminServerTest {
             case "find" -> "?path=/models/sd/&name=*.safetensors&larger=1048576&from=index";
             case "usage" -> "?path=/models/sd/&depth=1&from=index";
             case "plan" -> "?add=gpu-04:512:b&weight=gpu-01=512,gpu-03=0";
-            case "stat" -> "?path=/models/sd/unet.safetensors";
+            case "stat", "gate" -> "?path=/models/sd/unet.safetensors";
             default -> "";
           };
       String body =
