@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,6 +30,7 @@ import picocli.CommandLine.Parameters;
     })
 final class GateCommand implements Callable<Integer> {
   private static final Duration POLL = Duration.ofMillis(500);
+  private static final int MOST_POLLS_APART = 10;
   private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(3);
   private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LABEL_MAX_AGE = Duration.ofSeconds(30);
@@ -92,8 +94,7 @@ final class GateCommand implements Callable<Integer> {
     Json answer = check(deadline);
     while (!is(answer, "complete") && !is(answer, "not_found") && !isOver(deadline)) {
       show(answer);
-      long nanos = Math.clamp(deadline - System.nanoTime(), 0, BETWEEN_CHECKS.toNanos());
-      invocation.environment().pause().pause(Duration.ofNanos(nanos));
+      pause(BETWEEN_CHECKS, deadline);
       Json next = check(deadline);
       answer = is(next, "checking") ? answer : next; // At the deadline, the last result says more.
     }
@@ -129,7 +130,7 @@ final class GateCommand implements Callable<Integer> {
             .with("include", String.join("\n", include))
             .with("exclude", String.join("\n", exclude));
     long since = System.nanoTime();
-    while (true) {
+    for (int attempt = 1; ; attempt++) {
       Duration age =
           Objects.requireNonNullElse(maxAge, Duration.ZERO).plusNanos(System.nanoTime() - since);
       try {
@@ -137,7 +138,6 @@ final class GateCommand implements Callable<Integer> {
         if (!is(answer, "checking") || isOver(deadline)) {
           return answer;
         }
-        invocation.environment().pause().pause(POLL);
       } catch (CommandFailure e) {
         if (!mayPass(e) || isOver(deadline)) {
           throw e;
@@ -145,10 +145,21 @@ final class GateCommand implements Callable<Integer> {
         if (isNew("closed: " + e.getMessage())) {
           invocation.environment().err().println(lastLine);
         }
-        invocation.environment().pause().pause(POLL.multipliedBy(2));
-        since = System.nanoTime(); // A check from the beginning of a long outage is stale.
+        if (isOver(since + CHECK_TIMEOUT.toNanos())) {
+          since = System.nanoTime(); // A check from the beginning of a long outage is stale.
+        }
       }
+      pause(POLL.multipliedBy(Math.min(attempt, MOST_POLLS_APART)), deadline);
     }
+  }
+
+  /** The length varies, so that pods that start together do not ask together. */
+  private void pause(Duration about, long deadline) throws InterruptedException {
+    long nanos = (long) (about.toNanos() * ThreadLocalRandom.current().nextDouble(0.5, 1.5));
+    invocation
+        .environment()
+        .pause()
+        .pause(Duration.ofNanos(Math.clamp(deadline - System.nanoTime(), 0, nanos)));
   }
 
   private void show(Json answer) throws CommandFailure {
