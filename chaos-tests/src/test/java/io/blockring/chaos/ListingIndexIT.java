@@ -103,6 +103,10 @@ class ListingIndexIT {
 
   private static void survives(LocalNode node, SampleFile file) {
     String path = "/models/" + file.path();
+    if (path.contains("/../")) {
+      assertThat(CachectlRun.at(node, "cat", path).err()).contains("has a segment '..'");
+      return;
+    }
     assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("listed    100 bytes");
     CachectlRun read = CachectlRun.at(node, "cat", path);
     assertThat(read.bytes()).as(path + read.err()).hasSize(100);

@@ -48,7 +48,7 @@ public record ApiKey(
   /**
    * Whether it may read this, and list what begins with this.
    *
-   * @param path {@code /mount/key}, not interpreted in any way: {@code ..} is a name like others
+   * @param path {@code /mount/key}, not interpreted in any way: origins refuse a segment {@code ..}
    */
   public boolean mayRead(String path) {
     return !isLimited() || paths.stream().anyMatch(path::startsWith);

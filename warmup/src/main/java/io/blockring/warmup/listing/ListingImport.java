@@ -296,6 +296,9 @@ public final class ListingImport {
     for (int from = 0, slash = 0; slash >= 0; from = slash + 1) {
       slash = last.indexOf('/', from);
       String parent = last.substring(0, from);
+      if (parent.contains("..")) {
+        break; // An origin may refuse such a prefix.
+      }
       String child = slash < 0 ? last : last.substring(0, slash + 1);
       levels.add(threads.submit(() -> page(parent, "/", child, PAGE)));
     }

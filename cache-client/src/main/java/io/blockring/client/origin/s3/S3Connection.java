@@ -37,6 +37,7 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
     }
     var overrides = ClientOverrideConfiguration.builder();
     overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
+    overrides.addExecutionInterceptor(new PathTraversalGuard());
     overrides.addExecutionInterceptor(new S3Details.XmlCapture());
     if (settings.endpoint().isRequesterPays()) {
       overrides.putHeader("x-amz-request-payer", "requester");

@@ -50,6 +50,10 @@ final class S3Errors {
   private S3Errors() {}
 
   static OriginException translate(Question<?> question, Throwable thrown) {
+    if (thrown instanceof PathTraversalGuard.Refusal) {
+      String message = question.what() + ": " + thrown.getMessage();
+      return OriginException.ofCaller(Kind.DENIED, message, Duration.ZERO, thrown);
+    }
     S3Credentials.CredentialsFailure credentials =
         find(S3Credentials.CredentialsFailure.class, thrown);
     if (credentials != null) {

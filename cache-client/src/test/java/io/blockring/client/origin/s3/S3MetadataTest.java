@@ -180,7 +180,7 @@ class S3MetadataTest extends ScriptedBucketTests {
       value = {
         "a//b | /bucket/prod/a/%2Fb",
         "/lead | /bucket/prod/%2Flead",
-        "a/../b | /bucket/prod/a/../b",
+        "a../..b/... | /bucket/prod/a../..b/...",
         "./a | /bucket/prod/./a",
         "a b+c%d | /bucket/prod/a%20b%2Bc%25d",
         "a?b#c&d | /bucket/prod/a%3Fb%23c%26d",
@@ -193,6 +193,18 @@ class S3MetadataTest extends ScriptedBucketTests {
     origin.head(key, in(60_000));
 
     assertThat(bucket.requests().getFirst().target()).isEqualTo(target);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"..", "../other", "a/../../other", "a/..", "a\\..\\b"})
+  void a_name_that_could_leave_the_mount_never_reaches_the_bucket(String name) {
+    Identity version = new Identity(Identity.Kind.VERSION_ID, name);
+
+    assertFails(Kind.DENIED, () -> origin.head(name, in(60_000)), "Key has a segment '..'");
+    assertFails(Kind.DENIED, () -> origin.getFirst(name, 9, in(60_000)), "Key");
+    assertFails(Kind.DENIED, () -> origin.list(name, "/", null, 9, in(60_000)), "Prefix");
+    assertFails(Kind.DENIED, () -> origin.getRange("k", version, 9, 0, 9, in(60_000)), "VersionId");
+    assertThat(bucket.requests()).isEmpty();
   }
 
   @Test

@@ -57,7 +57,7 @@ record DetailAnswers(Namespace namespace, Details details, Duration deadline) {
     if (request.key().isEmpty()) {
       return bucket -> bucket.versioning(deadlineNanos);
     }
-    Write.withoutDotSegment("versionId", request.parameterOr("versionId", ""));
+
     String versionId = request.parameter("versionId");
     if (request.parameter("tagging") != null) {
       return bucket -> bucket.tagging(request.key(), versionId, deadlineNanos);

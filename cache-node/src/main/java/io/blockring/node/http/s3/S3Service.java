@@ -171,8 +171,5 @@ final class S3Service {
           "Access Denied: key %s reads %s, not %s"
               .formatted(asker.name(), String.join(", ", asker.paths()), path));
     }
-    if (asker.isLimited() && name.contains("..")) {
-      Write.withoutDotSegment(isListing ? "prefix" : "Key", name);
-    }
   }
 }

@@ -320,7 +320,7 @@ final class Write {
   }
 
   /** Stores on file systems make paths of keys and of ids. */
-  static String withoutDotSegment(String name, String value) throws S3Exception {
+  private static String withoutDotSegment(String name, String value) throws S3Exception {
     if (DOT_SEGMENT.matcher(value).find()) {
       throw S3Exception.argument(
           name, value, name + " has a segment . or .., which some stores resolve to another key");

@@ -179,7 +179,9 @@ class DetailsTest {
   @Test
   void the_bucket_is_not_asked_for_a_version_that_is_a_path_or_for_no_versions()
       throws IOException {
-    assertThat(http.get("/models/k?tagging&versionId=../secret").status()).isEqualTo(400);
+    assertThat(http.get("/models/k?tagging&versionId=../secret").status()).isEqualTo(403);
+    assertThat(http.get("/models/../secret?tagging").text()).contains("AccessDenied", "segment");
+    assertThat(http.get("/models?versions&prefix=../").status()).isEqualTo(403);
     assertThat(http.get("/models?versions&max-keys=0").text()).contains("<IsTruncated>false<");
     assertThat(asked).isEmpty();
   }

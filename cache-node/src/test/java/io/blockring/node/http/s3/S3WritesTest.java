@@ -210,6 +210,8 @@ class S3WritesTest {
     assertRefused(
         "AccessDenied", () -> team.deleteObjectTagging(d -> d.bucket("data").key("secret")));
     assertRefused("AccessDenied", () -> team.listMultipartUploads(l -> l.bucket("data")));
+    assertRefused("AccessDenied", () -> get(team, "data", "team/../secret"));
+    assertRefused("AccessDenied", () -> get(reader, "kept", "../prod/secret"));
     assertRefused("InvalidArgument", () -> delete(team, "team/../secret"));
     assertRefused("InvalidArgument", () -> copy(team, "data", "team/../secret", "team/c"));
     assertRefused(
