@@ -108,8 +108,13 @@ final class FakeNamespace implements Namespace {
   /** The buckets behind mounts, by the mount's name. Other mounts act as directories. */
   final Map<String, BucketDetails> buckets = new ConcurrentHashMap<>();
 
+  volatile boolean isInOutage;
+
   @Override
-  public @Nullable BucketDetails details(Mount mount) {
+  public @Nullable BucketDetails details(Mount mount) throws ReadException {
+    if (isInOutage) {
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, "the bucket is away");
+    }
     return buckets.get(mount.name());
   }
 
