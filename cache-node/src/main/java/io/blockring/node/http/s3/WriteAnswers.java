@@ -5,8 +5,6 @@ import io.blockring.node.security.ApiKey;
 import io.blockring.node.write.BucketMount;
 import io.blockring.node.write.Writes;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** Admits writes: who may write, to which mounts, and how many at once. */
@@ -19,9 +17,10 @@ final class WriteAnswers {
   private final @Nullable Writes writes;
 
   /** Fewer than the endpoint's requests, so that uploads leave room for readers. */
-  private final Semaphore permits = new Semaphore(S3Relay.MAX_REQUESTS);
+  private final WriteLimit requests = new WriteLimit(S3Relay.MAX_REQUESTS, "writes");
 
-  private final Semaphore documentBytes = new Semaphore(ALL_DOCUMENTS_BYTES);
+  private final WriteLimit documentBytes =
+      new WriteLimit(ALL_DOCUMENTS_BYTES, "bytes of XML requests");
 
   /**
    * @param writes null when no mount can be writable
@@ -77,25 +76,10 @@ final class WriteAnswers {
           S3Code.MALFORMED_XML,
           "The document has %d bytes, the limit is %d".formatted(held, MAX_DOCUMENT_BYTES));
     }
-    take(permits, 1, S3Relay.MAX_REQUESTS + " writes");
-    try {
-      take(documentBytes, (int) held, ALL_DOCUMENTS_BYTES + " bytes of XML requests");
-      try {
-        write.run(body, reply);
-      } finally {
-        documentBytes.release((int) held);
-      }
-    } finally {
-      permits.release();
-    }
-  }
-
-  private static void take(Semaphore room, int amount, String limit) throws S3Exception {
-    if (!room.tryAcquire(amount)) {
-      throw new S3Exception(
-              S3Code.SLOW_DOWN,
-              "Please reduce your request rate: a node takes " + limit + " at once")
-          .retryAfter(Duration.ofSeconds(1));
+    String address = reply.connection().address();
+    try (var _ = requests.take(asker.name(), address, 1);
+        var _ = documentBytes.take(asker.name(), address, (int) held)) {
+      write.run(body, reply);
     }
   }
 
