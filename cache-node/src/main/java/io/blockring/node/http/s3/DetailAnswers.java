@@ -57,7 +57,6 @@ record DetailAnswers(Namespace namespace, Details details, Duration deadline) {
     if (request.key().isEmpty()) {
       return bucket -> bucket.versioning(deadlineNanos);
     }
-
     String versionId = request.parameter("versionId");
     if (request.parameter("tagging") != null) {
       return bucket -> bucket.tagging(request.key(), versionId, deadlineNanos);
