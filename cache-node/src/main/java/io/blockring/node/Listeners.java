@@ -12,6 +12,7 @@ import io.blockring.node.control.ControlCalls;
 import io.blockring.node.control.ControlServer;
 import io.blockring.node.control.DoctorCalls;
 import io.blockring.node.control.ListingCalls;
+import io.blockring.node.diagnosis.ReadSampler;
 import io.blockring.node.http.admin.AdminAccess;
 import io.blockring.node.http.admin.AdminServer;
 import io.blockring.node.http.admin.Route;
@@ -37,7 +38,12 @@ import java.util.List;
  *
  * @param closeables gets each server before it starts
  */
-record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, ReadHealth health) {
+record Listeners(
+    NodeSettings settings,
+    Metrics metrics,
+    Closeables closeables,
+    ReadHealth health,
+    ReadSampler sampler) {
 
   /** Returns the port it got, as the others do. This node itself is answered without it. */
   int startControl(
@@ -61,6 +67,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
                 listings,
                 doctor));
     health.watch("control", server.eventLoops());
+    sampler.watch(calls::traces);
     ClusterMeters.bindControl(metrics, server);
     return server.start();
   }
@@ -80,6 +87,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
                 () -> cluster.view().ring().fingerprint(),
                 ring -> cluster.mergeSoon()));
     health.watch("block", port.eventLoops());
+    sampler.watch(port::traces);
     PeerMeters.bindPort(metrics, port.counters());
     try {
       return port.bind(settings.ports().host(), settings.ports().blocks());
@@ -108,6 +116,7 @@ record Listeners(NodeSettings settings, Metrics metrics, Closeables closeables, 
     try {
       int port = endpoint.listen(settings.ports().host(), settings.ports().s3());
       health.watch("S3", endpoint.eventLoops());
+      sampler.watch(endpoint::traces);
       return port;
     } catch (IOException e) {
       throw StartException.port(

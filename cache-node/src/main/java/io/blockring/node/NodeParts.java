@@ -30,6 +30,10 @@ import io.blockring.node.doctor.DoctorApi;
 import io.blockring.node.doctor.HostChecks;
 import io.blockring.node.doctor.OwnChecks;
 import io.blockring.node.doctor.PortChecks;
+import io.blockring.node.diagnosis.BlockWaits;
+import io.blockring.node.diagnosis.ReadHistory;
+import io.blockring.node.diagnosis.ReadSampler;
+import io.blockring.node.diagnosis.ReadsApi;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.figures.SampleHistory;
 import io.blockring.node.fill.FillCounters;
@@ -165,11 +169,15 @@ final class NodeParts implements AutoCloseable {
     Mounted mounted = mounts(base);
     Filling filling = filling(base, mounted);
     Reading reading = reading(base, mounted, filling);
-    Operating operating = operating(base, mounted, filling, reading);
+    ReadHistory reads =
+        new ReadHistory(base.state.nodeId(), mounted.table::mounts, System::currentTimeMillis);
+    Operating operating = operating(base, mounted, filling, reading, reads);
     Writes writes = writes(base, filling, reading, operating);
     reading.indexes.openStored();
     reading.versions.start();
-    MemberAddress address = openPorts(base, mounted, reading, operating, writes);
+    ReadSampler sampler = sampler(base, mounted, filling, reads);
+    MemberAddress address = openPorts(base, mounted, reading, operating, writes, sampler);
+    sampler.start();
     base.cluster.start(OwnWeight.of(settings, base.store), settings.node().zone(), address);
     operating.mirrors.start();
     operating.warmups.start(SETTLING, reading.background);
@@ -386,7 +394,8 @@ final class NodeParts implements AutoCloseable {
       SampleHistory history,
       Gatherer gatherer) {}
 
-  private Operating operating(Base base, Mounted mounted, Filling filling, Reading reading)
+  private Operating operating(
+      Base base, Mounted mounted, Filling filling, Reading reading, ReadHistory reads)
       throws StartException {
     String nodeId = base.state.nodeId();
     Cluster cluster = base.cluster;
@@ -447,7 +456,8 @@ final class NodeParts implements AutoCloseable {
     return new Operating(
         mirrors,
         live,
-        new OwnFigures(history, problems, reading.handoff::progress, warmups::runningHere),
+        new OwnFigures(
+            history, problems, reading.handoff::progress, warmups::runningHere, reads::report),
         owners,
         warmups,
         imports,
@@ -470,14 +480,31 @@ final class NodeParts implements AutoCloseable {
     return new Writes(operating.mounts::bucketMounts, marks, spool, cache);
   }
 
+  private ReadSampler sampler(Base base, Mounted mounted, Filling filling, ReadHistory reads) {
+    BlockWaits waits =
+        new BlockWaits(
+            base.state.nodeId(),
+            base.store,
+            filling.fills,
+            filling.tiers,
+            filling.routes,
+            mounted.table);
+    return closing(new ReadSampler(reads, waits));
+  }
+
   private MemberAddress openPorts(
-      Base base, Mounted mounted, Reading reading, Operating operating, Writes writes)
+      Base base,
+      Mounted mounted,
+      Reading reading,
+      Operating operating,
+      Writes writes,
+      ReadSampler sampler)
       throws StartException {
     NodeSecurity security = base.security;
     Cluster cluster = base.cluster;
     LibraryLogs.limit();
     ReadHealth health = closing(new ReadHealth(Thread::startVirtualThread));
-    Listeners ports = new Listeners(settings, metrics, closeables, health);
+    Listeners ports = new Listeners(settings, metrics, closeables, health, sampler);
     MountTable.Listings listings =
         writes.listings(reading.indexes::list, reading.resolver.versions());
     int controlPort =
@@ -563,6 +590,7 @@ final class NodeParts implements AutoCloseable {
             new NodesApi(cluster, gatherer, ring).routes(),
             ring.routes(),
             List.of(doctor.route()),
+            new ReadsApi(gatherer, namespace).routes(),
             new MountsApi(
                     cluster,
                     mounted.table,

@@ -93,6 +93,44 @@ class CommandsTest {
   }
 
   @Test
+  void why_prints_the_verdict_its_evidence_and_the_blocks() {
+    Cli.Run run = cli.run("why", "/models/sd", "--client", "10.0.4.17");
+
+    assertThat(run.code()).isZero();
+    assertThat(lastRequest()).contains("client=10.0.4.17");
+    assertThat(run.out())
+        .isEqualTo(
+            """
+            The disk /ssd1 of gpu-02 is slow.
+              10.0.4.17 read 200.0 MiB at 20.0 MiB/s, until 42 s ago.
+              For 91 % of the time, the reader waited for blocks of this disk.
+              No answer from gpu-03: away
+            Next: Run `iostat -x 1` on gpu-02.
+
+            TIME  WENT TO
+            91 %  a disk of gpu-02 /ssd1
+
+            READER     BLOCK  TIER  FROM                 BYTES    TOOK  PATH
+            10.0.4.17     49  peer  gpu-02 via gpu-01  4.0 MiB  395 ms  /models/sd/unet.safetensors
+            """);
+  }
+
+  @Test
+  void top_prints_one_plain_report_without_a_terminal_unless_more_are_wanted() {
+    assertThat(cli.run("top").out())
+        .startsWith("20.0 MiB/s from 1 of 2 nodes")
+        .contains(
+            "memory 0 %, ssd 25 %, peer 75 %, bucket 0 %",
+            "No answer from gpu-03", "10.0.4.17  20.0 MiB/s  slow disk")
+        .doesNotContain("\033");
+    assertThat(node.requests).hasSize(1);
+
+    cli.run("top", "--count", "3", "-o", "json");
+    assertThat(node.requests).hasSize(4);
+    assertThat(cli.run("top", "--interval", "10ms").code()).isEqualTo(64);
+  }
+
+  @Test
   void status_ends_with_0_when_well_and_2_when_readers_notice() {
     String example = node.example("GET /api/v1/status");
     String well = "\"health\": \"degraded\"";

@@ -74,6 +74,7 @@ public final class ControlClient implements AutoCloseable {
   private static final Duration SILENCE = Duration.ofMillis(1_500);
 
   private final ControlChannels channels;
+  private volatile boolean isMember;
   private final Duration firstSilence;
   private final Duration silence;
 
@@ -112,6 +113,7 @@ public final class ControlClient implements AutoCloseable {
    * such calls fail as those to a node that is not up.
    */
   public void answerSelf(BindableService... services) {
+    isMember = true;
     channels.answerSelf(services);
   }
 
@@ -156,6 +158,7 @@ public final class ControlClient implements AutoCloseable {
                   case STAT -> OpenRequest.Intent.STAT;
                 })
             .setFresh(isFresh)
+            .setFromMember(isMember)
             .setTraceId(scope.traceId())
             .setDeadlineMillis((int) scope.remainingMillis())
             .setTrafficClass(scope.trafficClass().label());

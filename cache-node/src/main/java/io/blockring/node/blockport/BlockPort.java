@@ -6,6 +6,7 @@ import io.blockring.client.read.ReadLog;
 import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.EventLoops;
 import io.blockring.node.port.HttpPort;
+import io.blockring.node.port.ReadTrace;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
@@ -109,6 +110,11 @@ public final class BlockPort implements AutoCloseable {
       accepted.pipeline().addLast(handler);
     }
     return new Connection(context, accepted);
+  }
+
+  /** See {@link HttpPort#traces}. */
+  public List<ReadTrace> traces() {
+    return http.traces();
   }
 
   /** For health checks. */

@@ -203,7 +203,7 @@ final class FillingReply implements PortExchange.Body {
     write(out.writerIndex(head + length), false);
     sent += length;
     movedNanos = System.nanoTime();
-    port.sent(request, filling.tier(), length);
+    exchange.sent(filling.tier(), length);
     return true;
   }
 

@@ -2,7 +2,6 @@ package io.blockring.node.blockport;
 
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.read.ReadLog;
-import io.blockring.client.read.TierName;
 import io.blockring.node.port.ConnectionLimit;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -26,13 +25,4 @@ record PortContext(
     ConnectionLimit connections,
     ReadLog log,
     Supplier<String> ring,
-    Consumer<String> otherRing) {
-
-  /** Bytes of a reply have been handed to the kernel. */
-  void sent(BlockRequest request, TierName tier, long bytes) {
-    counters.bytes.add(bytes);
-    if (request.member() == null) {
-      service.delivered(tier, request.scope().trafficClass(), bytes);
-    }
-  }
-}
+    Consumer<String> otherRing) {}

@@ -1,6 +1,7 @@
 package io.blockring.node.blockport;
 
 import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
@@ -75,6 +76,7 @@ final class PortExchange {
     compareRings();
     BlockRange resolved = request.resolve(blockBytes());
     range = resolved;
+    trace(resolved);
     if (request.scope().isExpired()) {
       throw new RefusedException(Refusal.DEADLINE, "the deadline had passed on arrival");
     }
@@ -93,6 +95,30 @@ final class PortExchange {
       ResidentReply resident = new ResidentReply(this, port, request, resolved, lease, tier);
       reply = resident;
       resident.start();
+    }
+  }
+
+  /** Nobody waits for background traffic, so it leaves no trace. */
+  private void trace(BlockRange asked) {
+    if (request.isHead()
+        || request.named().isHeld()
+        || !request.scope().trafficClass().isForReader()) {
+      return;
+    }
+    if (request.member() != null) {
+      connection.trace().belongsTo(request.member());
+    }
+    Version version = asked.version();
+    long offset = (long) asked.blockIndex() * version.blockBytes() + asked.offset();
+    connection.trace().reads(version.name(), version, offset, asked.length());
+  }
+
+  /** Bytes of the reply have been handed to the kernel. */
+  void sent(TierName tier, long bytes) {
+    port.counters().bytes.add(bytes);
+    connection.trace().sent(bytes, tier);
+    if (request.member() == null) {
+      port.service().delivered(tier, request.scope().trafficClass(), bytes);
     }
   }
 

@@ -116,6 +116,7 @@ final class ResidentReply implements PortExchange.Body {
     ticket = exchange.ticket(() -> send(true));
     ticket.enter(request.scope());
     if (ticket.isWaiting()) {
+      exchange.connection().trace().queued();
       exchange.waits();
     }
   }
@@ -275,14 +276,14 @@ final class ResidentReply implements PortExchange.Body {
 
   private void copied(boolean isWritten) {
     if (isWritten) {
-      port.sent(request, tier, request.isHead() ? 0 : range.length());
+      exchange.sent(tier, request.isHead() ? 0 : range.length());
       exchange.end();
     }
   }
 
   private void chunkSent(int chunk) {
     sent += chunk;
-    port.sent(request, tier, chunk);
+    exchange.sent(tier, chunk);
     if (ticket != null) {
       ticket.moved();
       if (sent == range.blockLength() && request.member() != null) {

@@ -16,6 +16,8 @@ import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.membership.MemberAddress;
 import io.blockring.node.operate.VersionHandover;
+import io.blockring.node.port.ReadTrace;
+import io.blockring.node.port.SendState;
 import io.blockring.node.read.MountTable;
 import io.blockring.node.read.OwnResolver;
 import io.blockring.wire.v1.AdmitReply;
@@ -46,8 +48,11 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -77,15 +82,16 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
   private final String clusterName;
   private final Cluster cluster;
   private final ReadLog readLog = new ReadLog();
+  private final Set<ReadTrace> traces = ConcurrentHashMap.newKeySet();
   private final OwnResolver keys;
   private final VersionHandover handover;
-  private final Function<Duration, Figures> figures;
+  private final Function<FiguresRequest, Figures> figures;
   private final MountTable.Listings listings;
   private final Function<GateRequest, Warmup> gates;
 
   /**
    * @param handover takes what members knew of the keys that this node resolves now
-   * @param figures of this node, with samples up to this old; never blocks
+   * @param figures of this node; asks no other node
    * @param listings says which names there are
    */
   public ControlCalls(
@@ -93,7 +99,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
       Cluster cluster,
       OwnResolver keys,
       VersionHandover handover,
-      Function<Duration, Figures> figures,
+      Function<FiguresRequest, Figures> figures,
       MountTable.Listings listings,
       Function<GateRequest, Warmup> gates) {
     this.clusterName = clusterName;
@@ -167,7 +173,9 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
 
   @Override
   public void open(OpenRequest request, StreamObserver<OpenReply> reply) {
-    FutureTask<OpenReply> answer = new FutureTask<>(() -> open(request));
+    InetAddress reader = request.getFromMember() ? null : ControlServer.CALLER.get();
+    FutureTask<OpenReply> answer =
+        new FutureTask<>(() -> reader == null ? open(request) : openTraced(request, reader));
     Thread.ofVirtual().name("open-" + request.getTraceId()).start(answer);
     answer(reply, () -> awaitWithKeepAlives(answer, reply));
   }
@@ -188,6 +196,24 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
             ? broken
             : new IllegalStateException(e.getCause());
       }
+    }
+  }
+
+  /** The opens that mounts and Java clients wait for now. */
+  public List<ReadTrace> traces() {
+    return List.copyOf(traces);
+  }
+
+  private OpenReply openTraced(OpenRequest request, InetAddress reader) {
+    ReadTrace trace = new ReadTrace(reader, () -> SendState.CLEAR, System::currentTimeMillis);
+    trace.opens(
+        new ObjectName(mount(request.getMountId()).mount().id(), checked(request.getKey())));
+    traces.add(trace);
+    try {
+      return open(request);
+    } finally {
+      trace.ended();
+      traces.remove(trace);
     }
   }
 
@@ -310,9 +336,7 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
 
   @Override
   public void getFigures(FiguresRequest request, StreamObserver<Figures> reply) {
-    // Not negative and bounded by what is kept, whatever was sent.
-    long millis = Integer.toUnsignedLong(request.getWindowMillis());
-    answer(reply, () -> figures.apply(Duration.ofMillis(millis)));
+    answer(reply, () -> figures.apply(request));
   }
 
   @Override

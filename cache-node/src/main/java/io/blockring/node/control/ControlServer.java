@@ -11,6 +11,8 @@ import io.blockring.node.port.EventLoops;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Codec;
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -27,9 +29,11 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -39,6 +43,9 @@ import javax.net.ssl.SSLException;
 
 /** Listens on the control port. Calls run on virtual threads, a bounded number at once. */
 public final class ControlServer implements AutoCloseable {
+  /** The address that the current call came from. A call of this node itself has none. */
+  static final Context.Key<InetAddress> CALLER = Context.key("caller");
+
   private static final int MAX_HEADER_BYTES = 16 << 10;
   private static final int MAX_CALLS_PER_CONNECTION = 1024;
 
@@ -190,7 +197,10 @@ public final class ControlServer implements AutoCloseable {
       Attributes ends = call.getAttributes();
       if (connections.admit(
           ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))) {
-        return next.startCall(call, headers);
+        var caller =
+            (InetSocketAddress) Objects.requireNonNull(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        Context context = Context.current().withValue(CALLER, caller.getAddress());
+        return Contexts.interceptCall(context, call, headers, next);
       }
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(connections.refusal()), new Metadata());
       return new ServerCall.Listener<>() {};

@@ -112,11 +112,16 @@ public final class Gatherer {
 
   /** Figures of a longer time. */
   public Gathered gather(Duration window) throws InterruptedException {
+    return gather(
+        FiguresRequest.newBuilder().setWindowMillis((int) window.toMillis()).build(), PATIENCE);
+  }
+
+  /** The figures that a request asks for. */
+  public Gathered gather(FiguresRequest request, Duration patience) throws InterruptedException {
     long epochMillis = System.currentTimeMillis();
-    FiguresRequest request =
-        FiguresRequest.newBuilder().setWindowMillis((int) window.toMillis()).build();
+
     Answers<Figures> answers =
-        ask(PATIENCE, AT_ONCE, (node, deadline) -> question.ask(node.address(), request, deadline));
+        ask(patience, AT_ONCE, (node, deadline) -> question.ask(node.address(), request, deadline));
     return new Gathered(epochMillis, answers.byNode(), answers.unanswered());
   }
 

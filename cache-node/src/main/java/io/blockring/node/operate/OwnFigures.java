@@ -10,11 +10,15 @@ import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.StoreStatistics;
 import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Figures;
+import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.HandoffProgress;
+import io.blockring.wire.v1.ReadsQuery;
+import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The figures of this node, for the member that shows the cluster. */
@@ -23,6 +27,7 @@ public final class OwnFigures {
   private final OwnProblems problems;
   private final Supplier<HandoffProgress> handoff;
   private final Supplier<List<Warmup>> warmups;
+  private final Function<ReadsQuery, SampledReads> reads;
 
   /**
    * @param warmups that run here
@@ -31,7 +36,9 @@ public final class OwnFigures {
       SampleHistory history,
       OwnProblems problems,
       Supplier<HandoffProgress> handoff,
-      Supplier<List<Warmup>> warmups) {
+      Supplier<List<Warmup>> warmups,
+      Function<ReadsQuery, SampledReads> reads) {
+    this.reads = reads;
     this.warmups = warmups;
     this.handoff = handoff;
     this.history = history;
@@ -39,12 +46,17 @@ public final class OwnFigures {
   }
 
   /**
-   * Counters, problems and warm-ups of this node. Never blocks.
-   *
-   * @param window samples up to this old
+   * Counters, problems and warm-ups of this node. Has its recent reads where the request asks for
+   * them.
    */
-  public Figures figures(Duration window) {
-    return Figures.newBuilder()
+  public Figures figures(FiguresRequest request) {
+    // Not negative and bounded by what is kept, whatever was sent.
+    Duration window = Duration.ofMillis(Integer.toUnsignedLong(request.getWindowMillis()));
+    Figures.Builder figures = Figures.newBuilder();
+    if (request.hasReads()) {
+      figures.setReads(reads.apply(request.getReads()));
+    }
+    return figures
         .addAllSamples(history.last(window))
         .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())

@@ -53,6 +53,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   private final Limits limits;
   private final ConnectionLimit connections;
   private final boolean isEncrypted;
+  private final ReadTrace trace;
   private byte[] pending = new byte[1024];
   private int pendingBytes;
   private int scannedBytes;
@@ -72,6 +73,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     this.limits = limits;
     this.connections = connections;
     this.isEncrypted = channel.pipeline().get(SslHandler.class) != null;
+    this.trace =
+        new ReadTrace(
+            channel.remoteAddress().getAddress(),
+            new SendState.Probe(channel),
+            System::currentTimeMillis);
   }
 
   /** Begins to answer a request. The answer ends with {@link #replied} or {@link #reset}. */
@@ -107,6 +113,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     if (body != null) {
       body.fail("the client closed its connection");
     }
+    trace.ended();
     onClosed();
   }
 
@@ -131,6 +138,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   public final SocketChannel channel() {
     return channel;
+  }
+
+  /** From any thread: where replies note what they read. */
+  public final ReadTrace trace() {
+    return trace;
   }
 
   /** Whether this process encrypts the bytes, so that the kernel cannot send files by itself. */
@@ -183,6 +195,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** The last byte of a reply has been handed to the kernel. */
   public final void replied(boolean isLast) {
+    trace.ended();
     isReplying = false;
     quietSinceNanos = System.nanoTime();
     if (isLast || isDraining) {

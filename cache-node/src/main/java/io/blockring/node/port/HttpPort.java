@@ -12,8 +12,11 @@ import io.netty.channel.socket.SocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +33,11 @@ public final class HttpPort<C extends HttpConnection> {
 
   private static final int MOST_READ_BYTES = 64 * 1024;
 
+  private static final int MOST_CLOSED_TRACES = 1024;
+
   private final Set<C> connections = ConcurrentHashMap.newKeySet();
+  private final BlockingQueue<ReadTrace> closedTraces =
+      new ArrayBlockingQueue<>(MOST_CLOSED_TRACES);
   private final EventLoops loops;
   private final ServerBootstrap bootstrap;
   private @Nullable Channel listener;
@@ -71,7 +78,7 @@ public final class HttpPort<C extends HttpConnection> {
                   protected void initChannel(SocketChannel accepted) {
                     C connection = accept.apply(accepted);
                     connections.add(connection);
-                    accepted.closeFuture().addListener(_ -> connections.remove(connection));
+                    accepted.closeFuture().addListener(_ -> closed(connection));
                     accepted.pipeline().addLast(connection);
                     if (isClosing) {
                       connection.drain(); // It was accepted just before the listener closed.
@@ -96,6 +103,20 @@ public final class HttpPort<C extends HttpConnection> {
     }
     listener = bound.channel();
     return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+  }
+
+  private void closed(C connection) {
+    connections.remove(connection);
+    closedTraces.offer(connection.trace());
+  }
+
+  /** The traces of the open connections, and of those that closed since the last call. */
+  public List<ReadTrace> traces() {
+    List<ReadTrace> traces = new ArrayList<>();
+    closedTraces.drainTo(traces);
+    traces.forEach(ReadTrace::ended); // A request's thread may have begun a step after the close.
+    connections.forEach(connection -> traces.add(connection.trace()));
+    return traces;
   }
 
   /** For health checks. */

@@ -1,5 +1,7 @@
 package io.blockring.node.read;
 
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerClient;
@@ -15,8 +17,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where this node looks for a block that its disks lack, and whom it asks for what. A member that
@@ -33,6 +37,12 @@ public final class BlockTiers implements FillTiers {
   private final MountTable mounts;
   private final BlockStore store;
   private final StoreSource ownDisks;
+  private final Map<BlockKey, String> asked =
+      Caffeine.newBuilder()
+          .maximumSize(4_096)
+          .executor(Runnable::run)
+          .<BlockKey, String>build()
+          .asMap();
 
   public BlockTiers(Routes routes, PeerClient peers, MountTable mounts, BlockStore store) {
     this.routes = routes;
@@ -73,12 +83,12 @@ public final class BlockTiers implements FillTiers {
       List<Routes.Member> owners = order.subList(0, Math.min(replicas, order.size()));
       Routes.Member nearest = peers.inOrder(owners, replicas, block).getFirst();
       if (!nearest.isSelf() && !nearest.equals(ahead.getFirst())) {
-        tiers.addAll(peers.tiers(List.of(nearest), Kind.PEEK, routes));
+        tiers.addAll(members(List.of(nearest), Kind.PEEK));
       }
     }
     List<Routes.Member> fillers = peers.inOrder(ahead, 1, block);
     int most = Math.min(Math.max(MOST_FILLERS, replicas + 1), fillers.size());
-    tiers.addAll(peers.tiers(fillers.subList(0, most), Kind.FILL, routes));
+    tiers.addAll(members(fillers.subList(0, most), Kind.FILL));
     return tiers;
   }
 
@@ -88,6 +98,7 @@ public final class BlockTiers implements FillTiers {
    */
   @Override
   public List<Tier> own(BlockRange block) {
+    asked.remove(block.key());
     MountTable.Bound mount = mounts.of(block.version());
     if (mounts.isBypassed(block.version())) {
       return mount.buckets();
@@ -101,9 +112,32 @@ public final class BlockTiers implements FillTiers {
             // In an outage even a slow member is better than the bucket.
             .filter(member -> mount.health().outage() != null || peers.isWorthAPeek(member, block))
             .toList();
-    tiers.addAll(peers.tiers(others, Kind.PEEK, routes));
+    tiers.addAll(members(others, Kind.PEEK));
     tiers.addAll(mount.buckets());
     return tiers;
+  }
+
+  /** The member that is asked for a block now, or that sent it recently; else null. */
+  public @Nullable String askedFor(BlockKey key) {
+    return asked.get(key);
+  }
+
+  private List<Tier> members(List<Routes.Member> members, Kind kind) {
+    return peers.tiers(members, kind, routes).stream().map(this::remembered).toList();
+  }
+
+  private Tier remembered(Tier member) {
+    return new Tier(
+        member.name(),
+        true,
+        (range, sink, scope) -> {
+          asked.put(range.key(), member.name());
+          Answer answer = member.source().read(range, sink, scope);
+          if (!(answer instanceof Answer.Complete)) {
+            asked.remove(range.key(), member.name());
+          }
+          return answer;
+        });
   }
 
   @Override

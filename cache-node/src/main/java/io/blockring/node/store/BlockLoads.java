@@ -73,6 +73,10 @@ final class BlockLoads {
     private final long queuedNanos = reads.waitedNanos();
     private volatile long beganNanos = QUEUED;
 
+    boolean isOf(Place other) {
+      return place.equals(other);
+    }
+
     /** A slow read counts against the disk. A long queue is only a miss. */
     void failIfLate() {
       long began = beganNanos;

@@ -115,6 +115,21 @@ public final class SsdBlockStore implements BlockStore {
     return disks.stream().anyMatch(disk -> disk.contains(fingerprint));
   }
 
+  /**
+   * The directory of the disk that has this block and is loading it, or is too ill to; else null.
+   */
+  public @Nullable String awaitedDisk(BlockKey key) {
+    for (Disk disk : disks) {
+      Place place = disk.table.find(FingerprintMap.of(key));
+      if (place != null
+          && (!disk.health.isAnswering()
+              || disk.watch.loads.stream().anyMatch(load -> load.isOf(place)))) {
+        return disk.toString();
+      }
+    }
+    return null;
+  }
+
   @Override
   public @Nullable Reservation reserve(
       BlockKey key, MountId mount, long placementHash, int length) {

@@ -177,7 +177,7 @@ class ControlPortTest {
             cluster,
             keys,
             new VersionHandover(resolver.versions(), mounts, client, cluster::view),
-            ControlPortTest::figures,
+            request -> figures(Duration.ofMillis(request.getWindowMillis())),
             MountTable.Bound::list,
             _ -> Warmup.getDefaultInstance()),
         new BlockCalls(

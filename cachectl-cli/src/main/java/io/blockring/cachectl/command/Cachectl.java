@@ -44,6 +44,8 @@ public final class Cachectl {
   static {
     COMMANDS.put("status", StatusCommand::new);
     COMMANDS.put("nodes", NodesCommand::new);
+    COMMANDS.put("top", TopCommand::new);
+    COMMANDS.put("why", WhyCommand::new);
     COMMANDS.put("node", NodesCommand.Node::new);
     COMMANDS.put("ring", RingCommand::new);
     COMMANDS.put("repair", RingCommand.Repair::new);

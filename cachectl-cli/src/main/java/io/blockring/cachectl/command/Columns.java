@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +27,15 @@ final class Columns {
   /** A size in a part of the object; a dash when the node did not report that part. */
   Columns addBytes(String title, String part, String field) {
     return add(title, one -> one.has(part) ? Human.bytes(one.object(part).number(field)) : "-");
+  }
+
+  /** Prints an empty line and a table of the first objects; nothing when there are none. */
+  void printSection(PrintStream out, List<Json> objects, int mostRows) throws CommandFailure {
+    Table table = table(objects.stream().limit(mostRows).toList());
+    if (!table.isEmpty()) {
+      out.println();
+      table.print(out);
+    }
   }
 
   Table table(List<Json> objects) throws CommandFailure {

@@ -103,7 +103,7 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
     return code.replace('_', ' ');
   }
 
-  private static String names(List<Json> nodes) throws CommandFailure {
+  static String names(List<Json> nodes) throws CommandFailure {
     List<String> names = new ArrayList<>();
     for (Json node : nodes) {
       names.add(node.text("node"));

@@ -27,6 +27,11 @@ public final class Human {
     return unit == 0 ? bytes + " B" : String.format(Locale.ROOT, "%.1f %s", value, UNITS[unit]);
   }
 
+  /** {@code 1.5 GiB/s}, of bytes that took this long. */
+  public static String speed(long bytes, long millis) {
+    return bytes(bytes * 1_000 / Math.max(1, millis)) + "/s";
+  }
+
   /** The two greatest units: {@code 1 d 2 h}, {@code 42 s}; below a second {@code 250 ms}. */
   public static String millis(long millis) {
     long seconds = millis / 1000;

@@ -6,6 +6,7 @@ import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.ReadException.Kind;
+import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.origin.BucketDetails;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -63,6 +64,7 @@ final class ObjectAnswers {
       }
       return;
     }
+    reply.connection().trace().opens(new ObjectName(mount.id(), request.key()));
     Intent intent = request.isHead() ? Intent.STAT : Intent.READ;
     for (int opens = 1; ; opens++) {
       OpenObject object = namespace.open(mount, request.key(), intent, newScope(reply));
@@ -132,6 +134,7 @@ final class ObjectAnswers {
     if (request.isHead() || length == 0) {
       reply.end();
     } else {
+      reply.connection().trace().reads(opened.name(), opened.version(), offset, length);
       send(opened, offset, length, reply);
     }
   }

@@ -5,6 +5,7 @@ import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.port.ConnectionLimit;
 import io.blockring.node.port.EventLoops;
 import io.blockring.node.port.HttpPort;
+import io.blockring.node.port.ReadTrace;
 import io.blockring.node.write.Writes;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
@@ -74,6 +75,11 @@ public final class S3Endpoint implements AutoCloseable {
             PooledByteBufAllocator.DEFAULT,
             settings.limits().sendBufferBytes(),
             context == null ? plain : channel -> plain.apply(withTls(channel, context)));
+  }
+
+  /** See {@link HttpPort#traces}. */
+  public List<ReadTrace> traces() {
+    return http.traces();
   }
 
   /** For health checks. */

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -296,6 +297,7 @@ final class S3Reply implements LeaseSink {
     filled.position(filled.position() + bytes);
     committed += bytes;
     deepest = deepest.deeper(tier);
+    connection.trace().sent(bytes, tier);
     boolean isDue = !isBegun || committed == length || !filled.hasRemaining();
     if (isDue && filled.position() > 0) {
       if (!isBegun) {
@@ -325,27 +327,35 @@ final class S3Reply implements LeaseSink {
     ByteBuf head = isBegun ? Unpooled.EMPTY_BUFFER : header("x-cache", tier.label()).head();
     long before = committed;
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    connection.onLoop(() -> transfer(head, lease, range, ended::complete));
+    connection.onLoop(() -> transfer(head, lease, range, tier, ended::complete));
     // No interrupt ends this wait: the lease must outlive the transfer, which a stall resets.
     isTransferred = ended.join() && committed == length;
     return (int) (committed - before);
   }
 
-  private void transfer(ByteBuf head, BlockLease lease, BlockRange range, Consumer<Boolean> end) {
+  private void transfer(
+      ByteBuf head, BlockLease lease, BlockRange range, TierName tier, Consumer<Boolean> end) {
     if (head.isReadable()) {
       connection.write(head, false, _ -> {});
     }
-    new BlockTransfer(connection, lease, CHUNK_BYTES, true, bytes -> committed += bytes, end)
+    IntConsumer onChunk =
+        bytes -> {
+          committed += bytes;
+          connection.trace().sent(bytes, tier);
+        };
+    new BlockTransfer(connection, lease, CHUNK_BYTES, true, onChunk, end)
         .send(range.offset(), range.length());
   }
 
   @Override
   public void sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier) {
     if (isForSendfile(lease, range)) {
+      TierName source = tier.get();
       transfer(
-          header("x-cache", tier.get().label()).head(),
+          header("x-cache", source.label()).head(),
           lease,
           range,
+          source,
           isWhole -> {
             lease.close();
             endOnLoop(isWhole);
@@ -359,7 +369,9 @@ final class S3Reply implements LeaseSink {
     ByteBuf copy = connection.channel().alloc().directBuffer(range.length());
     try (lease) {
       if (lease.readAtOnce(range.offset(), copy.nioBuffer(0, range.length()), true)) {
-        header("x-cache", tier.get().label());
+        TierName source = tier.get();
+        header("x-cache", source.label());
+        connection.trace().sent(range.length(), source);
         write(copy.writerIndex(range.length()).retain(), null);
       }
     } catch (IOException e) {

@@ -15,6 +15,7 @@ import io.blockring.node.control.FakeMember;
 import io.blockring.node.declare.DeclaredMounts;
 import io.blockring.node.declare.DeclaredObjects;
 import io.blockring.node.doctor.DoctorApi;
+import io.blockring.node.diagnosis.ReadsApi;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.MemberAddress;
@@ -125,6 +126,7 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new NodesApi(cluster, gatherer, ring).routes(),
                 ring.routes(),
+                new ReadsApi(gatherer, namespace).routes(),
                 new MountsApi(
                         cluster, mounts, name -> own.mounts().get("own"), new AllowedOrigins(own))
                     .routes(),

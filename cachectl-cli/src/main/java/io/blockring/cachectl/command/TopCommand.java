@@ -1,0 +1,162 @@
+package io.blockring.cachectl.command;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.Environment;
+import io.blockring.cachectl.ExitCode;
+import io.blockring.cachectl.admin.AdminClient;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Request;
+import io.blockring.cachectl.screen.Human;
+import io.blockring.cachectl.screen.Terminal;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "top",
+    description = {
+      "Shows nodes, tiers, the hottest paths and the slowest readers of the last 10 s.",
+      "Redraws a terminal until Ctrl-C. Elsewhere, and as JSON, prints one report unless --count asks for more."
+    },
+    footer = {"  cachectl top", "  cachectl top --count 60 --interval 10s -o json"})
+final class TopCommand implements Callable<Integer> {
+  private static final Duration LEAST_INTERVAL = Duration.ofSeconds(1);
+
+  /** The heading, the tables' titles, the empty lines and the cursor's line. */
+  private static final int FIXED_LINES = 10;
+
+  private static final List<String> TIERS = List.of("memory", "ssd", "peer", "bucket");
+
+  private final Invocation invocation;
+
+  @Option(
+      names = "--interval",
+      paramLabel = "TIME",
+      description = "Pause between two reports (2s; at least 1s).")
+  private Duration interval = Duration.ofSeconds(2);
+
+  @Option(names = "--count", paramLabel = "N", description = "Exit after this many reports.")
+  private @Nullable Integer count;
+
+  TopCommand(Invocation invocation) {
+    this.invocation = invocation;
+  }
+
+  @Override
+  public Integer call() throws CommandFailure, InterruptedException {
+    if (interval.compareTo(LEAST_INTERVAL) < 0) {
+      throw new CommandFailure(
+          ExitCode.USAGE, "--interval is " + interval.toMillis() + " ms, but must be at least 1s");
+    }
+    if (count != null && count < 1) {
+      throw new CommandFailure(ExitCode.USAGE, "--count is " + count + ", but must be at least 1");
+    }
+    AdminClient client = invocation.client();
+    for (int shown = 1; ; shown++) {
+      Terminal terminal = terminal();
+      if (terminal == null) {
+        invocation.print(
+            client.ask(Request.get("reads")),
+            report -> invocation.out().println(text(report, Integer.MAX_VALUE)));
+      } else {
+        terminal.draw(invocation.out(), screen(client, terminal, shown == 1));
+      }
+      boolean isLast = count == null ? terminal == null : shown == count;
+      if (isLast || invocation.out().checkError()) {
+        return ExitCode.OK.code();
+      }
+      invocation.environment().pause().pause(interval);
+    }
+  }
+
+  private @Nullable Terminal terminal() throws InterruptedException {
+    Environment environment = invocation.environment();
+    boolean mayDraw =
+        environment.isTerminal()
+            && !invocation.isJson()
+            && !environment.variable("TERM").equals("dumb");
+    return mayDraw ? Terminal.ofStandardOutput() : null;
+  }
+
+  /** A live view outlasts a restart of the node that it asks. */
+  private static String screen(AdminClient client, Terminal terminal, boolean isFirst)
+      throws CommandFailure {
+    try {
+      return text(client.ask(Request.get("reads")), Math.max(3, terminal.rows() - FIXED_LINES));
+    } catch (CommandFailure e) {
+      if (isFirst || e.exitCode() == ExitCode.DENIED) {
+        throw e;
+      }
+      return "No answer, trying again.\n" + e.getMessage();
+    }
+  }
+
+  /**
+   * @param rows of the three tables together
+   */
+  private static String text(Json report, int rows) throws CommandFailure {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(text, true, StandardCharsets.UTF_8);
+    long millis = report.number("windowMillis");
+    List<Json> nodes = report.objects("nodes");
+    List<Json> readers = report.objects("readers");
+    printHeading(out, report);
+
+    Columns ofNodes =
+        new Columns()
+            .add("NODE", node -> node.text("node"))
+            .add(">SPEED", node -> Human.speed(node.number("bytes"), millis));
+    for (String tier : TIERS) {
+      ofNodes.add(">" + tier.toUpperCase(Locale.ROOT), node -> share(tier, List.of(node)));
+    }
+    int nodeRows = Math.min(nodes.size(), rows / 3);
+    ofNodes.add(">READERS", node -> node.number("readers")).printSection(out, nodes, nodeRows);
+    int readerRows = Math.min(readers.size(), (rows - nodeRows) / 2);
+    WhyCommand.readerColumns().printSection(out, readers, readerRows);
+    new Columns()
+        .add(">SPEED", path -> Human.speed(path.number("bytes"), millis))
+        .add("HOTTEST PATHS", path -> path.text("path"))
+        .printSection(out, report.objects("paths"), rows - nodeRows - readerRows);
+    return text.toString(StandardCharsets.UTF_8);
+  }
+
+  private static void printHeading(PrintStream out, Json report) throws CommandFailure {
+    List<Json> nodes = report.objects("nodes");
+    List<Json> unanswered = report.objects("unanswered");
+    out.printf(
+        "%s from %d of %d nodes, %s%n",
+        Human.speed(sum("bytes", nodes), report.number("windowMillis")),
+        nodes.size(),
+        nodes.size() + unanswered.size(),
+        Human.instant(System.currentTimeMillis()));
+    StringJoiner tiers = new StringJoiner(", ");
+    for (String tier : TIERS) {
+      tiers.add(tier + " " + share(tier, nodes));
+    }
+    out.println(report.objects("readers").isEmpty() ? report.text("verdict") : tiers.toString());
+    if (!unanswered.isEmpty()) {
+      out.println("No answer from " + StatusCommand.names(unanswered));
+    }
+  }
+
+  private static String share(String tier, List<Json> nodes) throws CommandFailure {
+    long all = sum("bytes", nodes);
+    return all == 0 ? "-" : Math.round(100.0 * sum(tier + "Bytes", nodes) / all) + " %";
+  }
+
+  private static long sum(String field, List<Json> nodes) throws CommandFailure {
+    long sum = 0;
+    for (Json node : nodes) {
+      sum += node.number(field);
+    }
+    return sum;
+  }
+}
