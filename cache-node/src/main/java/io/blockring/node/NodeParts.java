@@ -23,6 +23,10 @@ import io.blockring.node.control.DoctorCalls;
 import io.blockring.node.control.ListingCalls;
 import io.blockring.node.declare.DeclaredMounts;
 import io.blockring.node.declare.DeclaredObjects;
+import io.blockring.node.diagnosis.BlockWaits;
+import io.blockring.node.diagnosis.ReadHistory;
+import io.blockring.node.diagnosis.ReadSampler;
+import io.blockring.node.diagnosis.ReadsApi;
 import io.blockring.node.doctor.BucketChecks;
 import io.blockring.node.doctor.CertificateChecks;
 import io.blockring.node.doctor.DiskChecks;
@@ -30,10 +34,6 @@ import io.blockring.node.doctor.DoctorApi;
 import io.blockring.node.doctor.HostChecks;
 import io.blockring.node.doctor.OwnChecks;
 import io.blockring.node.doctor.PortChecks;
-import io.blockring.node.diagnosis.BlockWaits;
-import io.blockring.node.diagnosis.ReadHistory;
-import io.blockring.node.diagnosis.ReadSampler;
-import io.blockring.node.diagnosis.ReadsApi;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.figures.SampleHistory;
 import io.blockring.node.fill.FillCounters;
@@ -99,6 +99,7 @@ import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.Finding;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -535,7 +536,9 @@ final class NodeParts implements AutoCloseable {
     Map<String, Callable<List<Finding>>> checks = new HashMap<>();
     checks.put(
         "problems",
-        () -> OwnChecks.known(operating.figures.figures(Duration.ZERO).getProblemsList()));
+        () ->
+            OwnChecks.known(
+                operating.figures.figures(FiguresRequest.getDefaultInstance()).getProblemsList()));
     checks.put("disks", () -> DiskChecks.run(base.store.statistics(), base.state.path()));
     checks.put("limits", () -> HostChecks.limits(base.declared.withDeclared(), base.memory));
     checks.put("kernel", HostChecks::kernel);

@@ -67,7 +67,7 @@ public record BlockWaits(
     }
     // A node fills the block of another owner only because that owner did not deliver.
     String owner = owner(step.name, step.block);
-    return owner.equals(self) ? Wait.BUCKET : Wait.forNode(owner);
+    return owner.equals(self) ? Wait.BUCKET : new Wait(ReadCause.SLOW_NODE, owner, Wait.DETOUR);
   }
 
   private String owner(ObjectName name, int block) {

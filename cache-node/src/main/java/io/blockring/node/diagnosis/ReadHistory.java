@@ -45,9 +45,8 @@ public final class ReadHistory {
    * A read of a block began.
    *
    * @param weight how many reads this one stands for
-   * @param peer the member that was asked for the block, or empty
    */
-  record Began(Step step, long atMillis, double weight, String peer) implements Event {}
+  record Began(Step step, long atMillis, double weight) implements Event {}
 
   /** A step, or its bytes in the socket, waited. */
   record Waited(Step step, long atMillis, Wait what) implements Event {}
@@ -88,10 +87,12 @@ public final class ReadHistory {
     if (!sample.reader().isMember()) {
       for (Step step : sample.begun()) {
         measure(step);
-        own.add(new Began(step, nowMillis, sample.weight(), peers.apply(step)));
+        own.add(new Began(step, nowMillis, sample.weight()));
+        step.peer = peers.apply(step);
       }
     }
     if (wait != null) {
+      sample.last().peer = peers.apply(sample.last());
       own.add(new Waited(sample.last(), nowMillis, wait));
     }
   }
@@ -158,7 +159,7 @@ public final class ReadHistory {
           weight += read.weight;
           if (weight >= stride) {
             double taken = weight - weight % stride;
-            kept.add(new Began(read.step, read.atMillis, taken, read.peer));
+            kept.add(new Began(read.step, read.atMillis, taken));
             weight -= taken;
           }
         }

@@ -181,7 +181,7 @@ final class ReadSums {
         .setBlock(step.block)
         .setNode(self)
         .setTier(tier == null ? "" : tier.label())
-        .setPeer(tier == TierName.MEMORY || tier == TierName.SSD ? "" : listed.read.peer())
+        .setPeer(tier == TierName.MEMORY || tier == TierName.SSD ? "" : step.peer)
         .setBytes(step.bytes())
         .setBegunEpochMillis(step.begunMillis - skewMillis)
         .setMillis(millisOf(step))

@@ -14,7 +14,6 @@ import io.blockring.wire.v1.TimeShare;
 import io.blockring.wire.v1.Unanswered;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -116,7 +115,7 @@ final class Reports {
       report.addEvidence(
           "Such a read of a block took %d ms on average.".formatted(worst.getReadMillis()));
     }
-    if (reader.getBucketBytes() > 0) {
+    if (reader.getBucketBytes() > reader.getBytes() / 100) {
       report.addEvidence(
           "%d %% of the bytes came from the bucket."
               .formatted(100 * reader.getBucketBytes() / reader.getBytes()));
@@ -128,7 +127,7 @@ final class Reports {
   private static void addHealth(
       String node, Map<String, Figures> byNode, ReadReport.Builder report) {
     SampledReads reads = byNode.getOrDefault(node, Figures.getDefaultInstance()).getReads();
-    int stalled = BitSet.valueOf(reads.getStalledTicks().toByteArray()).cardinality();
+    int stalled = Window.count(reads.getStalledTicks());
     if (stalled > 0 && report.getCause() == ReadCause.SLOW_NODE) {
       report.addEvidence(
           "The process of %s stood still for %d ms.".formatted(node, stalled * Window.TICK_MILLIS));

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides where each reader's time went, from the samples of all nodes. A pure function: it has no
@@ -201,14 +203,28 @@ final class Verdicts {
               ? follow(wait.getNode(), atPeer, tick, hops + 1)
               : List.of();
       waits.addAll(
-          deeper.isEmpty() ? List.of(new Seen(blamed(wait, tick), wait.getReadMillis())) : deeper);
+          deeper.isEmpty()
+              ? List.of(new Seen(blamed(wait, atPeer, tick), wait.getReadMillis()))
+              : deeper);
     }
     return waits;
   }
 
   /** Corrects a wait by the state of the node that it names. */
-  private Wait blamed(SampledWait wait, int tick) {
+  private Wait blamed(SampledWait wait, @Nullable SampledReader atPeer, int tick) {
     String node = wait.getNode();
+    if (wait.getCause() == ReadCause.SLOW_NODE
+        && wait.getDetail()
+            .equals(Wait.DETOUR)) { // The owner is avoided for what held it up before.
+      List<SampledWait> before = atPeer == null ? List.of() : atPeer.getWaitsList();
+      SampledWait longest =
+          before.stream()
+              .max(Comparator.comparingInt(one -> Window.count(one.getTicks())))
+              .orElse(wait);
+      boolean isExplained =
+          longest.getCause() == ReadCause.SLOW_DISK || longest.getCause() == ReadCause.SLOW_LINK;
+      return blamed(isExplained ? longest : wait.toBuilder().clearDetail().build(), null, tick);
+    }
     if (wait.getCause() == ReadCause.SLOW_OPENS && isStalled(node, tick)) {
       return Wait.forNode(node);
     }

@@ -30,6 +30,10 @@ record Window(long untilMillis) {
     return ByteString.copyFrom(ticks.toByteArray());
   }
 
+  static int count(ByteString ticks) {
+    return BitSet.valueOf(ticks.toByteArray()).cardinality();
+  }
+
   static boolean has(ByteString ticks, int tick) {
     return tick / 8 < ticks.size() && (ticks.byteAt(tick / 8) >> (tick % 8) & 1) == 1;
   }

@@ -55,6 +55,10 @@ public final class ReadTrace {
 
     public final int block;
     public final long begunMillis;
+
+    /** The member that was last asked for the block, or empty. The sampler sets it. */
+    public volatile String peer = "";
+
     private volatile long endedMillis;
     private volatile long bytes;
     private volatile @Nullable TierName tier;

@@ -37,9 +37,15 @@ public enum SendState {
     /** From this round-trip time on, even a small reply waits for the network. */
     private static final int FAR_MICROS = 2_000;
 
+    /** A window opens for moments under a slow reader too, so about the last ten looks count. */
+    private static final double FADING = 0.9;
+
     private final SocketChannel channel;
     private long busyMicros;
     private long windowFullMicros;
+
+    /** Recent time with a full window, less recent time in the network. */
+    private double readerLeadMicros;
 
     Probe(SocketChannel channel) {
       this.channel = channel;
@@ -60,11 +66,12 @@ public enum SendState {
       long windowFull = info.getLong(WINDOW_FULL_MICROS) - windowFullMicros;
       busyMicros += busy;
       windowFullMicros += windowFull;
+      readerLeadMicros = readerLeadMicros * FADING + windowFull - (busy - windowFull);
       int harmless = info.getInt(MIN_RTT_MICROS) < FAR_MICROS ? DELAYED_SEGMENTS : 0;
       if (info.getInt(UNSENT_BYTES) == 0 && info.getInt(UNACKED_SEGMENTS) <= harmless) {
         return CLEAR;
       }
-      return windowFull > busy / 2 ? READER : NETWORK;
+      return readerLeadMicros > 0 ? READER : NETWORK;
     }
   }
 }

@@ -136,6 +136,15 @@ class VerdictsTest {
   }
 
   @Test
+  void a_detour_around_a_peer_has_the_cause_that_made_the_peer_slow() {
+    reader(a, JOB).addWaits(waiting(SLOW_NODE, "b").setDetail(Wait.DETOUR).setTicks(ticks(20, 99)));
+    assertThat(cause()).isEqualTo(SLOW_NODE);
+
+    reader(b, "a").addWaits(waiting(SLOW_DISK, "b").setTicks(ticks(0, 10)));
+    assertThat(cause()).isEqualTo(SLOW_DISK);
+  }
+
+  @Test
   void peers_that_name_each_other_end_the_search() {
     reader(a, JOB).addWaits(waiting(SLOW_NODE, "b"));
     reader(b, "a").addWaits(waiting(SLOW_NODE, "a"));

@@ -74,7 +74,8 @@ final class WhyCommand implements Callable<Integer> {
     }
     report.texts("evidence").forEach(line -> out.println("  " + line));
     for (Json node : report.objects("unanswered")) {
-      out.println("  No answer from " + node.text("node") + ": " + node.text("reason"));
+      String reason = node.text("reason").split(": ", 2)[0]; // Without the details of gRPC.
+      out.println("  No answer from " + node.text("node") + ": " + reason);
     }
     if (!report.text("nextStep").isEmpty()) {
       out.println("Next: " + report.text("nextStep"));
