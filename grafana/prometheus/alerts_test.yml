@@ -90,6 +90,16 @@ tests:
         values: '0+1x200'
       - series: 'blockring_warm_sets_incomplete{cluster="c",instance="n1"}'
         values: '0x100 1x2 0x97'
+      - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="failed"}'
+        values: '0+1x200'
+      - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="ok"}'
+        values: '0+600x200'
+      - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="refused"}'
+        values: '0+600x200'
+      - series: 'blockring_write_marked_keys{cluster="c",instance="n1"}'
+        values: '2000x200'
+      - series: 'blockring_write_uncached_total{cluster="c",instance="n1"}'
+        values: '0x100 1x100'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 125m
@@ -510,4 +520,41 @@ tests:
         eval_time: 125m
         exp_samples:
           - labels: '{alertname="BlockringMirrorBucketLeftAlone"}'
+            value: 1
+  - name: BlockringWritesFailing
+    interval: 1m
+    input_series:
+      - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="failed"}'
+        values: '0+60x200'
+      - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="ok"}'
+        values: '0+600x200'
+      - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="refused"}'
+        values: '0x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringWritesFailing"}'
+            value: 1
+  - name: BlockringWriteMarksNearLimit
+    interval: 1m
+    input_series:
+      - series: 'blockring_write_marked_keys{cluster="c",instance="n1"}'
+        values: '45000x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringWriteMarksNearLimit"}'
+            value: 1
+  - name: BlockringWritesNotCached
+    interval: 1m
+    input_series:
+      - series: 'blockring_write_uncached_total{cluster="c",instance="n1"}'
+        values: '0+1x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringWritesNotCached"}'
             value: 1

@@ -342,3 +342,33 @@ groups:
           summary: 'Mirror {{ $labels.mount }} leaves its bucket ({{ $labels.source }}) alone'
           description: 'It failed, and so do the probes since then.'
           runbook_url: docs/operate/runbook.md#blockringmirrorbucketleftalone
+      - alert: BlockringWritesFailing
+        expr: >-
+          sum by (cluster) (rate(blockring_write_requests_total{outcome="failed"}[5m])) / (sum by (cluster) (rate(blockring_write_requests_total[5m])) > 0) > 0.05
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the writes of {{ $labels.cluster }} fail'
+          description: 'Writers get server errors, so jobs may fail to save their checkpoints.'
+          runbook_url: docs/operate/runbook.md#blockringwritesfailing
+      - alert: BlockringWriteMarksNearLimit
+        expr: >-
+          max by (cluster) (blockring_write_marked_keys) > 40000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} keys of {{ $labels.cluster }} are marked as being written'
+          description: 'Writes get 503 at 50,000 marked keys.'
+          runbook_url: docs/operate/runbook.md#blockringwritemarksnearlimit
+      - alert: BlockringWritesNotCached
+        expr: >-
+          sum by (cluster, instance) (increase(blockring_write_uncached_total[1h])) > 3
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Objects written through {{ $labels.instance }} do not become resident'
+          description: 'The writes succeed, but cacheOnWrite fails.'
+          runbook_url: docs/operate/runbook.md#blockringwritesnotcached

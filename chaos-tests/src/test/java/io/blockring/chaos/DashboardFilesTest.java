@@ -35,7 +35,23 @@ class DashboardFilesTest {
       assertThat(ids.add(panel.get("id").asInt())).as("id of " + title + " is its own").isTrue();
     }
     assertThat(dashboard.json().get("uid").asText()).isEqualTo("blockring-cluster");
-    assertThat(dashboard.panels()).hasSizeGreaterThan(50);
+    assertThat(dashboard.panels()).hasSizeGreaterThan(75);
+  }
+
+  @Test
+  void only_the_first_row_is_open_and_fits_one_screen() throws Exception {
+    for (JsonNode panel : ShippedDashboard.read(DASHBOARD).json().get("panels")) {
+      String title = panel.get("title").asText();
+      int top = panel.at("/gridPos/y").asInt();
+      if (!panel.get("type").asText().equals("row")) {
+        assertThat(top + panel.at("/gridPos/h").asInt()).as("bottom of " + title).isLessThan(20);
+      } else if (top == 0) {
+        assertThat(title).isEqualTo("Is it well?");
+      } else {
+        assertThat(panel.get("collapsed").asBoolean()).as(title + " is collapsed").isTrue();
+        assertThat(panel.get("panels")).as("panels of " + title).isNotEmpty();
+      }
+    }
   }
 
   @Test

@@ -25,6 +25,9 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.resets::sum, "reset");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.stalledReaders::sum, "stalled");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.disconnects::sum, "disconnect");
+    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesDone::sum, "ok");
+    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesRefused::sum, "refused");
+    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesFailed::sum, "failed");
   }
 
   public static void bindWrites(

@@ -368,6 +368,11 @@ public enum NodeMeter {
       Type.GAUGE, "blockring_control_in_flight", "Calls running on the control port."),
   CONTROL_SHED(Type.COUNTER, "blockring_control_shed", "Calls refused there because too many ran."),
 
+  WRITE_REQUESTS(
+      Type.COUNTER,
+      "blockring_write_requests",
+      "Write requests to the S3 endpoint: ok, refused (4xx or 501), failed (any other error of the node or the bucket).",
+      "outcome"),
   WRITE_MARKED_KEYS(
       Type.GAUGE,
       "blockring_write_marked_keys",

@@ -65,7 +65,9 @@ public final class S3Endpoint implements AutoCloseable {
         new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
     this.requests =
         new RequestHandler(
-            new S3Service(settings, namespace, connections, writes), settings.limits(), counters);
+            new S3Service(settings, namespace, connections, counters, writes),
+            settings.limits(),
+            counters);
     Function<SocketChannel, S3Connection> plain =
         S3Connection.factory(settings, connections, requests);
     this.http =

@@ -67,8 +67,9 @@ final class S3Service {
       S3Settings settings,
       Namespace namespace,
       ConnectionLimit connections,
+      S3Counters counters,
       @Nullable Writes writes) {
-    this.writes = new WriteAnswers(writes);
+    this.writes = new WriteAnswers(writes, counters);
     this.hostNames = settings.hostNames();
     this.connections = connections;
     this.keys = settings.keys();

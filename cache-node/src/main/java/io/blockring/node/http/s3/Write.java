@@ -92,7 +92,8 @@ final class Write {
     return operation;
   }
 
-  void run(CheckedBody body, S3Reply reply) throws S3Exception, IOException {
+  /** Returns the bucket's answer, which the writer has got. */
+  WriteResult run(CheckedBody body, S3Reply reply) throws S3Exception, IOException {
     byte[] document = request.isUpload() ? new byte[0] : body.next(Integer.MAX_VALUE);
     if (operation == WriteOperation.DELETE_OBJECTS) {
       document = deletionInBucket(document);
@@ -105,6 +106,7 @@ final class Write {
         cache(answer, document);
       }
       answer.passOn(mount, request, reply);
+      return answer;
     } finally {
       takeSpooled().forEach(UploadSpool.Body::discard);
     }

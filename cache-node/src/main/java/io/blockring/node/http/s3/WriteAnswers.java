@@ -15,6 +15,7 @@ final class WriteAnswers {
   private static final int ALL_DOCUMENTS_BYTES = 6 << 20;
 
   private final @Nullable Writes writes;
+  private final S3Counters counters;
 
   /** Fewer than the endpoint's requests, so that uploads leave room for readers. */
   private final WriteLimit requests = new WriteLimit(S3Relay.MAX_REQUESTS, "writes");
@@ -25,7 +26,8 @@ final class WriteAnswers {
   /**
    * @param writes null when no mount can be writable
    */
-  WriteAnswers(@Nullable Writes writes) {
+  WriteAnswers(@Nullable Writes writes, S3Counters counters) {
+    this.counters = counters;
     this.writes = writes;
   }
 
@@ -45,6 +47,21 @@ final class WriteAnswers {
   }
 
   void answer(S3Request request, ApiKey asker, S3Reply reply) throws S3Exception, IOException {
+    try {
+      WriteResult result = write(request, asker, reply);
+      if (result.isSuccess()) {
+        counters.writesDone.increment();
+      } else {
+        counters.addWriteError(result.status());
+      }
+    } catch (S3Exception e) {
+      counters.addWriteError(e.code().status());
+      throw e;
+    }
+  }
+
+  private WriteResult write(S3Request request, ApiKey asker, S3Reply reply)
+      throws S3Exception, IOException {
     if (!asker.maySee(request.bucket())) {
       throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
     }
@@ -79,7 +96,7 @@ final class WriteAnswers {
     String address = reply.connection().address();
     try (var _ = requests.take(asker.name(), address, 1);
         var _ = documentBytes.take(asker.name(), address, (int) held)) {
-      write.run(body, reply);
+      return write.run(body, reply);
     }
   }
 
