@@ -457,7 +457,7 @@ final class NodeParts implements AutoCloseable {
     return new Operating(
         mirrors,
         live,
-        new OwnFigures(
+        new OwnFigures(base.store,
             history, problems, reading.handoff::progress, warmups::runningHere, reads::report),
         owners,
         warmups,

@@ -25,6 +25,7 @@ import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
 import io.blockring.wire.v1.KeptPage;
 import io.blockring.wire.v1.ObjectStatus;
+import io.blockring.wire.v1.ResidencyEstimate;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +40,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -51,6 +54,9 @@ public final class BlocksApi {
   private static final int PAGE = 100;
 
   private static final int AT_ONCE = 16;
+
+  /** An estimate lists one page of the bucket. */
+  private static final int ESTIMATED_NAMES = 1_000;
 
   private final Cluster cluster;
   private final Namespace namespace;
@@ -74,6 +80,7 @@ public final class BlocksApi {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "stat", this::stat, "path"),
+        Route.of("GET", "residency", this::estimate, "path"),
         new Route("GET", "/api/v1/object", Set.of("path"), RequestLimit.Kind.OBJECTS, this::object),
         Route.of("POST", "blocks/pin", call -> keep(Action.PIN, call)),
         Route.of("POST", "blocks/unpin", call -> keep(Action.UNPIN, call)),
@@ -167,6 +174,60 @@ public final class BlocksApi {
         .addAllUnanswered(tally.unanswered());
   }
 
+  /** Costs a bounded number of calls, however large the directory and the cluster are. */
+  private ResidencyEstimate estimate(Call call)
+      throws OperationException, ReadException, InterruptedException {
+    String path = call.parameter("path");
+    MountPath found = MountPath.of(namespace, call.asker(), "path", path);
+    ListPage page =
+        namespace.list(found.mount(), found.key(), "", "", ESTIMATED_NAMES, call.scope());
+    List<ListPage.Entry> objects =
+        page.entries().stream().filter(entry -> isObject(found, entry.name())).toList();
+    Tally tally = new Tally();
+    LongAdder held = new LongAdder();
+    List<ByteSample> samples = ByteSample.of(objects);
+    each(samples, sample -> held.add(held(found.mount(), sample, tally, call.scope())));
+    ResidencyEstimate.Builder estimate =
+        ResidencyEstimate.newBuilder()
+            .setPath(path)
+            .setObjects(objects.size())
+            .setSizeBytes(objects.stream().mapToLong(ListPage.Entry::size).sum())
+            .setIsListed(page.isLast())
+            .addAllUnanswered(tally.unanswered());
+    if (!samples.isEmpty()) {
+      estimate.setResidentPercent(Percent.of(held.sum(), ByteSample.COUNT));
+    }
+    return estimate.build();
+  }
+
+  /** How many of the sampled bytes are with their owners. */
+  private long held(Namespace.Mount mount, ByteSample sample, Tally tally, ReadScope scope)
+      throws ReadException {
+    Version version = current(mount, sample.key(), scope);
+    if (version == null) {
+      return 0;
+    }
+    Map<String, List<Integer>> byOwner =
+        sample.offsets().stream()
+            .filter(offset -> offset < version.size())
+            .map(offset -> (int) (offset / mount.blockBytes()))
+            .collect(Collectors.groupingBy(block -> owners.owner(version, block)));
+    long count = 0;
+    for (Member member : cluster.view().members()) {
+      List<Integer> blocks = byOwner.get(member.id());
+      if (blocks != null) {
+        RoaringBitmap held =
+            tally.ask(member, node -> control.residency(node, version, left(scope)));
+        count += held == null ? 0 : blocks.stream().filter(held::contains).count();
+      }
+    }
+    return count;
+  }
+
+  private static boolean isObject(MountPath below, String key) {
+    return below.holds(key) && !key.endsWith("/");
+  }
+
   private static long bytes(Version version, RoaringBitmap blocks) {
     return blocks.stream()
         .filter(block -> block < version.blockCount())
@@ -209,7 +270,7 @@ public final class BlocksApi {
   private static List<String> keys(MountPath path, ListPage page) {
     return page.entries().stream()
         .map(ListPage.Entry::name)
-        .filter(name -> path.holds(name) && !name.endsWith("/"))
+        .filter(name -> isObject(path, name))
         .toList();
   }
 

@@ -11,6 +11,7 @@ import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.membership.Member;
 import io.blockring.node.membership.MemberAddress;
+import io.blockring.wire.v1.DiskStatus;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.NodeStatus;
@@ -45,6 +46,7 @@ public final class NodesApi {
         Route.of("POST", "nodes/{node}/drain", this::drain),
         Route.of("POST", "nodes/{node}/undrain", this::undrain),
         Route.of("GET", "nodes/{node}/handoff", call -> handoff(member(call).id())),
+        Route.of("GET", "nodes/{node}/disks", call -> Map.of("disks", disks(member(call)))),
         Route.of("POST", "nodes/{node}/isolate", this::isolate),
         Route.of("POST", "nodes/{node}/readmit", this::readmit),
         Route.of("POST", "nodes/{node}/remove", this::remove),
@@ -165,6 +167,11 @@ public final class NodesApi {
       progress.setPhase(HandoffProgress.Phase.IDLE);
     }
     return progress.setNode(member.id()).setDraining(member.isDraining()).build();
+  }
+
+  private List<DiskStatus> disks(Member member) throws InterruptedException {
+    Figures figures = gatherer.recent().byNode().get(member.id());
+    return figures == null ? List.of() : figures.getDisksList();
   }
 
   private NodeStatus isolate(Call call) throws OperationException, InterruptedException {

@@ -8,6 +8,7 @@ import io.blockring.node.fill.FillCounters;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.store.BlockStore;
 import io.blockring.node.store.StoreStatistics;
+import io.blockring.wire.v1.DiskStatus;
 import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.FiguresRequest;
@@ -23,6 +24,7 @@ import java.util.function.Supplier;
 
 /** The figures of this node, for the member that shows the cluster. */
 public final class OwnFigures {
+  private final BlockStore store;
   private final SampleHistory history;
   private final OwnProblems problems;
   private final Supplier<HandoffProgress> handoff;
@@ -33,12 +35,14 @@ public final class OwnFigures {
    * @param warmups that run here
    */
   public OwnFigures(
+      BlockStore store,
       SampleHistory history,
       OwnProblems problems,
       Supplier<HandoffProgress> handoff,
       Supplier<List<Warmup>> warmups,
       Function<ReadsQuery, SampledReads> reads) {
     this.reads = reads;
+    this.store = store;
     this.warmups = warmups;
     this.handoff = handoff;
     this.history = history;
@@ -61,7 +65,25 @@ public final class OwnFigures {
         .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())
         .setHandoff(handoff.get())
-        .setVersion(StatusApi.version())
+        .addAllDisks(store.statistics().disks().stream().map(OwnFigures::status).toList()).setVersion(StatusApi.version())
+        .build();
+  }
+
+  private static DiskStatus status(StoreStatistics.Disk disk) {
+    return DiskStatus.newBuilder()
+        .setPath(disk.path())
+        .setState(
+            switch (disk.state()) {
+              case HEALTHY -> DiskStatus.State.HEALTHY;
+              case READ_ONLY -> DiskStatus.State.READ_ONLY;
+              case SUSPECT -> DiskStatus.State.SUSPECT;
+              case DOWN -> DiskStatus.State.DOWN;
+            })
+        .setTrouble(disk.trouble())
+        .setStoreBytes(disk.bytes())
+        .setBudgetBytes(disk.budgetBytes())
+        .setFreeBytes(disk.freeBytes())
+        .setIsFull(disk.isFull())
         .build();
   }
 

@@ -147,6 +147,7 @@ class AdminServerTest {
             case "usage" -> "?path=/models/sd/&depth=1&from=index";
             case "plan" -> "?add=gpu-04:512:b&weight=gpu-01=512,gpu-03=0";
             case "stat", "gate" -> "?path=/models/sd/unet.safetensors";
+            case "residency" -> "?path=/models/sd";
             default -> "";
           };
       String body =
