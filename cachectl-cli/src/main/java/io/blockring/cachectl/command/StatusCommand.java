@@ -49,7 +49,11 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
             ? null
             : (Double) (100.0 - 100.0 * figures.number("originBytesForReaders") / delivered);
     Table table = new Table("", "");
-    table.add("  nodes", status.number("aliveNodes") + " of " + status.number("nodes") + " alive");
+    List<Json> unanswered = status.objects("unanswered");
+    long answering = status.number("nodes") - unanswered.size();
+    // A member counts as alive for some seconds after its last answer.
+    String verb = answering == status.number("aliveNodes") ? " alive" : " answer";
+    table.add("  nodes", answering + " of " + status.number("nodes") + verb);
     table.add(
         "  ring", "epoch " + status.number("ringEpoch") + ", " + status.text("ringFingerprint"));
     table.add(
@@ -75,7 +79,6 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
                 Human.bytes(figures.number("storeCopyBytes"))));
     table.add(
         "  hit rate", Human.percent(hitRate) + " of " + Human.bytes(delivered) + " delivered");
-    List<Json> unanswered = status.objects("unanswered");
     if (!unanswered.isEmpty()) {
       table.add("  without", names(unanswered));
     }
