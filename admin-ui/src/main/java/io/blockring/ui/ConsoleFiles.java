@@ -38,6 +38,7 @@ public final class ConsoleFiles {
   public static List<File> all() {
     Stream<File> scripts =
         Stream.of(
+                "actions",
                 "api",
                 "browse",
                 "chart",
@@ -45,6 +46,8 @@ public final class ConsoleFiles {
                 "dom",
                 "format",
                 "main",
+                "mirrors",
+                "node",
                 "nodes",
                 "overview",
                 "warmups")

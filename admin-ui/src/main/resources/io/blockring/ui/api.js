@@ -1,6 +1,8 @@
 // The admin API: requests, the token, and the state of the cluster.
 
 const TOKEN = 'blockring-token';
+// A node gives up after 30 s, and says why.
+const DEADLINE = 35000;
 
 export class ApiError extends Error {
   constructor(status, code, message) {
@@ -44,7 +46,8 @@ async function send(path, options) {
   for (;;) {
     const usedToken = sessionStorage.getItem(TOKEN);
     const response = await fetch('/api/v1/' + path, {
-      ...options, headers: headers(options.headers || {}), cache: 'no-store', credentials: 'omit', redirect: 'error',
+      ...options, signal: options.signal || AbortSignal.timeout(DEADLINE),
+      headers: headers(options.headers || {}), cache: 'no-store', credentials: 'omit', redirect: 'error',
     });
     if (response.status !== 401) return response;
     await response.body?.cancel();
@@ -80,6 +83,16 @@ export const post = (path, body) => json(path, {
   method: 'POST', body: JSON.stringify(body), headers: { 'content-type': 'application/json' },
 });
 
+export const remove = path => json(path, { method: 'DELETE' });
+
+// Returns a function that asks for a document, unless its last request is still under way.
+export function repeated(path, onAnswer, onFailure) {
+  let request = null;
+  return () => {
+    request ||= get(path).then(onAnswer, onFailure).finally(() => { request = null; });
+  };
+}
+
 export const query = parameters => new URLSearchParams(parameters).toString();
 
 const EVERY = 1000;
@@ -87,9 +100,9 @@ const LONGEST_PAUSE = 15000;
 const SILENCE = 12000;
 const DOCUMENTS = { status: 'status', nodes: 'nodes', warmups: 'warmups', history: 'history?seconds=20' };
 
-// Asks for the state of the cluster every second until the page goes away. Calls onEvent(name, document) and
+// Asks for the state of the cluster every second until the page goes away. Calls onDocuments(all by name) and
 // onState(state, {reason, retryAt}).
-export function listen(onEvent, onState) {
+export function listen(onDocuments, onState) {
   let pause = EVERY;
   let timer = 0;
   let wake = () => {};
@@ -103,7 +116,7 @@ export function listen(onEvent, onState) {
     const names = Object.keys(DOCUMENTS);
     const signal = AbortSignal.timeout(SILENCE);
     const documents = await Promise.all(names.map(name => get(DOCUMENTS[name], signal)));
-    names.forEach((name, at) => onEvent(name, documents[at]));
+    onDocuments(Object.fromEntries(names.map((name, at) => [name, documents[at]])));
   }
 
   async function run() {

@@ -1,13 +1,20 @@
-// Mounts, directories and files; how much of each file is resident; starting warm-ups.
+// Mounts, directories and files; how much of each is resident; starting warm-ups.
 
-import { h, keyed, meter, text } from './dom.js';
-import { ago, bytes, exact, percent } from './format.js';
-import { get, post, query } from './api.js';
-import { toast } from './dialog.js';
-import { card, isRunning } from './warmups.js';
+import { h, keyed, meter, pill, table, text } from './dom.js';
+import { ago, bytes, counted, exact, names, percent } from './format.js';
+import { get, query } from './api.js';
+import { card, isRunning, startWarmup } from './warmups.js';
 
 const PAGE = 100;
-const AT_ONCE = 4;
+// A browser has six connections to a node, and the live figures need four.
+const AT_ONCE = 2;
+const REFRESH = 10000;
+const SHOWN_WARMUPS = 3;
+
+const columns = detail => [
+  { name: 'Name' }, { name: 'Size', class: 'number' }, { name: 'Resident', class: 'wide' }, { name: detail, class: 'minor' },
+  { name: 'Actions', class: 'actions' },
+];
 
 // Asks for the residency of rows as they come into sight, a few at a time.
 function residencies() {
@@ -18,7 +25,7 @@ function residencies() {
     for (const entry of entries) {
       if (!entry.isIntersecting) continue;
       watcher.unobserve(entry.target);
-      waiting.push(entry.target.row);
+      if (!waiting.includes(entry.target.row)) waiting.push(entry.target.row);
     }
     next();
   });
@@ -28,8 +35,8 @@ function residencies() {
       const row = waiting.shift();
       const signal = abort.signal;
       running++;
-      get('stat?' + query({ path: row.path }), signal)
-        .then(stat => row.show(stat))
+      // One request of a row follows the other, so that an old answer never replaces a newer one.
+      row.loading = Promise.resolve(row.loading).then(() => row.load(signal))
         .catch(problem => { if (!signal.aborted) row.fail(problem); })
         .finally(() => {
           running--;
@@ -57,74 +64,87 @@ const nameOf = path => path.replace(/\/$/, '').split('/').pop() || path;
 const address = (path, after) =>
   '#/browse' + path.split('/').map(encodeURIComponent).join('/') + (after ? '?after=' + encodeURIComponent(after) : '');
 
-function entryRow(entry, warm) {
-  const bar = meter('Resident part of ' + nameOf(entry.path));
-  const place = h('span', { class: 'sub' });
-  const button = h('button', { type: 'button', text: 'Warm up', 'aria-label': 'Warm up ' + entry.path, onclick: () => warm(entry.path, button) });
-  const name = nameOf(entry.path);
-  const row = {
-    path: entry.path,
-    isFile: !entry.isPrefix,
-    element: h('tr', { 'data-path': entry.path },
-      h('th', { scope: 'row', 'data-label': 'Name' }, entry.isPrefix
-        ? h('a', { class: 'folder', href: address(entry.path), text: name + '/' }) : h('span', { class: 'file', text: name })),
-      h('td', { class: 'number', 'data-label': 'Size', text: entry.isPrefix ? '–' : bytes(entry.sizeBytes) }),
-      h('td', { class: 'residency', 'data-label': 'Resident' }, entry.isPrefix ? '–' : bar.element, entry.isPrefix ? null : place),
-      h('td', { 'data-label': 'Changed', title: exact(entry.lastModifiedEpochMillis), text: ago(entry.lastModifiedEpochMillis) }),
-      h('td', { class: 'actions', 'data-label': '' }, button)),
-    show(stat) {
-      if (!stat.identity) {
-        bar.update(0, 'never stored');
-        text(place, 'the bucket gives it no identity');
-        return;
-      }
-      const tone = stat.unanswered.length ? 'warn' : null;
-      bar.update(stat.residentPercent, percent(stat.residentPercent, 0), tone);
-      const on = stat.nodes.filter(node => node.blocks).map(node => node.node);
-      text(place, stat.residentBlocks + ' of ' + stat.blocks + (stat.blocks === 1 ? ' block' : ' blocks') + (on.length ? ' on ' + on.join(', ') : '') +
-        (stat.unanswered.length ? '; ' + stat.unanswered.map(one => one.node).join(', ') + ' did not say' : ''));
-    },
+const touches = ({ set }, path) => set.paths.some(warmed => warmed.startsWith(path) || path.startsWith(warmed));
+
+const silence = ({ unanswered }) => (unanswered.length ? '; no answer from ' + names(unanswered.map(one => one.node)) : '');
+
+// The size and the resident part of a path: exact for a file, an estimate for a directory.
+function gauge(path, sizeBytes) {
+  const bar = meter('Resident part of ' + nameOf(path));
+  const note = h('span', { class: 'sub' });
+  const size = h('span', { text: bytes(sizeBytes) });
+
+  function show(found, prefix, words) {
+    const part = found.residentPercent;
+    const tone = found.unanswered.length ? 'warn' : part === 100 && found.isListed !== false ? 'ok' : null;
+    bar.update(part, part === null ? '–' : prefix + percent(part, 0), tone);
+    text(note, words + silence(found));
+  }
+
+  async function loadDirectory(signal) {
+    const found = await get('residency?' + query({ path }), signal);
+    text(size, (found.isListed ? '' : 'over ') + bytes(found.sizeBytes));
+    show(found, '≈ ', (found.isListed ? '' : 'only the first ') + counted(found.objects, 'object'));
+  }
+
+  async function loadFile(signal) {
+    const stat = await get('stat?' + query({ path }), signal);
+    const holders = stat.nodes.filter(node => node.blocks).map(node => node.node);
+    const blocks = stat.residentBlocks + ' of ' + counted(stat.blocks, 'block') + (holders.length ? ' on ' + names(holders) : '');
+    show(stat, '', stat.identity ? blocks : 'never stored: the bucket gives it no identity');
+  }
+
+  bar.update(0, '…');
+  return {
+    element: h('div', {}, bar.element, note),
+    path,
+    size,
+    load: path.endsWith('/') ? loadDirectory : loadFile,
     fail(problem) {
       bar.update(0, '?');
-      text(place, problem.message);
+      text(note, problem.message);
     },
   };
-  bar.update(0, '…');
-  return row;
 }
 
 export function browse() {
   const crumbs = h('nav', { class: 'crumbs', 'aria-label': 'Path' });
   const actions = h('div', { class: 'view-actions' });
-  const started = h('ul', { class: 'warmups' });
-  const content = h('div', { 'aria-live': 'polite' });
+  const started = h('ul', { class: 'tasks' });
+  const content = h('div');
   const residency = residencies();
-  let rows = [];
-  let mine = new Set();
-  let running = new Set();
+  let gauges = [];
+  const followed = new Set();
+  let here = '/';
   let visit = 0;
-  let state = null;
+  let refreshed = { states: '', at: 0 };
 
-  async function warm(path, button) {
-    button.disabled = true;
-    try {
-      const warmup = await post('warmups', { paths: [path.length > 1 ? path.replace(/\/$/, '') : path] });
-      mine.add(warmup.set.name);
-      toast('Warm-up started');
-      if (state) showStarted({ warmups: [warmup, ...state.warmups.filter(one => one.set.name !== warmup.set.name)] });
-    } catch (problem) {
-      toast(problem.message, 'bad');
-    } finally {
-      button.disabled = false;
-    }
+  const warm = path => startWarmup(path.replace(/\/$/, ''), ({ set }) => followed.add(set.name));
+
+  // Shows the warm-ups that ran in this directory while the page was open, and lets the gauges follow them.
+  function update({ warmups }) {
+    warmups.filter(isRunning).forEach(one => followed.add(one.set.name));
+    const shown = warmups.filter(one => followed.has(one.set.name) && touches(one, here)).slice(0, SHOWN_WARMUPS);
+    keyed(started, shown, one => one.set.name, card);
+    const states = shown.map(one => one.set.name + isRunning(one)).join();
+    const isDue = shown.some(one => one.state === 'fetching') && Date.now() - refreshed.at > REFRESH;
+    if (states === refreshed.states && !isDue) return;
+    refreshed = { states, at: Date.now() };
+    gauges.filter(({ path }) => shown.some(one => touches(one, path))).forEach(residency.watch);
   }
 
-  function showStarted(now) {
-    const own = now.warmups.filter(one => mine.has(one.set.name));
-    keyed(started, own, one => one.set.name, card);
-    const ended = own.some(one => running.has(one.set.name) && !isRunning(one));
-    running = new Set(own.filter(isRunning).map(one => one.set.name));
-    if (ended) rows.filter(row => row.isFile).forEach(row => residency.watch(row));
+  function watched(path, sizeBytes) {
+    const one = gauge(path, sizeBytes);
+    gauges.push(one);
+    residency.watch(one);
+    return one;
+  }
+
+  function addRow(list, { path, isPrefix, sizeBytes }, detail) {
+    const { size, element } = watched(path, isPrefix ? null : sizeBytes);
+    const name = isPrefix ? h('a', { href: address(path), text: nameOf(path) + '/' }) : h('span', { class: 'file', text: nameOf(path) });
+    const button = h('button', { type: 'button', text: 'Warm up…', 'aria-label': 'Warm up ' + path, onclick: () => warm(path) });
+    list.body.append(list.row({ 'data-path': path }, name, size, element, detail, button));
   }
 
   function showCrumbs(path) {
@@ -136,32 +156,22 @@ export function browse() {
     crumbs.replaceChildren(h('ol', {}, h('li', {}, parts.length ? h('a', { href: '#/browse/', text: 'Mounts' }) : h('span', { 'aria-current': 'page', text: 'Mounts' })), links));
   }
 
-  function tableOf(caption, columns, body) {
-    return h('div', { class: 'card table-card' }, h('table', { class: 'stacking' },
-      h('caption', { class: 'hidden', text: caption }),
-      h('thead', {}, h('tr', {}, columns.map(name => h('th', { scope: 'col', class: name === 'Size' || name === 'Block size' ? 'number' : null },
-        name || h('span', { class: 'hidden', text: 'Actions' }))))), body));
-  }
-
   async function showMounts(isCurrent) {
     const { mounts } = await get('mounts');
     if (!isCurrent()) return;
-    actions.replaceChildren();
     if (!mounts.length) {
       content.replaceChildren(h('div', { class: 'card empty-card' }, h('p', { text: 'This cluster has no mounts. They are set in each node’s settings, under mounts.' })));
       return;
     }
-    content.replaceChildren(tableOf('Mounts', ['Mount', 'Location', 'Freshness', 'Block size', ''], h('tbody', {}, mounts.map(mount => {
-      const button = h('button', { type: 'button', text: 'Warm up', 'aria-label': 'Warm up all of ' + mount.name, onclick: () => warm('/' + mount.name + '/', button) });
-      const isBypassed = mount.bypassUntilEpochMillis > Date.now();
-      return h('tr', {},
-        h('th', { scope: 'row', 'data-label': 'Mount' }, h('a', { class: 'folder', href: address('/' + mount.name + '/'), text: mount.name + '/' }),
-          isBypassed ? h('span', { class: 'pill', 'data-tone': 'warn', text: 'bypassed' }) : null),
-        h('td', { class: 'mono', 'data-label': 'Location', text: mount.location + (mount.endpoint ? ' at ' + mount.endpoint : '') }),
-        h('td', { 'data-label': 'Freshness', text: mount.freshness }),
-        h('td', { class: 'number', 'data-label': 'Block size', text: bytes(mount.blockBytes) }),
-        h('td', { class: 'actions', 'data-label': '' }, button));
-    }))));
+    const list = table('Mounts', columns('Location'));
+    for (const mount of mounts) {
+      addRow(list, { path: '/' + mount.name + '/', isPrefix: true }, [
+        h('span', { class: 'mono', text: mount.location + ' ' }),
+        mount.bypassUntilEpochMillis > Date.now() ? pill('bypassed', 'warn') : null,
+        h('span', { class: 'sub', text: [mount.endpoint, mount.freshness, 'blocks of ' + bytes(mount.blockBytes)].filter(Boolean).join(' · ') }),
+      ]);
+    }
+    content.replaceChildren(list.element);
   }
 
   async function showDirectory(path, after, isCurrent) {
@@ -169,9 +179,7 @@ export function browse() {
     if (after) parameters['start-after'] = after;
     const listing = await get('list?' + query(parameters));
     if (!isCurrent()) return;
-    const all = h('button', { type: 'button', class: 'primary', text: 'Warm up this directory', onclick: () => warm(path, all) });
-    actions.replaceChildren(all);
-    rows = listing.entries.filter(entry => entry.path !== path).map(entry => entryRow(entry, warm));
+    const rows = listing.entries.filter(entry => entry.path !== path);
     if (!rows.length) {
       content.replaceChildren(h('div', { class: 'card empty-card' }, h('p', { text: after ? 'Nothing comes after that.' : 'Nothing is here.' })));
       return;
@@ -180,16 +188,24 @@ export function browse() {
       after ? h('a', { class: 'button', href: address(path), text: 'First page' }) : null,
       listing.nextStartAfter ? h('a', { class: 'button', href: address(path, listing.nextStartAfter), text: 'Next page' }) : null,
       h('span', { class: 'sub', text: rows.length + (rows.length === 1 ? ' entry' : ' entries') + (listing.nextStartAfter ? ', more follow' : '') }));
+    const whole = watched(path, null);
+    const list = table('Entries of ' + path, columns('Changed'));
+    for (const entry of rows) {
+      addRow(list, entry, h('span', { title: exact(entry.lastModifiedEpochMillis), text: ago(entry.lastModifiedEpochMillis) }));
+    }
+    actions.replaceChildren(h('button', { type: 'button', class: 'primary', text: 'Warm up this directory…', onclick: () => warm(path) }));
     content.replaceChildren(
-      tableOf('Entries of ' + path, ['Name', 'Size', 'Resident', 'Changed', ''], h('tbody', {}, rows.map(row => row.element))), pages);
-    rows.filter(row => row.isFile).forEach(row => residency.watch(row));
+      h('section', { class: 'card', id: 'directory' }, h('h2', {}, 'Resident part of this directory · ', whole.size), whole.element), list.element, pages);
   }
 
   async function show(path, after) {
     const number = ++visit;
     const isCurrent = () => number === visit;
     residency.reset();
-    rows = [];
+    here = path;
+    gauges = [];
+    content.replaceChildren(h('p', { class: 'card empty-card', text: 'Listing …' }));
+    actions.replaceChildren();
     showCrumbs(path);
     content.setAttribute('aria-busy', 'true');
     try {
@@ -197,7 +213,6 @@ export function browse() {
       else await showDirectory(path, after, isCurrent);
     } catch (problem) {
       if (!isCurrent()) return;
-      actions.replaceChildren();
       content.replaceChildren(h('div', { class: 'card empty-card' }, h('p', { class: 'problem', text: problem.message }),
         h('button', { type: 'button', text: 'Try again', onclick: () => show(path, after) })));
     } finally {
@@ -216,9 +231,6 @@ export function browse() {
       visit++;
       residency.reset();
     },
-    update(now) {
-      state = now;
-      showStarted(now);
-    },
+    update,
   };
 }

@@ -103,10 +103,10 @@ export function timeChart({ label, series, format, isBytes, top, isStacked }) {
       : svg('path', { class: 'line ' + one.tier, d: 'M' + run.map(i => `${x(i).toFixed(1)},${y(points[i].values[s]).toFixed(1)}`).join('L') })));
   }
 
-  // The values under the cursor; without one, the last that are known.
+  // The values under the cursor; without one, the newest.
   function read() {
     let i = at;
-    if (i < 0 || i >= points.length) i = points.findLastIndex(point => point.values);
+    if (i < 0 || i >= points.length) i = points.length - 1;
     const point = points[i];
     attribute(cursor, 'visibility', at < 0 ? 'hidden' : 'visible');
     if (at >= 0) {
@@ -117,7 +117,7 @@ export function timeChart({ label, series, format, isBytes, top, isStacked }) {
     text(when, at < 0 ? 'now' : point ? clock(point.at, true) : '');
     root.setAttribute('aria-label', label + '. ' + (point?.values
       ? 'At ' + clock(point.at, true) + ': ' + series.map((one, s) => one.name + ' ' + format(point.values[s])).join(', ')
-      : 'Nothing is known yet') + '. Arrow keys move through time.');
+      : 'No value at this time') + '. Arrow keys move through time.');
   }
 
   function moveTo(i) {

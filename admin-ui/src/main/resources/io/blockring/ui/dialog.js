@@ -2,10 +2,49 @@
 
 import { h } from './dom.js';
 
+const TYPING_PAUSE = 400;
+
 let number = 0;
 
-// Opens a dialog. submit() may throw: its message is shown and the dialog stays.
-export function ask({ title, body, action, tone, submit, cancel = 'Cancel' }) {
+export const field = (label, control) => h('label', { class: 'field' }, label, control);
+
+export const checkbox = (name, label, attributes) => h('label', { class: 'check' }, h('input', { type: 'checkbox', name, ...attributes }), label);
+
+// Shows what an action would do. load() gives the elements, and runs again when the input changes.
+export function preview(load, input) {
+  const element = h('div', { class: 'preview', role: 'status' });
+  let turn = 0;
+
+  async function refresh(confirm, pause) {
+    const mine = ++turn;
+    confirm.disabled = true;
+    const invalid = input?.validationMessage;
+    element.hidden = input?.value === '';
+    element.replaceChildren(h('p', { class: 'hint', text: invalid || 'Asking the cluster …' }));
+    await new Promise(resolve => setTimeout(resolve, pause));
+    if (invalid || mine !== turn) return;
+    try {
+      const parts = await load();
+      if (mine !== turn) return;
+      element.replaceChildren(...parts);
+      confirm.disabled = false;
+    } catch (problem) {
+      if (mine === turn) element.replaceChildren(h('p', { class: 'problem', text: problem.message }));
+    }
+  }
+
+  return {
+    element,
+    // Enables the button only while the preview of the current input is shown.
+    guard(confirm) {
+      input?.addEventListener('input', () => refresh(confirm, TYPING_PAUSE));
+      refresh(confirm, 0);
+    },
+  };
+}
+
+// Opens a dialog. A consequence is a preview(). submit(formData) may throw: its message is shown and the dialog stays.
+export function ask({ title, body, consequence, action, tone, submit, cancel = 'Cancel' }) {
   return new Promise(resolve => {
     const id = 'dialog-' + ++number;
     const problem = h('p', { class: 'problem', role: 'alert' });
@@ -13,6 +52,7 @@ export function ask({ title, body, action, tone, submit, cancel = 'Cancel' }) {
     const form = h('form', { method: 'dialog' },
       h('h2', { id, text: title }),
       body,
+      consequence?.element,
       problem,
       h('div', { class: 'dialog-actions' },
         cancel ? h('button', { type: 'button', class: 'quiet', text: cancel, onclick: () => close(false) }) : null,
@@ -30,7 +70,7 @@ export function ask({ title, body, action, tone, submit, cancel = 'Cancel' }) {
       confirm.disabled = true;
       problem.textContent = '';
       try {
-        await submit();
+        await submit(new FormData(form));
         close(true);
       } catch (error) {
         problem.textContent = error.message;
@@ -44,26 +84,25 @@ export function ask({ title, body, action, tone, submit, cancel = 'Cancel' }) {
     document.body.append(dialog);
     dialog.showModal();
     dialog.querySelector('[autofocus]')?.focus();
-    dialog.setAction = words => { confirm.textContent = words; };
-    form.setAction = dialog.setAction;
+    consequence?.guard(confirm);
   });
 }
 
 // The form that every 401 leads to.
 export function askForToken(wasRefused, keep) {
-  const field = h('input', {
+  const token = h('input', {
     type: 'password', name: 'token', autocomplete: 'off', spellcheck: 'false', required: true, autofocus: true, id: 'token',
   });
   return ask({
     title: 'This cluster asks for a token',
-    body: h('div', { class: 'fields' },
+    body: [
       wasRefused ? h('p', { class: 'problem', text: 'The token was refused.' }) : null,
-      h('label', { for: 'token', text: 'Bearer token of the admin API' }),
-      field,
-      h('p', { class: 'hint', text: 'It is kept in this tab only and forgotten when the tab is closed.' })),
+      field('Bearer token of the admin API', token),
+      h('p', { class: 'hint', text: 'It is kept in this tab only and forgotten when the tab is closed.' }),
+    ],
     action: 'Continue',
     cancel: null,
-    submit: async () => keep(field.value.trim()),
+    submit: async () => keep(token.value.trim()),
   });
 }
 

@@ -32,6 +32,7 @@ export function attribute(element, name, value) {
 // Keeps one child per item, in the items' order; children are made once and updated after.
 export function keyed(parent, items, key, create) {
   const known = parent.knownChildren || (parent.knownChildren = new Map());
+  const focused = document.activeElement;
   const wanted = new Set(items.map(key));
   for (const [id, child] of known) {
     if (!wanted.has(id)) {
@@ -51,6 +52,8 @@ export function keyed(parent, items, key, create) {
       parent.insertBefore(child.element, parent.children[place] || null);
     }
   });
+  // An element loses the focus when it moves.
+  if (focused !== document.activeElement) focused.focus({ preventScroll: true });
 }
 
 // A bar from 0 to 100 with its text beside it.
@@ -70,5 +73,33 @@ export function meter(label) {
       attribute(track, 'data-tone', tone);
       text(caption, words);
     },
+  };
+}
+
+// A state in a word. Tones are ok, info, warn and bad; any other is grey.
+export const pill = (label, tone) => h('span', { class: 'pill', text: label, 'data-tone': tone });
+
+export function showPill(element, label, tone) {
+  text(element, label);
+  attribute(element, 'data-tone', tone);
+}
+
+// Fills a <dl> with the names and values of an object.
+export function showFacts(list, facts) {
+  keyed(list, Object.keys(facts).map(name => ({ name, value: facts[name] })), fact => fact.name, ({ name }) => {
+    const place = h('dd');
+    return { element: h('div', {}, h('dt', { text: name }), place), update: fact => text(place, fact.value || '–') };
+  });
+}
+
+// Columns are {name, class}. On a narrow screen a 'wide' column has a line of its own, and a 'minor' one is left out.
+export function table(caption, columns) {
+  const body = h('tbody');
+  const head = h('tr', {}, columns.map(column => h('th', { scope: 'col', class: column.class, text: column.name })));
+  const cell = (content, at) => h(at ? 'td' : 'th', { scope: at ? null : 'row', class: columns[at].class, 'data-label': columns[at].name }, content);
+  return {
+    element: h('div', { class: 'card table-card' }, h('table', {}, h('caption', { class: 'hidden', text: caption }), h('thead', {}, head), body)),
+    body,
+    row: (attributes, ...contents) => h('tr', attributes, contents.map(cell)),
   };
 }

@@ -62,3 +62,8 @@ export function clock(epochMillis, withSeconds) {
 }
 
 export const words = code => code.replaceAll('_', ' ');
+
+export const counted = (number, noun) => count(number) + ' ' + noun + (number === 1 ? '' : 's');
+
+// The first three of a list that may have hundreds.
+export const names = all => all.slice(0, 3).join(', ') + (all.length > 3 ? ' and ' + (all.length - 3) + ' more' : '');

@@ -2,17 +2,19 @@
 
 import { get, hasToken, listen, onUnauthorized, setToken } from './api.js';
 import { askForToken } from './dialog.js';
-import { text } from './dom.js';
+import { showPill, text } from './dom.js';
 import { browse } from './browse.js';
-import { nodes } from './nodes.js';
+import { mirrors } from './mirrors.js';
+import { node } from './node.js';
+import { answers, assessed, nodes } from './nodes.js';
 import { overview } from './overview.js';
 import { warmups } from './warmups.js';
 
 const HOUR = 3600e3;
-const HEALTH = { ok: ['ok', 'healthy'], degraded: ['warn', 'degraded'], readers_affected: ['bad', 'readers affected'] };
+const HEALTH = { ok: ['healthy', 'ok'], degraded: ['degraded', 'warn'], readers_affected: ['readers affected', 'bad'] };
 
 const element = id => document.getElementById(id);
-const views = { overview: overview(), nodes: nodes(), browse: browse(), warmups: warmups() };
+const views = { overview: overview(), nodes: nodes(), node: node(), browse: browse(), warmups: warmups(), mirrors: mirrors() };
 const state = { status: null, nodes: [], warmups: [], points: [], stepMillis: 5000 };
 const byTime = new Map();
 let shown = null;
@@ -38,12 +40,19 @@ async function readHistory() {
   }
 }
 
-function onEvent(name, document) {
-  if (name === 'status') state.status = document;
-  else if (name === 'nodes') state.nodes = document.nodes;
-  else if (name === 'warmups') state.warmups = document.warmups;
-  else if (name === 'history') keepPoints(document);
+function onDocuments(documents) {
+  state.status = documents.status;
+  state.nodes = assessed(documents.nodes.nodes, documents.status.problems);
+  state.warmups = documents.warmups.warmups;
+  keepPoints(documents.history);
   draw();
+}
+
+function health() {
+  if (lineState === 'lost') return ['unknown', 'none'];
+  const isSilent = node => node.state === 'alive' && !answers(node);
+  if (state.status.health === 'ok' && state.nodes.some(isSilent)) return ['answers missing', 'warn'];
+  return HEALTH[state.status.health];
 }
 
 // Once per frame, whatever has come; a hidden tab draws nothing.
@@ -52,15 +61,11 @@ function draw() {
   isDue = true;
   requestAnimationFrame(() => {
     isDue = false;
-    const status = state.status;
-    if (status) {
-      text(element('cluster'), status.cluster);
-      document.title = status.cluster + ' · Blockring';
-      const [tone, words] = HEALTH[status.health] || ['none', status.health];
-      element('health').dataset.tone = tone;
-      text(element('health'), words);
-    }
-    shown?.update(state);
+    if (!state.status) return;
+    text(element('cluster'), state.status.cluster);
+    document.title = state.status.cluster + ' · Blockring';
+    showPill(element('health'), ...health());
+    shown.update(state);
   });
 }
 
@@ -75,11 +80,11 @@ function route() {
     window.scrollTo(0, 0);
   }
   for (const link of document.querySelectorAll('nav [data-view]')) {
-    if (link.dataset.view === view) link.setAttribute('aria-current', 'page');
+    if (link.dataset.view === (shown.tab || view)) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
   shown.show?.(rest.join('/'), new URLSearchParams(search));
-  shown.update(state);
+  if (state.status) shown.update(state);
 }
 
 let lineState = 'connecting';
@@ -93,6 +98,7 @@ function onState(now, { reason, retryAt }) {
   text(element('live'), lineState === 'live' ? 'live from ' + (state.status?.answeringNode || 'node') : lineState === 'lost' ? 'not connected' : 'connecting');
   element('logout').hidden = !hasToken();
   element('banner').hidden = lineState !== 'lost';
+  draw();
   clearInterval(countdown);
   if (now === 'lost') {
     const show = () => text(element('banner-text'),
@@ -105,9 +111,17 @@ function onState(now, { reason, retryAt }) {
 }
 
 onUnauthorized(wasRefused => askForToken(wasRefused, setToken));
-window.addEventListener('hashchange', route);
+const focusView = () => element('view').focus({ preventScroll: true });
+window.addEventListener('hashchange', () => {
+  route();
+  focusView();
+});
+document.querySelector('.skip').addEventListener('click', event => {
+  event.preventDefault(); // The address names the view, so it must stay.
+  focusView();
+});
 route();
-const line = listen(onEvent, onState);
+const line = listen(onDocuments, onState);
 element('banner-retry').addEventListener('click', () => line.retryNow());
 element('logout').addEventListener('click', () => {
   setToken(null);

@@ -1,144 +1,112 @@
-// The members: what they own and hold, whether they are well; their weight and maintenance.
+// The list of members: which need attention, what they own and hold, which versions they run.
 
-import { attribute, h, keyed, meter, text } from './dom.js';
-import { bytes, duration, exact, filled, share } from './format.js';
-import { post } from './api.js';
-import { ask, toast } from './dialog.js';
+import { h, keyed, meter, pill, table, text } from './dom.js';
+import { bytes, counted, duration, filled, share, words } from './format.js';
 
-const TONES = { alive: 'ok', away: 'warn', gone: 'bad', maintenance: 'info' };
-const COLUMNS = ['Node', 'State', 'Weight', 'Owns', 'Fill', 'Delivered', 'From buckets', 'Zone', 'Version', 'Address', ''];
-const PAUSES = [['900', '15 min'], ['1800', '30 min'], ['3600', '1 h'], ['14400', '4 h'], ['86400', '1 day']];
+const URGENCY = ['bad', 'warn', 'info', 'ok'];
+const COLUMNS = [
+  { name: 'Node' }, { name: 'State' }, { name: 'Fill', class: 'wide' }, { name: 'Weight', class: 'number minor' },
+  { name: 'Owns', class: 'number minor' }, { name: 'Delivered', class: 'number minor' }, { name: 'Zone', class: 'minor' },
+  { name: 'Version', class: 'minor' },
+];
+const byName = new Intl.Collator('en', { numeric: true }).compare;
 
-const path = node => 'nodes/' + encodeURIComponent(node.id) + '/';
+export const nodeLink = id => h('a', { href: '#/node/' + encodeURIComponent(id), text: id });
 
-function changeWeight(node, all) {
-  const field = h('input', {
-    id: 'weight', type: 'number', min: 0, max: 1000000, step: 1, required: true, value: node.weight, autofocus: true,
-    inputmode: 'numeric',
-  });
-  const preview = h('p', { class: 'hint', role: 'status' });
-  const others = all.filter(other => other.id !== node.id).reduce((sum, other) => sum + other.weight, 0);
-  const body = h('div', { class: 'fields' },
-    h('dl', { class: 'facts' },
-      h('dt', { text: 'Weight now' }), h('dd', { id: 'weight-now', text: node.weight + (node.weightIsPinned ? ' (pinned)' : ' (from its SSDs)') }),
-      h('dt', { text: 'Owns now' }), h('dd', { text: share(node.ownedPercent) })),
-    h('label', { for: 'weight', text: 'New weight' }), field, preview);
+// The cluster counts a member as alive for some seconds after its last answer, so the console counts answers.
+export const answers = node => node.state === 'alive' && node.figures !== null;
 
-  function show() {
-    const weight = Number(field.value);
-    const isWhole = field.value !== '' && Number.isInteger(weight);
-    const part = isWhole && weight + others > 0 ? 100 * weight / (weight + others) : 0;
-    text(preview, !isWhole ? 'A whole number from 0 to 1000000.'
-      : weight === 0 ? node.id + ' will own nothing. It goes on serving what it holds; new bytes go to others.'
-        : node.id + ' will own about ' + share(part) + ' of the ring. Blocks that change their owner are read from their previous owners or fetched again.');
-    body.closest('form')?.setAction(isWhole ? 'Set weight to ' + weight : 'Set weight');
+export const isInMaintenance = node => node.maintenanceUntilEpochMillis > Date.now();
+
+// Everything that is special about a node, the most urgent first.
+function conditions(node, problems) {
+  const all = [];
+  const add = (label, tone, detail = '') => all.push({ label, tone, detail });
+  const unseen = 'unseen for ' + duration(node.unseenMillis);
+  if (node.state === 'gone') add('gone', 'bad', unseen);
+  else if (node.state === 'away') add('away', 'warn', unseen);
+  else if (!answers(node)) add('no answer', node.state === 'maintenance' ? 'info' : 'warn');
+  for (const { subject, code } of problems) {
+    if (subject === node.id && code.startsWith('disk_')) add(words(code), 'warn');
   }
-
-  field.addEventListener('input', show);
-  const asked = ask({
-    title: 'Change the weight of ' + node.id,
-    body,
-    action: 'Set weight',
-    tone: 'primary',
-    submit: async () => {
-      const now = await post(path(node) + 'weight', { weight: Number(field.value) });
-      toast(node.id + ' has weight ' + now.weight + ' now');
-    },
-  });
-  show();
-  field.select();
-  return asked;
+  if (node.isolated) add('isolated', 'warn', node.isolatedBecause);
+  if (node.askedLast && answers(node)) add('slow', 'warn', node.askedLast);
+  if (node.draining) add('draining', 'info');
+  if (isInMaintenance(node)) add('maintenance', 'info', duration(node.maintenanceUntilEpochMillis - Date.now()) + ' left');
+  if (!all.length) add('alive', 'ok');
+  return all;
 }
 
-function maintenance(node) {
-  const isOn = node.maintenanceUntilEpochMillis > Date.now();
-  const length = h('select', { id: 'pause', autofocus: true },
-    PAUSES.map(([seconds, name]) => h('option', { value: seconds, text: name, selected: seconds === '1800' })),
-    isOn ? h('option', { value: '0', text: 'End it now' }) : null);
-  return ask({
-    title: 'Maintenance of ' + node.id,
-    body: h('div', { class: 'fields' },
-      h('p', { text: 'While it lasts the node may be unseen without being taken for gone: it keeps its part of the ring.' }),
-      isOn ? h('p', { text: 'It is on until ' + exact(node.maintenanceUntilEpochMillis) + '.' }) : null,
-      h('label', { for: 'pause', text: 'From now, for' }), length),
-    action: 'Apply',
-    submit: async () => {
-      const seconds = Number(length.value);
-      await post(path(node) + 'maintenance', { forSeconds: seconds });
-      toast(seconds ? 'Maintenance of ' + node.id + ' is on' : 'Maintenance of ' + node.id + ' has ended');
-    },
+// The nodes with their conditions. Those that need attention come first.
+export function assessed(nodes, problems) {
+  const urgency = node => URGENCY.indexOf(node.conditions[0].tone);
+  return nodes
+    .map(node => ({ ...node, conditions: conditions(node, problems) }))
+    .sort((a, b) => urgency(a) - urgency(b) || byName(a.id, b.id));
+}
+
+export function showConditions(place, node) {
+  keyed(place, node.conditions, one => one.label + one.tone, first => {
+    const detail = h('span', { class: 'sub' });
+    return { element: h('span', {}, pill(first.label, first.tone), ' ', detail), update: now => text(detail, now.detail) };
   });
 }
 
-function row(first, getAll) {
-  let node = first;
-  const name = h('a', { target: '_blank', rel: 'noreferrer' });
-  const here = h('span', { class: 'tag', text: 'this node', hidden: true });
-  const badge = h('span', { class: 'pill' });
-  const since = h('span', { class: 'sub' });
-  const weight = h('span', { class: 'number' });
-  const pinned = h('span', { class: 'sub' });
-  const owned = h('span');
-  const fill = meter('Fill of ' + node.id);
-  const [deliveredBytes, fetchedBytes, zone, version, address] = [h('span'), h('span'), h('span'), h('span'), h('span', { class: 'mono' })];
-  const cells = [
-    h('th', { scope: 'row' }, name, here), h('td', {}, badge, since), h('td', { class: 'number' }, weight, pinned),
-    h('td', { class: 'number' }, owned), h('td', {}, fill.element), h('td', { class: 'number' }, deliveredBytes),
-    h('td', { class: 'number' }, fetchedBytes), h('td', {}, zone), h('td', {}, version), h('td', {}, address),
-    h('td', { class: 'actions' },
-      h('button', { type: 'button', text: 'Weight…', 'aria-label': 'Change the weight of ' + node.id, onclick: () => changeWeight(node, getAll()) }),
-      h('button', { type: 'button', text: 'Maintenance…', 'aria-label': 'Maintenance of ' + node.id, onclick: () => maintenance(node) })),
-  ];
-  cells.forEach((cell, i) => { cell.dataset.label = COLUMNS[i]; });
-  return {
-    element: h('tr', { 'data-node': node.id }, cells),
-    update(now) {
-      node = now;
-      text(name, now.id);
-      attribute(name, 'href', location.protocol + '//' + now.adminAddress + '/ui/');
-      here.hidden = !now.isAnswering;
-      badge.dataset.tone = TONES[now.state] || 'none';
-      text(badge, now.state);
-      const until = now.maintenanceUntilEpochMillis;
-      text(since, until > Date.now() ? 'maintenance, ' + duration(until - Date.now()) + ' left'
-        : now.state === 'alive' ? '' : 'unseen for ' + duration(now.unseenMillis));
-      text(weight, String(now.weight));
-      text(pinned, now.weightIsPinned ? 'pinned' : '');
-      text(owned, share(now.ownedPercent));
-      const figures = now.figures;
-      if (figures) fill.update(filled(figures), bytes(figures.storeUsedBytes) + ' of ' + bytes(figures.storeCapacityBytes));
-      else fill.update(0, 'no answer');
-      text(deliveredBytes, bytes(figures?.deliveredBytes));
-      text(fetchedBytes, bytes(figures?.originBytesForReaders));
-      text(zone, now.zone || '–');
-      text(version, now.version || '–');
-      text(address, now.adminAddress);
-    },
-  };
+export function showFill(bar, { figures }) {
+  if (figures) bar.update(filled(figures), bytes(figures.storeUsedBytes) + ' of ' + bytes(figures.storeCapacityBytes));
+  else bar.update(0, 'no answer');
+}
+
+// "version 0.2.0", or during an upgrade "0.2.0 on 150 nodes, 0.2.1 on 50 nodes".
+export function versions(nodes) {
+  const running = nodes.map(node => node.version).filter(Boolean);
+  const different = [...new Set(running)].sort(byName);
+  if (different.length < 2) return 'version ' + (different[0] || 'unknown');
+  return different.map(version => version + ' on ' + counted(running.filter(one => one === version).length, 'node')).join(', ');
+}
+
+function matches(node, filter) {
+  const known = [node.id, node.zone, node.version, ...node.conditions.map(one => one.label)].join(' ').toLowerCase();
+  return filter.toLowerCase().split(/\s+/).every(word => known.includes(word));
 }
 
 export function nodes() {
-  const body = h('tbody');
+  const list = table('Members of the cluster', COLUMNS);
+  const summary = h('span', { class: 'sub', id: 'node-summary' });
+  const filter = h('input', { type: 'search', 'aria-label': 'Filter the nodes', placeholder: 'Filter: name, state, zone, version', oninput: draw });
+  const shown = h('p', { class: 'hint', role: 'status' });
   let all = [];
-  const summary = h('span', { class: 'sub' });
-  const element = h('div', {},
-    h('div', { class: 'view-head' }, h('h1', { text: 'Nodes' }), summary),
-    h('div', { class: 'card table-card' },
-      h('table', { class: 'stacking' },
-        h('caption', { class: 'hidden', text: 'Members of the cluster' }),
-        h('thead', {}, h('tr', {}, COLUMNS.map((name, i) =>
-          h('th', { scope: 'col', class: [2, 3, 5, 6].includes(i) ? 'number' : null, text: name || '' }, name ? null : h('span', { class: 'hidden', text: 'Actions' }))))),
-        body)),
-    h('p', { class: 'hint', text: 'Bytes delivered to readers, and fetched from buckets for readers of any node, since each node started. A node’s name opens its own console.' }));
+
+  function row({ id }) {
+    const state = h('span', { class: 'conditions' });
+    const fill = meter('Fill of ' + id);
+    const [weight, owned, delivered, zone, version] = Array.from({ length: 5 }, () => h('span'));
+    return {
+      element: list.row({ 'data-node': id }, nodeLink(id), state, fill.element, weight, owned, delivered, zone, version),
+      update(node) {
+        showConditions(state, node);
+        showFill(fill, node);
+        text(weight, String(node.weight));
+        text(owned, share(node.ownedPercent));
+        text(delivered, bytes(node.figures?.deliveredBytes));
+        text(zone, node.zone || '–');
+        text(version, node.version || '–');
+      },
+    };
+  }
+
+  function draw() {
+    const matching = all.filter(node => matches(node, filter.value));
+    text(summary, all.filter(answers).length + ' of ' + all.length + ' answer · ' + versions(all));
+    text(shown, filter.value ? 'The filter matches ' + counted(matching.length, 'node') + '.' : 'Open a node to see its disks, or to take it out.');
+    keyed(list.body, matching, node => node.id, row);
+  }
 
   return {
-    element,
+    element: h('div', {}, h('div', { class: 'view-head' }, h('h1', { text: 'Nodes' }), summary, filter), list.element, shown),
     update(state) {
-      if (!state.status) return;
-      all = state.nodes.map(node => ({ ...node, isAnswering: node.id === state.status.answeringNode }));
-      text(summary, state.status.aliveNodes + ' of ' + state.status.nodes + ' alive · ring epoch ' + state.status.ringEpoch + ' · ' + state.status.ringFingerprint.slice(0, 12));
-      keyed(body, all, node => node.id, node => row(node, () => all));
+      all = state.nodes;
+      draw();
     },
   };
 }
-

@@ -1,8 +1,10 @@
 // How the cluster does: hit rate, bytes by tier, fill, what the buckets were spared, what is wrong.
 
-import { h, keyed, meter, text } from './dom.js';
-import { bytes, count, filled, percent, rate, words } from './format.js';
+import { h, keyed, meter, pill, showPill, text } from './dom.js';
+import { bytes, counted, filled, names, percent, rate, words } from './format.js';
 import { timeChart } from './chart.js';
+import { startRepair } from './actions.js';
+import { answers, nodeLink, showFill, versions } from './nodes.js';
 
 const TIERS = [
   { name: 'memory', tier: 'tier-memory', field: 'memoryBytes' },
@@ -18,6 +20,7 @@ const RANGES = [
 ];
 // The hit rate is shown over this, for reading ahead asks the bucket before the reader gets the bytes.
 const SMOOTHING = 30000;
+const SHOWN_NODES = 8;
 const SHOWN_RANGE = 'blockring-range';
 
 const delivered = point => point.deliveredBytes;
@@ -41,32 +44,31 @@ function tile(title, id) {
   };
 }
 
-function problemRow(problem) {
-  const badge = h('span', { class: 'pill' });
-  const what = h('span', { class: 'problem-subject' });
+function problemRow({ subject, code }, getNodes) {
+  const badge = pill();
   const message = h('span', { class: 'problem-message' });
+  let name = subject;
+  if (code.startsWith('warm_set_')) name = h('a', { href: '#/warmups', text: subject });
+  else if (getNodes().some(node => node.id === subject)) name = nodeLink(subject);
+  const repair = code === 'repair_held' ? h('button', { type: 'button', text: 'Repair…', onclick: () => startRepair(getNodes()) }) : null;
   return {
-    element: h('li', {}, badge, h('div', {}, what, message)),
+    element: h('li', {}, badge, h('div', {}, h('span', { class: 'problem-subject' }, name), ' ', message), repair),
     update(now) {
-      badge.dataset.tone = now.severity === 'readers_affected' ? 'bad' : 'warn';
-      text(badge, now.severity === 'readers_affected' ? 'readers affected' : words(now.severity));
-      text(what, now.subject + ' ');
-      const others = now.nodes.filter(node => node !== now.subject);
-      const seenBy = others.length === 1 ? others[0] : others.length + ' nodes';
-      text(message, now.message + (others.length ? '; seen by ' + seenBy : ''));
-      badge.title = now.code;
+      const isNoticed = now.severity === 'readers_affected';
+      showPill(badge, words(code), isNoticed ? 'bad' : 'warn');
+      const others = now.nodes.filter(node => node !== subject);
+      text(message, now.message + (others.length ? '; seen by ' + names(others) : '') + (isNoticed ? '; readers are affected' : ''));
     },
   };
 }
 
-function fillRow(node) {
-  const bar = meter('Fill of ' + node.id);
+function fillRow({ id }) {
+  const [bar, badge] = [meter('Fill of ' + id), pill()];
   return {
-    element: h('li', {}, h('a', { href: '#/nodes', text: node.id }), bar.element),
+    element: h('li', {}, nodeLink(id), badge, bar.element),
     update(now) {
-      const figures = now.figures;
-      if (!figures) bar.update(0, 'no answer');
-      else bar.update(filled(figures), bytes(figures.storeUsedBytes) + ' of ' + bytes(figures.storeCapacityBytes));
+      showPill(badge, now.conditions[0].label, now.conditions[0].tone);
+      showFill(bar, now);
     },
   };
 }
@@ -76,7 +78,7 @@ export function overview() {
   const read = tile('Read by clients', 'read-rate');
   const saved = tile('Bucket bytes saved', 'saved');
   const fill = tile('Cluster fill', 'cluster-fill');
-  const nodes = tile('Nodes', 'node-count');
+  const nodes = tile('Nodes that answer', 'node-count');
   const fillBar = meter('Fill of the cluster');
   fill.extra.append(fillBar.element);
   hit.element.classList.add('tile-main');
@@ -102,20 +104,21 @@ export function overview() {
     label: 'Bytes to readers per second by the tier they came from', series: TIERS, isStacked: true, isBytes: true, format: rate,
   });
   const problems = h('ul', { class: 'problems' });
-  const noProblems = h('p', { class: 'empty', hidden: true, text: 'Nothing is wrong.' });
+  const problemCount = h('h2');
+  const problemCard = h('section', { class: 'card problem-card', hidden: true }, problemCount, problems);
+  const allNodes = h('a', { href: '#/nodes' });
   const fills = h('ul', { class: 'fills' });
   const partial = h('span', { class: 'partial', role: 'status' });
 
   const element = h('div', { class: 'overview' },
     h('div', { class: 'view-head' }, h('h1', { text: 'Overview' }), partial, ranges),
+    problemCard,
     h('div', { class: 'tiles' }, hit.element, read.element, saved.element, fill.element, nodes.element),
     h('div', { class: 'columns' },
-      h('div', { class: 'column-wide' },
+      h('div', { class: 'column' },
         h('section', { class: 'card' }, h('h2', { text: 'Bytes to readers, by the tier they came from' }), tierChart.element),
         h('section', { class: 'card' }, h('h2', { text: 'Hit rate' }), hitChart.element)),
-      h('div', { class: 'column-narrow' },
-        h('section', { class: 'card' }, h('h2', { text: 'Problems' }), noProblems, problems),
-        h('section', { class: 'card' }, h('h2', { text: 'Fill by node' }), fills))));
+      h('section', { class: 'card' }, h('h2', { text: 'Nodes' }), fills, allNodes)));
 
   function bins(points, newest) {
     const end = Math.floor(newest / range.bin) * range.bin;
@@ -136,7 +139,6 @@ export function overview() {
   function update(state) {
     last = state;
     const { status, points } = state;
-    if (!status) return;
     const newest = points.length ? points.at(-1).epochMillis : Date.now();
     const shown = points.filter(point => point.epochMillis > newest - range.minutes * 60000);
     const cluster = status.clusterFigures;
@@ -149,16 +151,21 @@ export function overview() {
     saved.update(bytes(Math.max(0, spared)), inTime + ' · since start ' + bytes(Math.max(0, cluster.deliveredBytes - cluster.originBytesForReaders)));
     fill.update(bytes(cluster.storeUsedBytes), 'of ' + bytes(cluster.storeCapacityBytes) + ' · ' + bytes(Math.max(0, cluster.storeCapacityBytes - cluster.storeUsedBytes)) + ' left');
     fillBar.update(filled(cluster), percent(filled(cluster)));
-    nodes.update(status.aliveNodes + ' of ' + status.nodes, 'alive · ring epoch ' + status.ringEpoch);
-    const silent = status.unanswered;
-    text(partial, silent.length ? 'Partial: without ' + silent.map(one => one.node).join(', ') : '');
-    partial.title = silent.map(one => one.node + ': ' + one.reason).join('\n');
+    const silent = state.nodes.filter(node => !answers(node)).map(node => node.id);
+    nodes.update(state.nodes.length - silent.length + ' of ' + state.nodes.length, versions(state.nodes));
+    nodes.element.classList.toggle('tile-warn', silent.length > 0);
+    const missing = [...new Set([...silent, ...status.unanswered.map(one => one.node)])];
+    text(partial, missing.length ? 'Partial: without ' + names(missing) : '');
+    partial.title = status.unanswered.map(one => one.node + ': ' + one.reason).join('\n');
     const byTime = bins(points, newest);
     tierChart.update(byTime.map(bin => ({ at: bin.at, values: bin.tiers })));
     hitChart.update(byTime.map(bin => ({ at: bin.at, values: bin.hit })));
-    noProblems.hidden = status.problems.length > 0;
-    keyed(problems, status.problems, one => one.code + ' ' + one.subject, problemRow);
-    keyed(fills, state.nodes, node => node.id, fillRow);
+    problemCard.hidden = status.problems.length === 0;
+    text(problemCount, counted(status.problems.length, 'problem'));
+    keyed(problems, status.problems, one => one.code + ' ' + one.subject, one => problemRow(one, () => last.nodes));
+    keyed(fills, state.nodes.slice(0, SHOWN_NODES), node => node.id, fillRow);
+    text(allNodes, 'All ' + state.nodes.length + ' nodes');
+    allNodes.hidden = state.nodes.length <= SHOWN_NODES;
   }
 
   return { element, update };

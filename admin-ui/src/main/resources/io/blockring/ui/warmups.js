@@ -1,69 +1,134 @@
-// Warm-ups: how far each one is, what failed, and stopping it.
+// Warm-ups: starting one, how far each is, what failed; pausing, repeating and removing them.
 
-import { h, keyed, meter, text } from './dom.js';
-import { ago, bytes, count, duration, exact, percent, rate, words } from './format.js';
-import { post } from './api.js';
-import { ask, toast } from './dialog.js';
+import { get, post, query, remove } from './api.js';
+import { ask, checkbox, field, preview, toast } from './dialog.js';
+import { h, keyed, meter, pill, showFacts, showPill, text } from './dom.js';
+import { ago, bytes, count, counted, duration, exact, names, percent, rate, words } from './format.js';
 
 const RUNNING = new Set(['waiting', 'paused', 'listing', 'fetching', 'checking']);
-const TONES = { complete: 'ok', fits: 'ok', verified: 'ok', no_checksum: 'warn', partial: 'warn', not_found: 'bad', different: 'bad', incomplete: 'bad', does_not_fit: 'bad', cancelled: 'none' };
+const TONES = { complete: 'ok', fits: 'ok', verified: 'ok', no_checksum: 'warn', partial: 'warn', different: 'bad', incomplete: 'bad', does_not_fit: 'bad' };
+const RECENT = 3600e3;
 
 export const isRunning = warmup => RUNNING.has(warmup.state);
 
-export function card(first) {
-  const { name, paths } = first.set;
-  const badge = h('span', { class: 'pill' });
-  const title = h('h3', { class: 'mono' });
-  const where = h('span', { class: 'sub' });
-  const bar = meter('Progress of the warm-up of ' + paths.join(', '));
-  const facts = h('div', { class: 'warmup-facts' });
-  const failures = h('ul', { class: 'failures' });
-  const more = h('details', { hidden: true }, h('summary'), failures);
-  const stop = h('button', {
-    type: 'button', text: 'Cancel…', 'aria-label': 'Cancel the warm-up of ' + paths.join(', '),
-    onclick: () => ask({
-      title: 'Cancel this warm-up?',
-      body: h('p', { text: 'What it has brought in stays. Paths: ' + paths.join(', ') }),
-      action: 'Cancel the warm-up',
-      cancel: 'Let it run',
-      tone: 'danger',
-      submit: async () => {
-        await post('warmups/' + encodeURIComponent(name) + '/cancel', {});
-        toast('The warm-up was cancelled');
-      },
-    }),
+const isLasting = ({ set }) => set.keep || set.pin || set.schedule !== '';
+const isCurrent = warmup => isRunning(warmup) || isLasting(warmup) || Date.now() - warmup.startedEpochMillis - warmup.elapsedMillis < RECENT;
+const address = set => 'warmups/' + encodeURIComponent(set.name);
+
+// Throws for a path without objects, so that a typo never becomes a warm-up.
+async function contents(path) {
+  const found = await get('residency?' + query({ path }));
+  if (found.isListed && !found.objects) throw new Error('Nothing is at or below ' + path + '.');
+  const atLeast = found.isListed ? '' : 'over ';
+  const facts = h('dl', { class: 'facts' });
+  showFacts(facts, {
+    Objects: atLeast + count(found.objects),
+    Size: atLeast + bytes(found.sizeBytes),
+    'Resident now': found.residentPercent === null ? '' : 'about ' + percent(found.residentPercent, 0),
   });
+  return [facts];
+}
+
+export function startWarmup(suggestedPath, onStarted) {
+  const path = h('input', { name: 'path', value: suggestedPath, placeholder: '/MOUNT/DIRECTORY', required: true, autofocus: true, spellcheck: 'false' });
+  ask({
+    title: 'Start a warm-up',
+    body: [
+      field('Path', path),
+      checkbox('keep', 'Keep: fetch new and evicted blocks again'),
+      checkbox('pin', 'Pin: never evict these blocks'),
+      h('p', { class: 'hint', text: 'The nodes fetch what is missing. Full disks evict other blocks for it.' }),
+    ],
+    consequence: preview(() => contents(path.value), path),
+    action: 'Start',
+    async submit(form) {
+      const warmup = await post('warmups', { paths: [path.value], keep: form.has('keep'), pin: form.has('pin') });
+      toast('The warm-up has started');
+      onStarted?.(warmup);
+    },
+  });
+}
+
+const report = (request, outcome) => request.then(() => toast(outcome), problem => toast(problem.message, 'bad'));
+
+function pauseOrRun(warmup) {
+  const send = (verb, outcome) => () => report(post(address(warmup.set) + '/' + verb, {}), outcome);
+  if (warmup.state === 'paused') return ['Resume', send('resume', 'The warm-up goes on')];
+  if (isRunning(warmup)) return ['Pause', send('pause', 'The warm-up is paused')];
+  return ['Run again', send('resume', 'The warm-up runs again')];
+}
+
+function cancelOrRemove(warmup) {
+  const { set } = warmup;
+  const asking = (verb, consequence, submit) => [verb + '…', () => ask({
+    title: verb + ' the warm-up of ' + names(set.paths) + '?',
+    body: h('p', { text: consequence }),
+    action: verb + ' the warm-up',
+    cancel: 'Leave it',
+    tone: 'danger',
+    submit,
+  })];
+  if (isRunning(warmup)) {
+    return asking('Cancel', 'The nodes fetch no more. The blocks that have arrived stay.', () => post(address(set) + '/cancel', {}));
+  }
+  if (warmup.bytes.resident || isLasting(warmup)) {
+    const consequence = 'The cluster stops checking these paths, and releases their pins. ' + bytes(warmup.bytes.resident) + ' stay until their room is needed.';
+    return asking('Remove', consequence, () => remove(address(set)));
+  }
+  return ['Remove', () => report(remove(address(set)), 'The warm-up is removed')];
+}
+
+function summary(now) {
+  if (now.state === 'not_found') return 'Nothing is at or below these paths.';
+  const parts = [
+    bytes(now.bytes.resident) + ' of ' + bytes(now.bytes.total) + (now.isListed ? '' : '+'),
+    counted(now.objects.total, 'object'),
+    bytes(now.bytes.fetched) + ' fetched',
+  ];
+  if (now.state === 'fetching') {
+    parts.push(rate(1000 * now.bytes.fetched / Math.max(1, now.elapsedMillis)));
+    parts.push(now.etaMillis === null ? 'time left unknown' : duration(now.etaMillis) + ' left');
+  } else if (!isRunning(now)) {
+    parts.push('took ' + duration(now.elapsedMillis), now.checkedEpochMillis && 'checked ' + ago(now.checkedEpochMillis));
+  }
+  return parts.filter(Boolean).join(' · ');
+}
+
+const origin = ({ set, node, startedEpochMillis }) => [
+  set.name, set.keep && 'kept', set.pin && 'pinned', set.schedule && 'at ' + set.schedule, set.dryRun && 'dry run', set.verify && 'verification',
+  node && 'on ' + node, 'started ' + ago(startedEpochMillis),
+].filter(Boolean).join(' · ');
+
+export function card({ set }) {
+  const [badge, title, where] = [pill(), h('h3', { class: 'mono' }), h('span', { class: 'sub' })];
+  const bar = meter('Progress of the warm-up of ' + names(set.paths));
+  const facts = h('p', { class: 'hint' });
+  const failures = h('ul', { class: 'failures' });
+  const more = h('details', {}, h('summary', { class: 'problem' }), failures);
+  const buttons = [h('button', { type: 'button' }), h('button', { type: 'button' })];
+  const actions = h('div', { class: 'view-actions', role: 'group', 'aria-label': 'Warm-up of ' + names(set.paths) }, buttons);
   return {
-    element: h('li', { class: 'card warmup', 'data-warmup': name },
-      h('div', { class: 'warmup-head' }, badge, title, where, stop), bar.element, facts, more),
+    element: h('li', { class: 'card task warmup', 'data-warmup': set.name },
+      h('div', { class: 'task-head' }, badge, title, where, actions), bar.element, facts, more),
     update(now) {
-      badge.dataset.tone = isRunning(now) ? 'info' : TONES[now.state] || 'none';
-      text(badge, words(now.state));
-      const all = now.set.paths;
-      text(title, all.slice(0, 3).join(', ') + (all.length > 3 ? ' and ' + (all.length - 3) + ' more' : ''));
-      text(where, (now.node ? 'on ' + now.node + ' · ' : '') + 'started ' + ago(now.startedEpochMillis));
+      const isEmpty = now.state === 'not_found';
+      const tone = isRunning(now) ? 'info' : isEmpty && isLasting(now) ? 'warn' : TONES[now.state];
+      showPill(badge, words(now.state), tone);
+      text(title, names(now.set.paths));
+      text(where, origin(now));
       where.title = exact(now.startedEpochMillis);
-      const { total, resident } = now.bytes;
-      const perSecond = 1000 * now.bytes.fetched / Math.max(1, now.elapsedMillis);
-      const part = total ? 100 * resident / total : now.state === 'complete' ? 100 : 0;
-      bar.update(part, percent(part) + (now.isListed ? '' : ' so far'), TONES[now.state] === 'bad' ? 'bad' : null);
-      const parts = [
-        bytes(resident) + ' of ' + bytes(total) + (now.isListed ? '' : '+'),
-        count(now.objects.total) + (now.objects.total === 1 ? ' object' : ' objects'),
-        bytes(now.bytes.fetched) + ' fetched',
-      ];
-      if (now.state === 'waiting') parts.push('queued');
-      else if (now.state === 'paused') parts.push('until somebody resumes it');
-      else if (now.state === 'checking') parts.push('asking the owners whether they have it');
-      else if (isRunning(now)) parts.push(rate(perSecond), now.etaMillis !== null ? duration(now.etaMillis) + ' left' : 'time left unknown');
-      else parts.push('took ' + duration(now.elapsedMillis));
-      if (now.checkedEpochMillis) parts.push('checked ' + ago(now.checkedEpochMillis));
-      text(facts, now.state === 'not_found' ? 'Nothing is at or below these paths.' : parts.join(' · '));
-      stop.hidden = !isRunning(now);
-      more.hidden = now.failures === 0;
-      text(more.firstElementChild, count(now.failures) + (now.failures === 1 ? ' failure' : ' failures'));
+      const part = now.state === 'complete' ? 100 : 100 * now.bytes.resident / (now.bytes.total || 1);
+      bar.update(part, percent(part) + (now.isListed ? '' : ' so far'), tone);
+      bar.element.hidden = isEmpty;
+      text(facts, summary(now));
+      [pauseOrRun(now), cancelOrRemove(now)].forEach(([label, run], at) => {
+        text(buttons[at], label);
+        buttons[at].onclick = run;
+      });
+      more.hidden = isEmpty || now.failures === 0;
+      text(more.firstElementChild, counted(now.failures, 'failure'));
       keyed(failures, now.firstFailures, one => one.path + ' ' + one.reason, one => ({
-        element: h('li', {}, h('span', { class: 'mono', text: one.path }), h('span', { text: ' ' + one.reason })),
+        element: h('li', {}, h('span', { class: 'mono', text: one.path }), ' ' + one.reason),
         update() {},
       }));
     },
@@ -71,15 +136,20 @@ export function card(first) {
 }
 
 export function warmups() {
-  const list = h('ul', { class: 'warmups' });
-  const empty = h('div', { class: 'card empty-card' },
-    h('p', { text: 'No warm-up has run recently.' }),
-    h('p', {}, h('a', { href: '#/browse/', text: 'Browse' }), ' to a directory or a file and start one there.'));
+  const [current, earlier] = [h('ul', { class: 'tasks' }), h('ul', { class: 'tasks' })];
+  const folded = h('details', { class: 'earlier', hidden: true }, h('summary'), earlier);
+  const empty = h('p', { class: 'card empty-card', hidden: true, text: 'No warm-up has run in the last hour. A warm-up puts a model on the SSDs before its job starts.' });
+  const start = h('button', { type: 'button', class: 'primary', text: 'Start a warm-up…', onclick: () => startWarmup('') });
   return {
-    element: h('div', {}, h('div', { class: 'view-head' }, h('h1', { text: 'Warm-ups' })), empty, list),
+    element: h('div', {},
+      h('div', { class: 'view-head' }, h('h1', { text: 'Warm-ups' }), h('div', { class: 'view-actions' }, start)), empty, current, folded),
     update(state) {
-      empty.hidden = state.warmups.length > 0;
-      keyed(list, state.warmups, one => one.set.name, card);
+      const old = state.warmups.filter(one => !isCurrent(one));
+      keyed(current, state.warmups.filter(isCurrent), one => one.set.name, card);
+      keyed(earlier, old, one => one.set.name, card);
+      empty.hidden = current.children.length > 0;
+      folded.hidden = old.length === 0;
+      text(folded.firstElementChild, counted(old.length, 'earlier warm-up'));
     },
   };
 }

@@ -2,6 +2,9 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
@@ -39,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(2)
 class ConsoleIT {
   private static final Duration WITHIN = Duration.ofMinutes(3);
+  private static final int AFTER_READS = Order.DEFAULT + 1;
   private static final Path PICTURES = Path.of("target/console");
   private static final SampleFiles SAMPLES =
       new SampleFiles(Seed.of("ConsoleIT").value(), SampleFiles.SMALL);
@@ -51,7 +55,14 @@ class ConsoleIT {
     Optional<Path> program = Chromium.program();
     Assumptions.assumeTrue(
         program.isPresent(), "no Chromium on PATH: the console was not opened in a browser");
-    stage = Stage.open(directory, SAMPLES.all(), plan -> plan, 1, 2, 3);
+    stage =
+        Stage.open(
+            directory,
+            SAMPLES.all(),
+            plan -> plan.withMount("mirrored", DashboardsIT.mirror(plan)),
+            1,
+            2,
+            3);
     browser = new Chromium(program.get());
   }
 
@@ -99,6 +110,16 @@ class ConsoleIT {
 
   private static Locator node(Page page, int number) {
     return page.locator("tr[data-node=node-" + number + "]");
+  }
+
+  /** Presses a button of the view with the keyboard. */
+  private static void press(Page page, String label) {
+    page.locator("main button:text-is('" + label + "'):enabled").press("Enter");
+  }
+
+  private static void confirm(Page page) {
+    page.locator("dialog button[type=submit]:enabled").press("Enter");
+    page.waitForCondition(() -> page.locator("dialog").count() == 0);
   }
 
   private static Json nodeAsSeenBy(int observer, String id) throws CommandFailure {
@@ -175,10 +196,12 @@ class ConsoleIT {
         Stage.status(stage.node(2)).text("version"));
     String ringBefore = Stage.status(stage.node(2)).text("ringFingerprint");
 
-    node(page, 1).getByText("Weight…").click();
-    assertThat(page.locator("#weight-now").textContent()).startsWith("1 ");
+    node(page, 1).getByText("node-1").press("Enter");
+    press(page, "Weight…");
+    assertThat(page.locator("#weight").inputValue()).isEqualTo("1");
     page.locator("#weight").fill("5");
-    awaitText(page.locator("dialog .hint"), "about 50.0 %");
+    awaitText(
+        page.locator(".preview dd"), "about a half", text -> text.matches(".* → (49|50)\\.\\d %"));
     picture(page, "weight");
     page.locator("dialog button[type=submit]").click();
     awaitText(page.locator("#toast"), "node-1 has weight 5 now");
@@ -195,6 +218,7 @@ class ConsoleIT {
           }
         });
     assertThat(Stage.status(stage.node(2)).text("ringFingerprint")).isNotEqualTo(ringBefore);
+    show(page, 1, "nodes");
     // Shares are weights within the ring's tolerance.
     awaitText(
         node(page, 1).locator("td[data-label=Owns]"),
@@ -206,21 +230,25 @@ class ConsoleIT {
 
   @Test
   void what_the_node_refuses_is_shown_in_its_own_words() throws Exception {
-    Page page = open(2, "nodes");
-    node(page, 3).getByText("Weight…").click();
+    Page page = open(2, "node/node-1");
+    press(page, "Weight…");
     // As if the field's own limit were not there.
     page.evaluate("document.querySelector('#weight').removeAttribute('max')");
     page.locator("#weight").fill("1000001");
-    page.locator("dialog button[type=submit]").click();
-    awaitText(page.locator("dialog .problem"), "must be a whole number from 0 to 1000000");
+    awaitText(page.locator("dialog .problem"), "0 to 1000000");
+    assertThat(page.locator("dialog button[type=submit]").isDisabled()).isTrue();
     page.keyboard().press("Escape");
     assertThat(page.locator("dialog").count()).isZero();
     // The browser itself notes every answer of 400.
     assertThat(browser.takeComplaints()).singleElement().asString().contains("400");
 
-    node(page, 1).getByText("Maintenance…").click();
-    page.locator("dialog button[type=submit]").click();
-    awaitText(node(page, 1).locator("td[data-label=State]"), "maintenance, ");
+    press(page, "Maintenance…");
+    confirm(page);
+    awaitText(page.locator(".conditions"), "maintenance");
+    press(page, "Maintenance…");
+    page.locator("dialog select").selectOption("0");
+    confirm(page);
+    awaitText(page.locator(".conditions"), "alive");
     page.context().close();
   }
 
@@ -228,36 +256,131 @@ class ConsoleIT {
   void a_directory_is_browsed_warmed_up_and_seen_to_be_complete_from_two_nodes() throws Exception {
     Page page = open(2, "browse/");
     page.getByText("models/", new Page.GetByTextOptions().setExact(true)).click();
-    page.getByText("datasets/", new Page.GetByTextOptions().setExact(true)).click();
+    page.getByText("sd/", new Page.GetByTextOptions().setExact(true)).click();
     page.locator("tr[data-path]").first().waitFor();
     page.getByText("models", new Page.GetByTextOptions().setExact(true)).click();
     page.getByText("sd/", new Page.GetByTextOptions().setExact(true)).click();
+    awaitText(page.locator("tr[data-path$='/vae/'] .meter-text"), "≈ 0 %");
     page.getByText("vae/", new Page.GetByTextOptions().setExact(true)).click();
     Locator file = page.locator("tr[data-path$='.safetensors']");
     awaitText(file.locator(".meter-text"), "0 %");
-    page.getByText("Warm up this directory").click();
+    press(page, "Warm up this directory…");
+    confirm(page);
     awaitText(page.locator(".warmup .pill"), "complete");
     awaitText(page.locator(".warmup .meter-text"), "100.0 %");
     awaitText(file.locator(".meter-text"), "100 %", text -> text.equals("100 %"));
+    awaitText(page.locator("#directory .meter-text"), "≈ 100 %");
     picture(page, "browse");
 
     Page other = open(3, "warmups");
     awaitText(other.locator(".warmup .sub"), "on node-");
     awaitText(other.locator(".warmup .pill"), "complete");
     other.context().close();
+
+    assertThat(CachectlRun.at(stage.node(2), "evict", "/models/sd/vae").code()).isZero();
+    show(page, 2, "warmups");
+    press(page, "Run again");
+    Await.until(
+        "the second run has brought the directory back",
+        WITHIN,
+        () -> {
+          String answer = ask(page, "residency?path=/models/sd/vae");
+          return new ObjectMapper().readTree(answer).path("residentPercent").asInt() == 100
+              ? null
+              : answer;
+        });
+    page.context().close();
+  }
+
+  private static String ask(Page page, String document) {
+    return page.request().get(stage.node(1).adminEndpoint() + "/api/v1/" + document).text();
+  }
+
+  @Test
+  @Order(AFTER_READS)
+  void a_typo_starts_no_warmup_and_one_of_the_command_line_is_removed() throws Exception {
+    Page page = open(1, "warmups");
+    press(page, "Start a warm-up…");
+    page.locator("[name=path]").fill("/models/s"); // Names begin so, but nothing is below it.
+    awaitText(page.locator(".preview"), "Nothing is at or below /models/s.");
+    assertThat(page.locator("dialog button[type=submit]").isDisabled()).isTrue();
+    page.keyboard().press("Escape");
+
+    CachectlRun.at(stage.node(1), "warmup", "--name", "typo", "/models/s");
+    Locator card = page.locator("[data-warmup=typo]");
+    awaitText(card.locator(".pill:not([data-tone])"), "not found");
+    card.getByText("Remove", new Locator.GetByTextOptions().setExact(true)).press("Enter");
+    page.waitForCondition(() -> card.count() == 0);
+
+    show(page, 1, "mirrors");
+    awaitText(page.locator("[data-mirror=mirrored]"), "/sd/ → s3://acme-models/copies");
+    page.context().close();
+  }
+
+  @Test
+  @Order(AFTER_READS + 1)
+  void a_node_is_taken_out_and_put_back_with_the_keyboard() throws Exception {
+    Page page = open(1, "node/node-2");
+    awaitText(page.locator("tr[data-disk]"), "of 2.00 GiB");
+    press(page, "Drain…");
+    awaitText(page.locator(".preview"), "→ 0.0 %");
+    assertThat(nodeAsSeenBy(1, "node-2").flag("draining")).as("before the confirmation").isFalse();
+    confirm(page);
+    awaitText(page.locator("#handoff .pill"), "safe to stop");
+    awaitText(page.locator("button:focus"), "Undrain…");
+    press(page, "Undrain…");
+    confirm(page);
+    assertThat(nodeAsSeenBy(1, "node-2").flag("draining")).isFalse();
+
+    press(page, "Isolate…");
+    page.keyboard().insertText("new firmware");
+    confirm(page);
+    awaitText(page.locator(".conditions"), "isolated new firmware");
+    press(page, "Readmit…");
+    confirm(page);
+    assertThat(nodeAsSeenBy(1, "node-2").flag("isolated")).isFalse();
+    page.context().close();
+  }
+
+  /** The browser gets 200 copies of a real node. One of them is alive, and has not answered. */
+  @Test
+  void a_silent_node_among_200_comes_first_and_is_not_counted() throws Exception {
+    Page page = browser.page(390, 800, ColorScheme.LIGHT);
+    ObjectMapper json = new ObjectMapper();
+    ObjectNode real = (ObjectNode) json.readTree(ask(page, "nodes")).at("/nodes/0");
+    real.put("askedLast", "").withObjectProperty("figures");
+    ArrayNode nodes = json.createArrayNode();
+    for (int i = 0; i < 200; i++) {
+      nodes.add(real.deepCopy().put("id", "gpu-" + i).put("version", i < 20 ? "2.1" : "2.0"));
+    }
+    ((ObjectNode) nodes.get(150)).put("version", "").putNull("figures");
+    Route.FulfillOptions answer = new Route.FulfillOptions().setBody("{\"nodes\": " + nodes + "}");
+    page.route("**/api/v1/nodes", route -> route.fulfill(answer));
+
+    show(page, 1, "overview");
+    awaitText(page.locator("#node-count"), "199 of 200");
+    assertThat(page.locator("#health").textContent()).isNotEqualTo("healthy");
+    show(page, 1, "nodes");
+    awaitText(
+        page.locator("#node-summary"), "199 of 200 answer · 2.0 on 179 nodes, 2.1 on 20 nodes");
+    assertThat(page.locator("tr[data-node]").first().textContent()).startsWith("gpu-150no answer");
+    page.locator("input[type=search]").fill("2.1");
+    assertThat(page.locator("tr[data-node]").count()).isEqualTo(20);
     page.context().close();
   }
 
   @Test
   void fits_a_telephone_and_a_wide_screen_in_the_dark_as_well() {
-    for (int width : List.of(400, 1000, 1600)) {
+    for (int width : List.of(390, 1000, 1600)) {
       Page page = browser.page(width, 900, ColorScheme.DARK);
-      for (String view : List.of("overview", "nodes", "browse/models/sd/unet/", "warmups")) {
+      for (String view :
+          List.of(
+              "overview", "nodes", "node/node-1", "browse/models/sd/unet/", "warmups", "mirrors")) {
         show(page, 1, view);
-        page.locator("main > *").first().waitFor();
+        page.locator("main .card:visible").first().waitFor();
+        page.waitForCondition(() -> page.locator("[aria-busy]").count() == 0);
         int wide = (Integer) page.evaluate("document.documentElement.scrollWidth");
         assertThat(wide).as(view + " at " + width).isLessThanOrEqualTo(width);
-        picture(page, view.replaceAll("/.*", "") + "-" + width + "-dark");
       }
       page.context().close();
     }
@@ -309,6 +432,15 @@ class ConsoleIT {
     // The dead node's page says in its console that nobody answers.
     assertThat(browser.takeComplaints()).allMatch(text -> text.contains("net::ERR_"));
     ofTheDead.context().close();
+
+    show(page, 2, "node/node-3");
+    press(page, "Remove…");
+    awaitText(page.locator(".preview"), "Read from buckets again");
+    confirm(page);
+    awaitText(page.locator("#node-summary"), "2 of 2 answer");
+    // The node's page may have asked for its disks once more.
+    assertThat(browser.takeComplaints())
+        .allMatch(text -> text.contains("net::ERR_") || text.contains("404"));
 
     long start = System.nanoTime();
     int status = stage.node(2).terminate(Duration.ofSeconds(10));

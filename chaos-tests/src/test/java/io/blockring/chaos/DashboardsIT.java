@@ -112,7 +112,7 @@ class DashboardsIT {
   }
 
   /** A mirror within the one bucket there is, so that its metrics are shown. */
-  private static MountPlan mirror(ClusterPlan plan) {
+  static MountPlan mirror(ClusterPlan plan) {
     MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
     return below("copies", plan)
         .with("source.url", models.origin() + "/sd")

@@ -1,0 +1,58 @@
+// Mounts that have a source region: how far their own bucket is behind, and which bucket answers.
+
+import { repeated } from './api.js';
+import { h, keyed, pill, showFacts, showPill, text } from './dom.js';
+import { ago, bytes, count, counted, rate } from './format.js';
+
+const amount = of => counted(of.objects, 'object') + ', ' + bytes(of.bytes);
+
+function verdict(mirror) {
+  if (mirror.sourceState === 'left_alone') return ['source fails', 'bad'];
+  if (mirror.originState === 'left_alone') return ['own bucket fails', 'bad'];
+  if (mirror.state === 'unreachable') return ['cannot list a bucket', 'bad'];
+  if (mirror.state === 'off') return ['not replicated', 'none'];
+  if (mirror.state !== 'waiting' || !mirror.lag) return [mirror.state, 'info'];
+  return mirror.lag.objects ? ['behind', 'warn'] : ['up to date', 'ok'];
+}
+
+function card({ mount }) {
+  const [state, route] = [pill(), h('span', { class: 'sub mono' })];
+  const [facts, trouble] = [h('dl', { class: 'facts' }), h('p', { class: 'problem' })];
+  const name = h('h3', {}, h('a', { href: '#/browse/' + encodeURIComponent(mount) + '/', text: mount }));
+  return {
+    element: h('li', { class: 'card task', 'data-mirror': mount }, h('div', { class: 'task-head' }, state, name, route), facts, trouble),
+    update(now) {
+      showPill(state, ...verdict(now));
+      text(route, now.source + ' → ' + (now.origin || 'no own bucket'));
+      facts.hidden = now.state === 'off';
+      showFacts(facts, {
+        'Not copied yet': now.lag ? amount(now.lag) : 'unknown',
+        'Oldest of these': ago(now.lag?.oldestEpochMillis),
+        Copied: amount(now.copied),
+        'Failed copies': count(now.failedCopies),
+        Speed: rate(now.bytesPerSecond),
+        Compared: ago(now.comparedEpochMillis),
+        'Runs on': now.node,
+      });
+      text(trouble, now.trouble && 'Last error: ' + now.trouble);
+    },
+  };
+}
+
+export function mirrors() {
+  const list = h('ul', { class: 'tasks' });
+  const empty = h('p', { class: 'card empty-card', hidden: true });
+
+  function show(all, whyNone) {
+    keyed(list, all, mirror => mirror.mount, card);
+    empty.hidden = all.length > 0;
+    text(empty, whyNone);
+  }
+
+  return {
+    element: h('div', {}, h('div', { class: 'view-head' }, h('h1', { text: 'Mirrors' })), empty, list),
+    update: repeated('mirrors',
+      answer => show(answer.mirrors, 'No mount has a source region. The setting mounts.NAME.source makes a mount a mirror.'),
+      problem => show([], problem.message)),
+  };
+}
