@@ -42,6 +42,7 @@ public final class ConsoleFiles {
                 "api",
                 "browse",
                 "chart",
+                "diagnose",
                 "dialog",
                 "dom",
                 "format",

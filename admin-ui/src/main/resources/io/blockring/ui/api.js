@@ -46,7 +46,7 @@ async function send(path, options) {
   for (;;) {
     const usedToken = sessionStorage.getItem(TOKEN);
     const response = await fetch('/api/v1/' + path, {
-      ...options, signal: options.signal || AbortSignal.timeout(DEADLINE),
+      ...options, signal: options.signal || AbortSignal.timeout(options.deadline || DEADLINE),
       headers: headers(options.headers || {}), cache: 'no-store', credentials: 'omit', redirect: 'error',
     });
     if (response.status !== 401) return response;
@@ -79,8 +79,9 @@ async function json(path, options) {
 
 export const get = (path, signal) => json(path, { signal });
 
-export const post = (path, body) => json(path, {
-  method: 'POST', body: JSON.stringify(body), headers: { 'content-type': 'application/json' },
+export const post = (path, body, deadline) => json(path, {
+  method: 'POST', body: JSON.stringify(body), deadline,
+  headers: { 'content-type': 'application/json', ...(deadline && { 'x-blockring-deadline-millis': deadline }) },
 });
 
 export const remove = path => json(path, { method: 'DELETE' });

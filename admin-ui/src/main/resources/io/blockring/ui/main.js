@@ -4,6 +4,7 @@ import { get, hasToken, listen, onUnauthorized, setToken } from './api.js';
 import { askForToken } from './dialog.js';
 import { showPill, text } from './dom.js';
 import { browse } from './browse.js';
+import { diagnose } from './diagnose.js';
 import { mirrors } from './mirrors.js';
 import { node } from './node.js';
 import { answers, assessed, nodes } from './nodes.js';
@@ -14,7 +15,7 @@ const HOUR = 3600e3;
 const HEALTH = { ok: ['healthy', 'ok'], degraded: ['degraded', 'warn'], readers_affected: ['readers affected', 'bad'] };
 
 const element = id => document.getElementById(id);
-const views = { overview: overview(), nodes: nodes(), node: node(), browse: browse(), warmups: warmups(), mirrors: mirrors() };
+const views = { overview: overview(), nodes: nodes(), node: node(), browse: browse(), warmups: warmups(), mirrors: mirrors(), diagnose: diagnose() };
 const state = { status: null, nodes: [], warmups: [], points: [], stepMillis: 5000 };
 const byTime = new Map();
 let shown = null;

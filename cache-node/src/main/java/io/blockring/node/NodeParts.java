@@ -457,8 +457,13 @@ final class NodeParts implements AutoCloseable {
     return new Operating(
         mirrors,
         live,
-        new OwnFigures(base.store,
-            history, problems, reading.handoff::progress, warmups::runningHere, reads::report),
+        new OwnFigures(
+            base.store,
+            history,
+            problems,
+            reading.handoff::progress,
+            warmups::runningHere,
+            reads::report),
         owners,
         warmups,
         imports,

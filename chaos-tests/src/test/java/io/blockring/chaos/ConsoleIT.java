@@ -311,9 +311,18 @@ class ConsoleIT {
     awaitText(card.locator(".pill:not([data-tone])"), "not found");
     card.getByText("Remove", new Locator.GetByTextOptions().setExact(true)).press("Enter");
     page.waitForCondition(() -> card.count() == 0);
+    page.context().close();
+  }
 
+  @Test
+  @Order(AFTER_READS)
+  void shows_mirrors_and_the_diagnosis() throws Exception {
+    Page page = open(1, "diagnose");
+    press(page, "Run the doctor");
+    awaitText(page.locator("#doctor"), "of 3 nodes examined");
+    picture(page, "diagnose");
     show(page, 1, "mirrors");
-    awaitText(page.locator("[data-mirror=mirrored]"), "/sd/ → s3://acme-models/copies");
+    awaitText(page.locator("[data-mirror=mirrored]"), "/sd → s3://acme-models/copies");
     page.context().close();
   }
 

@@ -65,7 +65,8 @@ public final class OwnFigures {
         .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())
         .setHandoff(handoff.get())
-        .addAllDisks(store.statistics().disks().stream().map(OwnFigures::status).toList()).setVersion(StatusApi.version())
+        .addAllDisks(store.statistics().disks().stream().map(OwnFigures::status).toList())
+        .setVersion(StatusApi.version())
         .build();
   }
 
