@@ -344,7 +344,7 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringmirrorbucketleftalone
       - alert: BlockringWritesFailing
         expr: >-
-          sum by (cluster) (rate(blockring_write_requests_total{outcome="failed"}[5m])) / (sum by (cluster) (rate(blockring_write_requests_total[5m])) > 0) > 0.05
+          sum by (cluster) (rate(blockring_write_requests_total{outcome="failed"}[5m])) / clamp_min(sum by (cluster) (rate(blockring_write_requests_total[5m])), 0.001) > 0.05
         for: 10m
         labels:
           severity: critical
