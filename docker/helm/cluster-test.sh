@@ -3,6 +3,7 @@
 #   sudo docker/helm/cluster-test.sh [STEP…]        default: all STEPS below; the step `hold` keeps the cluster up
 # Everything runs in namespaces and cgroups of its own, on a network that has no way out. dnsmasq stands in for CoreDNS.
 # Needs the TOOLS below: conda-forge has kubernetes, kubernetes-helm and etcd, and Debian has the rest.
+# kube-router, if it is there, enforces the NetworkPolicy. The machine needs cgroup v1.
 # CNI_PATH=DIR has the CNI plugins. CLEAN_ROOT=DIR is where the image's Debian root is kept.
 set -euo pipefail
 self=$(readlink -f "${BASH_SOURCE[0]}")
@@ -148,10 +149,12 @@ END
   containerd --config containerd.toml &>containerd.log &
   await "containerd has the images" 'ctr -n k8s.io images import ../base.tar && ctr -n k8s.io images import ../image.tar'
   kube-proxy --kubeconfig "$KUBECONFIG" --conntrack-max-per-core 0 --oom-score-adj 0 &>proxy.log &
-  kube-router --kubeconfig "$KUBECONFIG" --run-router=false --run-service-proxy=false --enable-cni=false &>router.log &
   kubelet --kubeconfig "$KUBECONFIG" --node-ip "192.0.2.$number" --cluster-dns $CONTROL --cluster-domain cluster.local --resolv-conf '' \
     --node-labels "nvidia.com/gpu.present=true,topology.kubernetes.io/zone=zone-$number" --volume-plugin-dir /var/lib/plugins \
-    --fail-swap-on=false --oom-score-adj 0 --eviction-hard '' --image-gc-high-threshold 100 --housekeeping-interval 1m &>kubelet.log
+    --fail-swap-on=false --oom-score-adj 0 --eviction-hard '' --image-gc-high-threshold 100 --housekeeping-interval 1m &>kubelet.log &
+  await "gpu-$number has registered" "kubectl get node gpu-$number.example"
+  kube-router --kubeconfig "$KUBECONFIG" --run-router=false --run-service-proxy=false --enable-cni=false &>router.log &
+  wait
 }
 
 start_cluster() {
@@ -221,7 +224,7 @@ readonly READ_OPEN_FILE='{ perl -e "sysseek STDIN, 0, 0" && dd iflag=nocache cou
 step_install() {
   follow install
   await "three nodes form a cluster" is_whole
-  check "a node has its server's name and zone" "ctl nodes | grep 'gpu-2-example.*zone-2'"
+  await "a node has its server's name and zone" "ctl nodes | grep 'gpu-2-example.*zone-2'"
   upgrade --set gate.labels.sd=/models/sd
 }
 
@@ -232,6 +235,7 @@ step_read() {
   check "no server has the label" '[ -z "$(kubectl get node -o name -l blockring.io/sd)" ]'
   follow warm
   check "the volume has the right bytes" "is_model 'cat /model/unet.bin'"
+  check "the mount has set the kernel's read-ahead" "in_reader 'grep -qx 4096 /sys/class/bdi/\$(mountpoint -d /model)/read_ahead_kb'"
   check "S3 gives the right bytes" 'is_model "$S3_GET"'
   await "all servers have the label" '(($(kubectl get node -o name -l blockring.io/sd=warm | wc -l) == 3))'
 }
@@ -240,7 +244,7 @@ as_gate() {
   local token
   token=$(k exec "$(pod gate gpu-1.example)" -- cat /var/run/secrets/kubernetes.io/serviceaccount/token)
   curl -sS --cacert pki/ca.crt -H "authorization: Bearer $token" -H 'content-type: application/merge-patch+json' \
-    -X PATCH -d "$2" "https://$CONTROL:6443/api/v1/nodes/$1" | grep -o 'a gate may change only.*'
+    -X PATCH -d "$2" "https://$CONTROL:6443/api/v1/nodes/$1" | grep "a gate may change only" >/dev/null
 }
 
 step_rights() {
@@ -264,6 +268,10 @@ step_restarts() {
   stop_reading "an open file survives the plugin's pod and the mount's daemon"
   k delete "$(pod mount "$server")"
   await "the running pod reads from a new mount pod" "is_model 'cat /model/unet.bin'"
+  # This test has its own /proc, so only the processes of that pod match.
+  kill -KILL $(grep -lszx "HOSTNAME=$(basename "$(pod mount "$server")")" /proc/[0-9]*/environ | cut -d/ -f3) || true
+  await "the kubelet has restarted the killed mount" 'k logs --previous "$(pod mount "$server")"'
+  await "the running pod reads from that mount" "is_model 'cat /model/unet.bin'"
 }
 
 step_upgrade() {
@@ -298,7 +306,8 @@ step_leave() {
 }
 
 step_uninstall() {
-  helm -n blockring uninstall blockring
+  kubectl delete pod reader --grace-period 1 --ignore-not-found
+  follow uninstall
   await "no pod is left" '[ -z "$(k get pod -o name)" ]'
   check "no mount is left" '! grep -qs fuse.blockring /proc/[0-9]*/mounts'
   check "no server has the label" '[ -z "$(kubectl get node -o name -l blockring.io/sd)" ]'

@@ -44,7 +44,12 @@ drain_if_leaving() {
   echo "$SERVER leaves ($reason), so its node hands its blocks over"
   touch "$DRAINED"
   # The pod ends in any case, so pins without room must not hold up the other blocks.
-  cachectl node drain "$(node_id)" --force --wait --timeout "${DRAIN_SECONDS}s"
+  for _ in 1 2 3; do
+    cachectl node drain "$(node_id)" --force --wait --timeout "$((DRAIN_SECONDS - SECONDS))s" && return
+    # From 69 on, the status is a failed call and not the drain's result.
+    (($? >= 69)) || return
+  done
+  return 1
 }
 
 undrain() {
