@@ -72,7 +72,8 @@ serve_names() {
   dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ --addn-hosts="$WORK/names" &
   k get endpoints --watch -o name | while read -r; do
     k get service/blockring endpoints/blockring-members -o json |
-      jq -r '.items[] | "\(.spec.clusterIP // .subsets[]?.addresses[]?.ip) \(.metadata.name).blockring.svc.cluster.local"' >names/chart || true
+      jq -r '.items[] | "\(.spec.clusterIP // .subsets[]?.addresses[]?.ip) \(.metadata.name).blockring.svc.cluster.local"' >names.new || true
+    mv names.new names/chart
     kill -HUP $!
   done
 }
