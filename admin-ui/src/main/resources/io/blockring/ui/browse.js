@@ -73,10 +73,12 @@ function gauge(path, sizeBytes) {
   const bar = meter('Resident part of ' + nameOf(path));
   const note = h('span', { class: 'sub' });
   const size = h('span', { text: bytes(sizeBytes) });
+  let isPartial = false;
 
   function show(found, prefix, words) {
     const part = found.residentPercent;
-    const tone = found.unanswered.length ? 'warn' : part === 100 && found.isListed !== false ? 'ok' : null;
+    isPartial = found.unanswered.length > 0;
+    const tone = isPartial ? 'warn' : part === 100 && found.isListed !== false ? 'ok' : null;
     bar.update(part, part === null ? '–' : prefix + percent(part, 0), tone);
     text(note, words + silence(found));
   }
@@ -99,6 +101,7 @@ function gauge(path, sizeBytes) {
     element: h('div', {}, bar.element, note),
     path,
     size,
+    isPartial: () => isPartial,
     load: path.endsWith('/') ? loadDirectory : loadFile,
     fail(problem) {
       bar.update(0, '?');
@@ -122,15 +125,17 @@ export function browse() {
   const warm = path => startWarmup(path.replace(/\/$/, ''), ({ set }) => followed.add(set.name));
 
   // Shows the warm-ups that ran in this directory while the page was open, and lets the gauges follow them.
+  // A gauge that lacks a node's answer asks again too.
   function update({ warmups }) {
     warmups.filter(isRunning).forEach(one => followed.add(one.set.name));
     const shown = warmups.filter(one => followed.has(one.set.name) && touches(one, here)).slice(0, SHOWN_WARMUPS);
     keyed(started, shown, one => one.set.name, card);
     const states = shown.map(one => one.set.name + isRunning(one)).join();
-    const isDue = shown.some(one => one.state === 'fetching') && Date.now() - refreshed.at > REFRESH;
-    if (states === refreshed.states && !isDue) return;
+    const hasChanged = states !== refreshed.states;
+    if (!hasChanged && Date.now() - refreshed.at < REFRESH) return;
     refreshed = { states, at: Date.now() };
-    gauges.filter(({ path }) => shown.some(one => touches(one, path))).forEach(residency.watch);
+    const moving = shown.filter(one => hasChanged || one.state === 'fetching');
+    gauges.filter(({ path, isPartial }) => isPartial() || moving.some(one => touches(one, path))).forEach(residency.watch);
   }
 
   function watched(path, sizeBytes) {

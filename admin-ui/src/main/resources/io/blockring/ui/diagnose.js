@@ -1,13 +1,25 @@
-// What `cachectl doctor` says. The doctor asks every node, so it runs only on request.
+// What `cachectl why` and `cachectl doctor` say. Both ask every node, so they run only on request.
 
-import { post } from './api.js';
+import { get, post, query } from './api.js';
 import { h, pill } from './dom.js';
-import { counted, names } from './format.js';
+import { counted, duration, names } from './format.js';
 
 const TONES = { failure: 'bad', warning: 'warn' };
 const DOCTOR_DEADLINE = 120000;
 
 const hint = words => h('p', { class: 'hint', text: words });
+
+async function explain(path) {
+  const report = await get('reads?' + query(path ? { path } : {}));
+  const silent = names(report.unanswered.map(one => one.node));
+  return [
+    h('h3', { text: report.verdict }),
+    ...report.evidence.map(hint),
+    h('p', { text: report.nextStep }),
+    hint(report.ageMillis >= 1000 ? 'These reads ended ' + duration(report.ageMillis) + ' ago.' : ''),
+    hint(silent && 'Partial: without ' + silent),
+  ];
+}
 
 const finding = one => h('div', { class: 'task' },
   h('div', { class: 'task-head' }, pill(one.severity, TONES[one.severity]),
@@ -40,11 +52,13 @@ function question(id, title, beside, action, load) {
 }
 
 export function diagnose() {
+  const path = h('input', { 'aria-label': 'Path', placeholder: '/MOUNT/PATH, or empty for all reads', spellcheck: 'false' });
   const checks = hint('Every node checks its clock, disks, limits, ports, buckets and certificates.');
   return {
     element: h('div', {},
       h('div', { class: 'view-head' }, h('h1', { text: 'Diagnose' })),
       h('div', { class: 'column' },
+        question('why', 'Why is a reader slow?', path, 'Explain', () => explain(path.value)),
         question('doctor', 'Are the servers set up well?', checks, 'Run the doctor', examine))),
     update() {},
   };

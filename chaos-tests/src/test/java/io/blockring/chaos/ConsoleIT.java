@@ -238,7 +238,7 @@ class ConsoleIT {
     awaitText(page.locator("dialog .problem"), "0 to 1000000");
     assertThat(page.locator("dialog button[type=submit]").isDisabled()).isTrue();
     page.keyboard().press("Escape");
-    assertThat(page.locator("dialog").count()).isZero();
+    page.waitForCondition(() -> page.locator("dialog").count() == 0);
     // The browser itself notes every answer of 400.
     assertThat(browser.takeComplaints()).singleElement().asString().contains("400");
 
@@ -263,7 +263,7 @@ class ConsoleIT {
     awaitText(page.locator("tr[data-path$='/vae/'] .meter-text"), "≈ 0 %");
     page.getByText("vae/", new Page.GetByTextOptions().setExact(true)).click();
     Locator file = page.locator("tr[data-path$='.safetensors']");
-    awaitText(file.locator(".meter-text"), "0 %");
+    awaitText(file.locator(".meter-text"), "0 %", "0 %"::equals);
     press(page, "Warm up this directory…");
     confirm(page);
     awaitText(page.locator(".warmup .pill"), "complete");
@@ -320,6 +320,16 @@ class ConsoleIT {
     Page page = open(1, "diagnose");
     press(page, "Run the doctor");
     awaitText(page.locator("#doctor"), "of 3 nodes examined");
+    read(stage.node(2), largest());
+    page.locator("input[aria-label=Path]").fill("/models/" + largest().path());
+    Await.until(
+        "the read is explained",
+        WITHIN,
+        () -> {
+          press(page, "Explain");
+          String answer = page.locator("#why:has(h3)").textContent();
+          return answer.contains("127.0.0.1") ? null : answer;
+        });
     picture(page, "diagnose");
     show(page, 1, "mirrors");
     awaitText(page.locator("[data-mirror=mirrored]"), "/sd → s3://acme-models/copies");
@@ -418,8 +428,8 @@ class ConsoleIT {
     awaitText(page.locator("#node-count"), "3 of 3");
     page.reload();
     awaitText(page.locator("#node-count"), "3 of 3");
-    assertThat(browser.takeComplaints()).allMatch(complaint -> complaint.contains("401"));
     page.context().close();
+    assertThat(browser.takeComplaints()).allMatch(complaint -> complaint.contains("401"));
   }
 
   @Test
@@ -447,9 +457,6 @@ class ConsoleIT {
     awaitText(page.locator(".preview"), "Read from buckets again");
     confirm(page);
     awaitText(page.locator("#node-summary"), "2 of 2 answer");
-    // The node's page may have asked for its disks once more.
-    assertThat(browser.takeComplaints())
-        .allMatch(text -> text.contains("net::ERR_") || text.contains("404"));
 
     long start = System.nanoTime();
     int status = stage.node(2).terminate(Duration.ofSeconds(10));
@@ -458,7 +465,9 @@ class ConsoleIT {
     assertThat(status).as("exit status after SIGTERM").isZero();
     assertThat(millis).isLessThan(8000);
     awaitText(page.locator("#banner-text"), "No figures from this node");
-    assertThat(browser.takeComplaints()).allMatch(text -> text.contains("net::ERR_"));
-    page.context().close();
+    page.context().close(); // An open page would go on complaining.
+    // The removed node's page may have asked for its disks once more.
+    assertThat(browser.takeComplaints())
+        .allMatch(text -> text.contains("net::ERR_") || text.contains("404"));
   }
 }
