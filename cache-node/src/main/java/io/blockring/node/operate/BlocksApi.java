@@ -179,8 +179,7 @@ public final class BlocksApi {
       throws OperationException, ReadException, InterruptedException {
     String path = call.parameter("path");
     MountPath found = MountPath.of(namespace, call.asker(), "path", path);
-    ListPage page =
-        namespace.list(found.mount(), found.key(), "", "", ESTIMATED_NAMES, call.scope());
+    ListPage page = firstNames(found, call.scope());
     List<ListPage.Entry> objects =
         page.entries().stream().filter(entry -> isObject(found, entry.name())).toList();
     Tally tally = new Tally();
@@ -198,6 +197,20 @@ public final class BlocksApi {
       estimate.setResidentPercent(Percent.of(held.sum(), ByteSample.COUNT));
     }
     return estimate.build();
+  }
+
+  /**
+   * Lists a directory with its slash, or names in {@code sd-xl} would fill the page of {@code sd}.
+   */
+  private ListPage firstNames(MountPath path, ReadScope scope) throws ReadException {
+    String key = path.key();
+    String directory = key.isEmpty() || key.endsWith("/") ? key : key + "/";
+    ListPage below = namespace.list(path.mount(), directory, "", "", ESTIMATED_NAMES, scope);
+    if (directory.equals(key) || !below.entries().isEmpty() || !below.isLast()) {
+      return below;
+    }
+    // A file comes first among the names that begin like it.
+    return new ListPage(namespace.list(path.mount(), key, "", "", 1, scope).entries(), "");
   }
 
   /** How many of the sampled bytes are with their owners. */

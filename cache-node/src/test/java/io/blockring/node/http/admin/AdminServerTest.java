@@ -168,6 +168,13 @@ class AdminServerTest {
   }
 
   @Test
+  void an_estimate_lists_only_its_own_directory() throws Exception {
+    // The namespace has names only for the prefix with the slash.
+    JsonNode estimate = JSON.readTree(get("/api/v1/residency?path=/models/sd").body());
+    assertThat(estimate.path("sizeBytes").asLong()).isEqualTo(namespace.size);
+  }
+
+  @Test
   void what_operators_change_about_a_node_is_so_at_once() throws Exception {
     String at = "/api/v1/nodes/gpu-01/";
     JsonNode changed = JSON.readTree(post(at + "weight", "{\"weight\": 7}").body());
