@@ -166,6 +166,13 @@ class CommandsTest {
   }
 
   @Test
+  void a_frozen_node_is_marked_while_it_still_counts_as_alive() {
+    String nodes = "GET /api/v1/nodes";
+    node.script(nodes, Reply.json(node.example(nodes).replace("\"away\"", "\"alive\"")));
+    assertThat(cli.run("nodes").out()).containsPattern("gpu-03 +alive .* no answer");
+  }
+
+  @Test
   void nodes_and_mounts_are_tables() {
     assertThat(cli.run("nodes").out())
         .isEqualTo(

@@ -58,6 +58,8 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
     }
     if (!node.text("state").equals("alive")) {
       notes.add("unseen for " + Human.millis(node.number("unseenMillis")));
+    } else if (node.objectOrNull("figures") == null) {
+      notes.add("no answer");
     }
     if (!node.text("askedLast").isEmpty()) {
       notes.add("asked last by " + node.text("askedLast"));

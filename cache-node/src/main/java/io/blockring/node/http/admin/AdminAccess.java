@@ -150,12 +150,12 @@ public final class AdminAccess {
     if (!route.method().equals("GET") && !asker.mayChange()) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
-          "key " + asker.name() + " is a reader's; this takes an operator's");
+          "key " + asker.name() + " may not do this; use a key with the role operator");
     }
     if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
-          "key %s reads %s only; this shows other paths too"
+          "key %s reads %s only; this request needs a key without paths"
               .formatted(asker.name(), String.join(", ", asker.paths())));
     }
   }
