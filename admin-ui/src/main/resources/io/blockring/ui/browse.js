@@ -59,7 +59,9 @@ function residencies() {
   };
 }
 
-const nameOf = path => path.replace(/\/$/, '').split('/').pop() || path;
+// A bucket allows the key a//b, whose second directory has no name.
+const NO_NAME = '(no name)';
+const nameOf = path => path.replace(/\/$/, '').split('/').pop() || NO_NAME;
 
 const address = (path, after) =>
   '#/browse' + path.split('/').map(encodeURIComponent).join('/') + (after ? '?after=' + encodeURIComponent(after) : '');
@@ -122,7 +124,7 @@ export function browse() {
   let visit = 0;
   let refreshed = { states: '', at: 0 };
 
-  const warm = path => startWarmup(path.replace(/\/$/, ''), ({ set }) => followed.add(set.name));
+  const warm = path => startWarmup(path.endsWith('//') ? path : path.replace(/\/$/, ''), ({ set }) => followed.add(set.name));
 
   // Shows the warm-ups that ran in this directory while the page was open, and lets the gauges follow them.
   // A gauge that lacks a node's answer asks again too.
@@ -153,10 +155,10 @@ export function browse() {
   }
 
   function showCrumbs(path) {
-    const parts = path.split('/').filter(part => part);
+    const parts = path.split('/').slice(1, -1);
     const links = parts.map((part, i) => {
       const here = '/' + parts.slice(0, i + 1).join('/') + '/';
-      return h('li', {}, i === parts.length - 1 ? h('span', { 'aria-current': 'page', text: part }) : h('a', { href: address(here), text: part }));
+      return h('li', {}, i === parts.length - 1 ? h('span', { 'aria-current': 'page', text: part || NO_NAME }) : h('a', { href: address(here), text: part || NO_NAME }));
     });
     crumbs.replaceChildren(h('ol', {}, h('li', {}, parts.length ? h('a', { href: '#/browse/', text: 'Mounts' }) : h('span', { 'aria-current': 'page', text: 'Mounts' })), links));
   }
@@ -229,8 +231,8 @@ export function browse() {
     element: h('div', {},
       h('div', { class: 'view-head' }, h('h1', { class: 'hidden', text: 'Browse' }), crumbs, actions), started, content),
     show(rest, parameters) {
-      const path = '/' + rest.split('/').filter(part => part).map(decodeURIComponent).join('/') + '/';
-      show(path === '//' ? '/' : path, parameters.get('after') || '');
+      const path = '/' + rest;
+      show(path.endsWith('/') ? path : path + '/', parameters.get('after') || '');
     },
     hide() {
       visit++;

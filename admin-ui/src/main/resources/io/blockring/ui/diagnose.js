@@ -9,13 +9,16 @@ const DOCTOR_DEADLINE = 120000;
 
 const hint = words => h('p', { class: 'hint', text: words });
 
+// A node puts commands between backticks.
+const withCommands = words => words.split('`').map((part, at) => (at % 2 ? h('code', { class: 'mono', text: part }) : part));
+
 async function explain(path) {
   const report = await get('reads?' + query(path ? { path } : {}));
   const silent = names(report.unanswered.map(one => one.node));
   return [
     h('h3', { text: report.verdict }),
     ...report.evidence.map(hint),
-    h('p', { text: report.nextStep }),
+    h('p', {}, withCommands(report.nextStep)),
     hint(report.ageMillis >= 1000 ? 'These reads ended ' + duration(report.ageMillis) + ' ago.' : ''),
     hint(silent && 'Partial: without ' + silent),
   ];
@@ -24,7 +27,8 @@ async function explain(path) {
 const finding = one => h('div', { class: 'task' },
   h('div', { class: 'task-head' }, pill(one.severity, TONES[one.severity]),
     h('h3', { text: names(one.nodes) + (one.targets.length ? ' → ' + names(one.targets) : '') }), h('p', { text: one.message })),
-  hint(one.remedy));
+  hint(one.remedy),
+  one.nodes.length > 3 ? h('details', {}, h('summary', { text: 'All ' + counted(one.nodes.length, 'node') }), hint(one.nodes.join(', '))) : null);
 
 async function examine() {
   const report = await post('doctor', {}, DOCTOR_DEADLINE);
@@ -52,7 +56,7 @@ function question(id, title, beside, action, load) {
 }
 
 export function diagnose() {
-  const path = h('input', { 'aria-label': 'Path', placeholder: '/MOUNT/PATH, or empty for all reads', spellcheck: 'false' });
+  const path = h('input', { 'aria-label': 'Path', placeholder: '/MOUNT/PATH, or empty for all reads of the last 10 s', spellcheck: 'false' });
   const checks = hint('Every node checks its clock, disks, limits, ports, buckets and certificates.');
   return {
     element: h('div', {},

@@ -70,10 +70,18 @@ function draw() {
   });
 }
 
+function decoded(address) {
+  try {
+    return decodeURIComponent(address);
+  } catch {
+    return address; // Somebody has typed a name with a percent sign.
+  }
+}
+
 function route() {
   const [path, search] = location.hash.slice(1).split('?');
   const [, name, ...rest] = path.split('/');
-  const view = views[name] ? name : 'overview';
+  const view = Object.hasOwn(views, name) ? name : 'overview';
   if (shown !== views[view]) {
     shown?.hide?.();
     shown = views[view];
@@ -84,7 +92,7 @@ function route() {
     if (link.dataset.view === (shown.tab || view)) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
-  shown.show?.(rest.join('/'), new URLSearchParams(search));
+  shown.show?.(decoded(rest.join('/')), new URLSearchParams(search));
   if (state.status) shown.update(state);
 }
 

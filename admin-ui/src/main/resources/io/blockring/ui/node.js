@@ -125,7 +125,7 @@ export function node() {
     element,
     tab: 'nodes',
     show(id) {
-      page = pageOf(decodeURIComponent(id));
+      page = pageOf(id);
       element.replaceChildren(...page.parts);
     },
     update: state => page.update(state),

@@ -133,7 +133,8 @@ class ConsoleIT {
     throw new AssertionError("node-" + observer + " knows no " + id);
   }
 
-  private static void read(LocalNode node, SampleFile file) throws Exception {
+  private static void read(LocalNode node, SampleFile file)
+      throws IOException, InterruptedException {
     try (HttpClient http = HttpClient.newHttpClient()) {
       URI url = URI.create(node.s3Endpoint() + "/" + Stage.MOUNT + "/" + file.path());
       HttpResponse<byte[]> response =
@@ -320,15 +321,15 @@ class ConsoleIT {
     Page page = open(1, "diagnose");
     press(page, "Run the doctor");
     awaitText(page.locator("#doctor"), "of 3 nodes examined");
-    read(stage.node(2), largest());
     page.locator("input[aria-label=Path]").fill("/models/" + largest().path());
     Await.until(
         "the read is explained",
         WITHIN,
         () -> {
+          read(stage.node(2), largest());
           press(page, "Explain");
           String answer = page.locator("#why:has(h3)").textContent();
-          return answer.contains("127.0.0.1") ? null : answer;
+          return answer.startsWith("No reads") ? answer : null;
         });
     picture(page, "diagnose");
     show(page, 1, "mirrors");
