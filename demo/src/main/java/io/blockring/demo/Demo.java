@@ -94,6 +94,8 @@ public final class Demo implements Callable<Integer> {
         The faults are over, and node-3 is starting again. Try these:
            %1$s/ui/
            ./cachectl --address 127.0.0.1:%2$s status
+           ./cachectl --address 127.0.0.1:%2$s why /models
+           ./cachectl --address 127.0.0.1:%2$s doctor
            aws --no-sign-request --endpoint-url %3$s s3 ls s3://models/
            curl -sD - -o /dev/null '%3$s/models/%4$s'
            ls %5$s/*
