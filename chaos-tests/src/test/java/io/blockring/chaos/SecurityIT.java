@@ -226,7 +226,7 @@ class SecurityIT {
     Request change = Request.post("{\"weight\":2}", "nodes", node.name(), "weight");
     refused(node, "", Request.get("status"), "send the token");
     refused(node, "nobodys-token-nobodys-token", Request.get("status"), "no key of this node");
-    refused(node, "readers-token-readers-token", change, "takes an operator's");
+    refused(node, "readers-token-readers-token", change, "the role operator");
     assertThat(ask(node, OPERATOR, change).number("weight")).isEqualTo(2);
     String pod = "pods-token-pods-token-pods-token";
     assertThat(ask(node, pod, Request.get("gate").with("path", "/models/sd")).text("state"))
