@@ -23,7 +23,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.stream.IntStream;
 
 /**
  * Asks a mount's bucket for details, and remembers parts, checksums and owners. Safe for many
@@ -45,13 +44,7 @@ final class Details {
     T ask(BucketDetails bucket) throws OriginException, BucketDetails.Rejection;
   }
 
-  private record PartKey(Digest version, int number) {
-    PartKey(OpenObject object, int number) {
-      this(
-          Digest.of("parts", object.mount().id().toString(), object.name().key(), object.etag()),
-          number);
-    }
-  }
+  private record PartKey(Digest version, int number) {}
 
   private final Namespace namespace;
   private final Cache<PartKey, Future<Part>> parts =
@@ -199,38 +192,6 @@ final class Details {
     return new Part(offset, part.length(), count);
   }
 
-  /**
-   * Part 1 for a client that learns the number of parts from this answer. When the bucket cannot
-   * say where the parts lie, the whole object is the only part.
-   */
-  Part firstPartOrWhole(OpenObject object, ReadScope scope) throws S3Exception, ReadException {
-    Part whole = new Part(0, object.size(), 0);
-    try {
-      Part first = part(object, "1", scope);
-      return isInOutage(object.mount()) && !knowsLaterParts(object, first.count()) ? whole : first;
-    } catch (ReadException e) {
-      if (e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED) {
-        return whole;
-      }
-      throw e;
-    }
-  }
-
-  private boolean isInOutage(Mount mount) {
-    try {
-      namespace.details(mount);
-      return false;
-    } catch (ReadException outage) {
-      return true;
-    }
-  }
-
-  private boolean knowsLaterParts(OpenObject object, int count) {
-    return IntStream.rangeClosed(2, count)
-        .mapToObj(number -> parts.getIfPresent(new PartKey(object, number)))
-        .allMatch(answer -> answer != null && answer.state() == Future.State.SUCCESS);
-  }
-
   private Part knownPart(OpenObject object, int number, ReadScope scope)
       throws S3Exception, ReadException {
     String key = object.name().key();
@@ -245,8 +206,9 @@ final class Details {
             return new Part(0, object.size(), 0); // This bucket has no part numbers.
           }
         };
+    Digest version = Digest.of("parts", object.mount().id().toString(), key, object.etag());
     try {
-      return once(parts, new PartKey(object, number), () -> ask(object.mount(), key, question));
+      return once(parts, new PartKey(version, number), () -> ask(object.mount(), key, question));
     } catch (ReadException e) {
       if (e.kind() == ReadException.Kind.CHANGED) {
         namespace.openAnew(object.mount(), key, scope);

@@ -184,15 +184,6 @@ final class ObjectAnswers {
           S3Code.INVALID_REQUEST,
           "Cannot specify both Range header and partNumber query parameter");
     }
-    // A client that names a version may have counted the parts before.
-    boolean beginsDownload =
-        "1".equals(number)
-            && !request.isHead()
-            && !request.isConditional()
-            && request.parameter("versionId") == null;
-    if (beginsDownload) {
-      return details.firstPartOrWhole(object, newScope(reply));
-    }
     return number == null ? null : details.part(object, number, newScope(reply));
   }
 

@@ -99,6 +99,18 @@ class DetailsTest {
   }
 
   @Test
+  void an_outage_does_not_change_what_a_part_number_means() throws IOException {
+    namespace.isInOutage = true;
+    assertThat(http.get("/models/k?partNumber=1").status()).isEqualTo(503);
+
+    namespace.isInOutage = false;
+    scriptPart(50, "bytes 0-49/100");
+    assertThat(http.exchange("HEAD", "/models/k?partNumber=1").status()).isEqualTo(206);
+    namespace.isInOutage = true;
+    assertThat(http.get("/models/k?partNumber=1").body()).hasSize(50);
+  }
+
+  @Test
   void a_part_lies_where_the_bucket_said_once() throws IOException {
     scriptPart(50, "bytes 0-49/100");
     scriptPart(20, "bytes 80-99/100");
@@ -127,40 +139,11 @@ class DetailsTest {
   @Test
   void a_failure_is_not_remembered_and_an_overwritten_object_is_opened_again() throws IOException {
     script.add(new Answer(500, Map.of(), ""));
-    assertThat(http.get("/models/k?partNumber=2").status()).isEqualTo(503);
+    assertThat(http.get("/models/k?partNumber=1").status()).isEqualTo(503);
     script.add(new Answer(412, Map.of(), ""));
     scriptPart(50, "bytes 0-49/100");
     assertThat(http.get("/models/k?partNumber=1").body()).hasSize(50);
     assertThat(namespace.calls).containsSubsequence("open STAT k", "open READ k");
-  }
-
-  @Test
-  void a_download_that_begins_in_an_outage_has_one_part() throws IOException {
-    String first = "/models/k?partNumber=1";
-    namespace.isInOutage = true;
-
-    RawHttp.Response whole = http.get(first);
-    assertThat(whole.header("Content-Range")).isEqualTo("bytes 0-99/100");
-    assertThat(whole.headers()).doesNotContainKey("x-amz-mp-parts-count");
-    // These requests belong to downloads that could mix two layouts.
-    assertThat(http.exchange("HEAD", first).status()).isEqualTo(503);
-    assertThat(http.get(first, "If-Match: \"abc-3\"").status()).isEqualTo(503);
-    assertThat(http.get(first + "&versionId=null").status()).isEqualTo(503);
-    assertThat(http.get("/models/k?partNumber=2").status()).isEqualTo(503);
-  }
-
-  @Test
-  void an_outage_keeps_the_parts_only_when_all_are_known() throws IOException {
-    scriptPart(50, "bytes 0-49/100");
-    scriptPart(30, "bytes 50-79/100");
-    scriptPart(20, "bytes 80-99/100");
-    for (int known = 1; known <= 3; known++) {
-      namespace.isInOutage = false;
-      http.get("/models/k?partNumber=" + known);
-      namespace.isInOutage = true;
-
-      assertThat(http.get("/models/k?partNumber=1").body()).hasSize(known == 3 ? 50 : 100);
-    }
   }
 
   @Test
