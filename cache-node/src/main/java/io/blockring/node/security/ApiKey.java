@@ -1,5 +1,6 @@
 package io.blockring.node.security;
 
+import java.util.regex.Pattern;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import java.util.List;
@@ -28,6 +29,8 @@ public record ApiKey(
   public static final ApiKey ANYONE =
       new ApiKey("anyone", RoleName.OPERATOR, "", new Secret(""), new Secret(""), List.of());
 
+  private static final Pattern PARENT = Pattern.compile("[/\\\\]\\.\\.([/\\\\]|$)");
+
   public ApiKey {
     paths = paths.stream().map(path -> path.endsWith("/") ? path : path + "/").toList();
   }
@@ -48,10 +51,11 @@ public record ApiKey(
   /**
    * Whether it may read this, and list what begins with this.
    *
-   * @param path {@code /mount/key}, not interpreted in any way: origins refuse a segment {@code ..}
+   * @param path {@code /mount/key}. A segment {@code ..} lies outside all paths. Origins refuse
+   *     that segment too, but a node of an earlier release may fetch or have cached such a key.
    */
   public boolean mayRead(String path) {
-    return !isLimited() || paths.stream().anyMatch(path::startsWith);
+    return !isLimited() || (paths.stream().anyMatch(path::startsWith) && !PARENT.matcher(path).find());
   }
 
   /** Whether it may read anything in a mount. */

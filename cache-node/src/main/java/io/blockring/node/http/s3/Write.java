@@ -314,11 +314,11 @@ final class Write {
 
   /** Returns the key if the writer's paths have it. */
   private String allowed(String bucket, String key) throws S3Exception {
-    String path = "/" + bucket + "/" + key;
+    String path = "/" + bucket + "/" + withoutDotSegment("Key", key);
     if (!writer.mayRead(path)) {
       throw outsideOfPaths(writer, path);
     }
-    return withoutDotSegment("Key", key);
+    return key;
   }
 
   /** Stores on file systems make paths of keys and of ids. */

@@ -216,11 +216,9 @@ class S3SdkTest {
       s3.getObjectAsBytes(get -> get.bucket("models").key(key));
     }
     try (S3Client limited = client("LIMITED", "limited's secret")) {
-      for (String key : List.of("sd/a", "sd/../sdxl/a")) {
-        assertThat(limited.getObjectAsBytes(g -> g.bucket("models").key(key)).asByteArray())
-            .hasSize(10);
-      }
-      for (String key : List.of("sdxl/a", "sd", "not-there")) {
+      assertThat(limited.getObjectAsBytes(g -> g.bucket("models").key("sd/a")).asByteArray())
+          .hasSize(10);
+      for (String key : List.of("sdxl/a", "sd/../sdxl/a", "sd", "not-there")) {
         assertCode(403, "AccessDenied", () -> limited.getObject(g -> g.bucket("models").key(key)));
         assertThatThrownBy(() -> limited.headObject(h -> h.bucket("models").key(key)))
             .isInstanceOfSatisfying(
