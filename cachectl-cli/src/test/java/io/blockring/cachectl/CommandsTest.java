@@ -116,6 +116,16 @@ class CommandsTest {
   }
 
   @Test
+  void a_name_cannot_forge_a_line() {
+    for (String route : List.of("GET /api/v1/reads", "GET /api/v1/list")) {
+      node.script(route, Reply.json(node.example(route).replace("/models/", "/models/\\nforged")));
+    }
+    for (Cli.Run run : List.of(cli.run("top"), cli.run("ls", "/models", "--limit", "1"))) {
+      assertThat(run.out()).contains("/models/\\nforged").doesNotContain("\nforged");
+    }
+  }
+
+  @Test
   void top_prints_one_plain_report_without_a_terminal_unless_more_are_wanted() {
     assertThat(cli.run("top").out())
         .startsWith("20.0 MiB/s from 1 of 2 nodes")

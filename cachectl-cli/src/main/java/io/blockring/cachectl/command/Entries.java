@@ -68,7 +68,7 @@ final class Entries {
                 "%10s  %-20s  %s",
                 isPrefix ? "-" : Human.bytes(size),
                 Human.instant(modified),
-                name);
+                Human.oneLine(name));
     invocation.out().println(line);
   }
 }

@@ -50,7 +50,7 @@ final class WarmupView {
           ExitCode.NOT_FOUND,
           why.isEmpty()
               ? "all objects were deleted meanwhile"
-              : why.getFirst().text("path") + ": " + why.getFirst().text("reason"));
+              : Human.oneLine(why.getFirst().text("path") + ": " + why.getFirst().text("reason")));
     }
     invocation.print(answer, this::printEnd);
     return switch (answer.text("state")) {
@@ -82,7 +82,7 @@ final class WarmupView {
   static void printFailures(PrintStream out, Json warmup) throws CommandFailure {
     List<Json> first = warmup.objects("firstFailures");
     for (Json failure : first) {
-      out.println("  " + failure.text("path") + ": " + failure.text("reason"));
+      out.println("  " + Human.oneLine(failure.text("path") + ": " + failure.text("reason")));
     }
     long others = warmup.number("failures") - first.size();
     if (others > 0) {

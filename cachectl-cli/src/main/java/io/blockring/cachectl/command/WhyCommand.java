@@ -72,7 +72,7 @@ final class WhyCommand implements Callable<Integer> {
           speed(reader),
           age == 0 ? "" : ", until " + Human.millis(age) + " ago");
     }
-    report.texts("evidence").forEach(line -> out.println("  " + line));
+    report.texts("evidence").forEach(line -> out.println("  " + Human.oneLine(line)));
     for (Json node : report.objects("unanswered")) {
       String reason = node.text("reason").split(": ", 2)[0]; // Without the details of gRPC.
       out.println("  No answer from " + node.text("node") + ": " + reason);

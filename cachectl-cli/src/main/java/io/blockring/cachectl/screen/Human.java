@@ -16,6 +16,11 @@ public final class Human {
 
   private Human() {}
 
+  /** Writes line feeds and tabs as JSON does, so that a name cannot forge a line or a column. */
+  public static String oneLine(String text) {
+    return text.replace("\n", "\\n").replace("\t", "\\t");
+  }
+
   /** {@code 1.5 GiB}: powers of 1024, one digit after the point. */
   public static String bytes(long bytes) {
     double value = bytes;

@@ -28,7 +28,7 @@ public final class Table {
       throw new IllegalArgumentException(
           cells.length + " cells for " + isRight.length + " columns: " + Arrays.toString(cells));
     }
-    rows.add(cells);
+    rows.add(Arrays.stream(cells).map(Human::oneLine).toArray(String[]::new));
   }
 
   /** Whether it has titles only. */
