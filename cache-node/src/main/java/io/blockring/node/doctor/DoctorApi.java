@@ -1,5 +1,6 @@
 package io.blockring.node.doctor;
 
+import java.util.concurrent.ConcurrentHashMap;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.http.admin.Call;
@@ -55,12 +56,13 @@ public final class DoctorApi {
 
   DoctorReport report(Duration patience) throws InterruptedException {
     MergedFindings merged = new MergedFindings();
+    Set<String> olderNodes = ConcurrentHashMap.newKeySet();
     Gatherer.Answers<ClockOffset> answers =
-        gatherer.ask(patience, NODES_AT_ONCE, (node, left) -> examine(node, left, merged));
+        gatherer.ask(patience, NODES_AT_ONCE, (node, left) -> examine(node, left, merged, olderNodes));
     for (Unanswered node : answers.unanswered()) {
       merged.add(
           node.getNode(),
-          Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
+          olderNodes.contains(node.getNode()) ? Diagnosis.NODE_OLD.of("", "the node's release has no doctor") : Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
     }
     compareClocks(answers.byNode(), merged);
     List<Finding> all = merged.worstFirst();
@@ -74,10 +76,18 @@ public final class DoctorApi {
   }
 
   /** Merges at once, because each of 1,000 answers can name 1,000 nodes. */
-  private ClockOffset examine(Gatherer.Node node, Duration left, MergedFindings merged)
+  private ClockOffset examine(Gatherer.Node node, Duration left, MergedFindings merged, Set<String> olderNodes)
       throws ControlException {
     long askedMillis = System.currentTimeMillis();
-    Examination answer = examine.ask(node, Collections.min(List.of(left, NODE_DEADLINE)));
+    Examination answer;
+    try {
+      answer = examine.ask(node, Collections.min(List.of(left, NODE_DEADLINE)));
+    } catch (ControlException e) {
+      if (e.isUnknownCall()) {
+        olderNodes.add(node.id());
+      }
+      throw e;
+    }
     long answeredMillis = System.currentTimeMillis();
     answer.getFindingsList().forEach(finding -> merged.add(node.id(), finding));
     return new ClockOffset(

@@ -2,6 +2,7 @@ package io.blockring.node.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.credentials.CertificateAuthority;
@@ -64,6 +65,15 @@ class DoctorTest {
 
   private static List<String> codes(Collection<Finding> findings) {
     return findings.stream().map(Finding::getCode).toList();
+  }
+
+  @Test
+  void a_node_of_an_earlier_release_is_not_called_silent() throws Exception {
+    DoctorReport report = report(1, (_, _) -> {
+      throw new ControlException(ControlException.Kind.REFUSED, "", Status.UNIMPLEMENTED.asRuntimeException());
+    });
+    assertThat(codes(report.getFindingsList())).containsExactly("node_old");
+    assertThat(report.getExaminedNodes()).isZero();
   }
 
   @Test
