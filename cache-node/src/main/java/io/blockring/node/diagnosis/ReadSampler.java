@@ -39,11 +39,13 @@ public final class ReadSampler implements AutoCloseable {
     while (!isClosed) {
       long pause = Window.TICK_MILLIS - System.currentTimeMillis() % Window.TICK_MILLIS;
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pause));
+      long nowMillis = System.currentTimeMillis();
       try {
-        sample(System.currentTimeMillis());
+        sample(nowMillis);
       } catch (RuntimeException e) {
         LOG.warn("reads could not be sampled", e);
       }
+      history.endTick(nowMillis); // Also after a failure, because this call bounds the history.
     }
   }
 
@@ -56,7 +58,6 @@ public final class ReadSampler implements AutoCloseable {
         }
       }
     }
-    history.endTick(nowMillis);
   }
 
   @Override

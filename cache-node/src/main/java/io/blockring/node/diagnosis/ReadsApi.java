@@ -1,5 +1,6 @@
 package io.blockring.node.diagnosis;
 
+import io.blockring.node.port.ReadTrace;
 import io.blockring.client.Namespace;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.http.admin.Call;
@@ -59,7 +60,7 @@ public record ReadsApi(Gatherer gatherer, Namespace namespace) {
   /** Spells an address as the nodes do. */
   private static String address(String client) throws OperationException {
     try {
-      return client.isEmpty() ? "" : InetAddress.ofLiteral(client).getHostAddress();
+      return client.isEmpty() ? "" : ReadTrace.Reader.at(InetAddress.ofLiteral(client)).id();
     } catch (IllegalArgumentException e) {
       throw OperationException.badInput("client", client, "an IP address without a port");
     }

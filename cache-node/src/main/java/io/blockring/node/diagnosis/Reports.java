@@ -101,6 +101,13 @@ final class Reports {
             .toList();
     TimeShare worst = shares.isEmpty() ? TimeShare.getDefaultInstance() : shares.getFirst();
     Words words = words(path, reader, worst);
+    String node = worst.getNode();
+    boolean hasSamples = byNode.getOrDefault(node, Figures.getDefaultInstance()).hasReads();
+    if (reader.getCause() == ReadCause.SLOW_NODE && !hasSamples) {
+      words = new Words(words.verdict,
+          "the reader waited for " + node + ", which did not say what it waited for",
+          "Check with `cachectl status` that " + node + " runs. If so, check its CPU, disks and link, and that the path is warm.");
+    }
     report.setCause(reader.getCause()).setVerdict(words.verdict).setNextStep(words.nextStep);
     if (!shares.isEmpty()) {
       report.addEvidence(
@@ -120,7 +127,7 @@ final class Reports {
           "%d %% of the bytes came from the bucket."
               .formatted(100 * reader.getBucketBytes() / reader.getBytes()));
     }
-    addHealth(worst.getNode(), byNode, report);
+    addHealth(node, byNode, report);
   }
 
   /** Adds what is known of the blamed node, and the problems that readers notice. */
@@ -151,10 +158,16 @@ final class Reports {
     }
   }
 
+  /** People paste the next step into a shell, and anyone who writes to a bucket chooses names. */
+  private static String shellWord(String path) {
+    return path.matches("[\\w/.=+-]*") ? path : "'" + path.replace("'", "'\\''") + "'";
+  }
+
   private static Words words(String path, ReaderVerdict reader, TimeShare worst) {
     String node = worst.getNode();
     String detail = worst.getDetail();
     String isolate = "`cachectl node isolate " + node + "` sends readers to other nodes.";
+    String warmup = "`cachectl warmup " + shellWord(path) + " --wait`";
     return switch (reader.getCause()) {
       case NO_READS, UNRECOGNIZED ->
           new Words(
@@ -166,7 +179,7 @@ final class Reports {
           new Words(
               "The reader " + reader.getClient() + " is slow itself.",
               "the reader left bytes in its socket or asked for none of this path",
-              "Check the job's CPU use and CPU limit (`pidstat 1`). Let the job read in more threads, apart from its computing.");
+              "The cache keeps up. If the job should read faster, check its CPU use and CPU limit (`pidstat 1`). Let the job read in more threads, apart from its computing.");
       case SLOW_LINK ->
           new Words(
               "The network from " + node + " to " + detail + " is slow.",
@@ -186,14 +199,12 @@ final class Reports {
           new Words(
               "The bucket is slow.",
               "the reader waited for the bucket",
-              "Check the bucket with `cachectl origin probe`, and the mount's budget. `cachectl warmup "
-                  + path
-                  + " --wait` before the job hides the wait.");
+              "Check the bucket with `cachectl origin probe`, and the mount's budget. " + warmup + " before the job hides the wait.");
       case NOT_WARM ->
           new Words(
               path + " was not warm.",
               "the reader waited for the bucket",
-              "Run `cachectl warmup " + path + " --wait` before the job starts.");
+              "Run " + warmup + " before the job starts.");
       case SLOW_OPENS ->
           new Words(
               "Opening the files is slow.",

@@ -38,6 +38,9 @@ final class Verdicts {
   /** A reader that asks for nothing for longer has stopped reading. */
   private static final int LONGEST_PAUSE_TICKS = 50;
 
+  /** A reader that asks for less in a window, and takes it at once, only polls. */
+  private static final long IDLE_BYTES = 1 << 20;
+
   /** A read causes a fill, and a fill a peek. */
   private static final int MOST_HOPS = 2;
 
@@ -69,7 +72,7 @@ final class Verdicts {
   }
 
   /**
-   * One verdict for each reader. The reader that lost the most time is the first.
+   * One verdict for each reader, by the time that it lost. Readers that set their own pace come after those that are held up.
    *
    * @param byNode the answers of the nodes that answered
    */
@@ -77,7 +80,7 @@ final class Verdicts {
     Verdicts verdicts = new Verdicts(byNode);
     return verdicts.clients.values().stream()
         .map(verdicts::judge)
-        .sorted(Comparator.comparingLong(ReaderVerdict::getLostMillis).reversed())
+        .sorted(Comparator.comparing(Verdicts::isHeldUp).thenComparingLong(ReaderVerdict::getLostMillis).reversed())
         .toList();
   }
 
@@ -95,6 +98,9 @@ final class Verdicts {
     if (cause == ReadCause.NOT_WARM) { // A warm-up saves this time, however fast the bucket is.
       lost = Math.max(lost, Math.round(millis * percentOf(cause, shares) / 100));
     }
+    if (cause == ReadCause.SLOW_READER && bytes < IDLE_BYTES && !leftBytesInSocket(parts)) {
+      lost = 0;
+    }
     SampledReader any = parts.iterator().next();
     return ReaderVerdict.newBuilder()
         .setClient(any.getClient())
@@ -106,6 +112,16 @@ final class Verdicts {
         .setLostMillis(Math.max(0, lost))
         .addAllShares(shares)
         .build();
+  }
+
+  private static boolean leftBytesInSocket(Collection<SampledReader> parts) {
+    return parts.stream()
+        .flatMap(part -> part.getWaitsList().stream())
+        .anyMatch(wait -> wait.getCause() == ReadCause.SLOW_READER);
+  }
+
+  private static boolean isHeldUp(ReaderVerdict reader) {
+    return reader.getCause() != ReadCause.SLOW_READER && reader.getCause() != ReadCause.NOT_SLOW;
   }
 
   /** The ticks in which a reader had requests, and the short pauses between them. */
@@ -213,9 +229,8 @@ final class Verdicts {
   /** Corrects a wait by the state of the node that it names. */
   private Wait blamed(SampledWait wait, @Nullable SampledReader atPeer, int tick) {
     String node = wait.getNode();
-    if (wait.getCause() == ReadCause.SLOW_NODE
-        && wait.getDetail()
-            .equals(Wait.DETOUR)) { // The owner is avoided for what held it up before.
+    if (wait.getCause() == ReadCause.SLOW_NODE && wait.getDetail().equals(Wait.DETOUR)) {
+      // The owner is avoided for what held it up before.
       List<SampledWait> before = atPeer == null ? List.of() : atPeer.getWaitsList();
       SampledWait longest =
           before.stream()

@@ -1,5 +1,6 @@
 package io.blockring.node.port;
 
+import io.netty.util.NetUtil;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.TierName;
@@ -26,7 +27,12 @@ public final class ReadTrace {
    *
    * @param id an IP address, or the id of a member
    */
-  public record Reader(String id, boolean isMember) {}
+  public record Reader(String id, boolean isMember) {
+    /** Writes an IPv6 address in its short form, and without the interface. */
+    public static Reader at(InetAddress address) {
+      return new Reader(NetUtil.toAddressString(address), false);
+    }
+  }
 
   /**
    * A look at a connection.
@@ -115,7 +121,7 @@ public final class ReadTrace {
   private long end;
 
   public ReadTrace(InetAddress client, Supplier<SendState> socket, LongSupplier epochMillis) {
-    this.reader = new Reader(client.getHostAddress(), false);
+    this.reader = Reader.at(client);
     this.socket = socket;
     this.epochMillis = epochMillis;
   }

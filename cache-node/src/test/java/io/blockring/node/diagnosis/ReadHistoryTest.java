@@ -78,6 +78,11 @@ class ReadHistoryTest {
   }
 
   @Test
+  void an_ipv6_reader_has_one_name_on_all_nodes() {
+    assertThat(ReadTrace.Reader.at(InetAddress.ofLiteral("fe80:0::7%2")).id()).isEqualTo("fe80::7");
+  }
+
+  @Test
   void a_request_in_progress_is_listed_block_by_block() {
     ReadTrace trace = connect(1);
     Version file = file("sd/unet");

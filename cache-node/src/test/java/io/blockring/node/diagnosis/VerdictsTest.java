@@ -85,6 +85,38 @@ class VerdictsTest {
   }
 
   @Test
+  void a_reader_that_polls_is_not_slow_but_one_that_takes_no_bytes_is() {
+    SampledReader.Builder job = reader(a, JOB).setBytes(4096);
+    assertThat(cause()).isEqualTo(NOT_SLOW);
+
+    job.addWaits(waiting(SLOW_READER, ""));
+    assertThat(cause()).isEqualTo(SLOW_READER);
+  }
+
+  @Test
+  void a_reader_at_its_own_pace_does_not_hide_a_slow_disk() {
+    reader(a, "10.0.0.1");
+    reader(a, JOB).setBytes(200 << 20).addWaits(waiting(SLOW_DISK, "a"));
+    assertThat(cause()).isEqualTo(SLOW_DISK);
+  }
+
+  @Test
+  void a_node_of_an_earlier_release_is_not_to_be_isolated_on_a_guess() {
+    reader(a, JOB).addWaits(waiting(SLOW_NODE, "b"));
+    assertThat(report().getNextStep()).contains("isolate");
+
+    b.clearReads();
+    assertThat(report().getNextStep()).doesNotContain("isolate");
+  }
+
+  @Test
+  void the_next_step_is_safe_to_paste() {
+    reader(a, JOB).setPath("/m/a';b").addWaits(waiting(NOT_WARM, ""));
+    var gathered = new Gatherer.Gathered(0, Map.of("a", a.build()), List.of());
+    assertThat(Reports.of("", gathered).getNextStep()).contains("warmup '/m/a'\\'';b' --wait");
+  }
+
+  @Test
   void many_quick_small_reads_are_not_slow() {
     reader(a, JOB).setBlockReads(10_000);
     assertThat(cause()).isEqualTo(NOT_SLOW);
