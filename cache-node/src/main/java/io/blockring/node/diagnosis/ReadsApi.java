@@ -1,12 +1,12 @@
 package io.blockring.node.diagnosis;
 
-import io.blockring.node.port.ReadTrace;
 import io.blockring.client.Namespace;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.MountPath;
 import io.blockring.node.http.admin.OperationException;
 import io.blockring.node.http.admin.Route;
+import io.blockring.node.port.ReadTrace;
 import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.ReadReport;
 import io.blockring.wire.v1.ReadsQuery;
@@ -44,11 +44,9 @@ public record ReadsApi(Gatherer gatherer, Namespace namespace) {
             .max()
             .orElse(0);
     if (path.isEmpty() || lastRead == 0 || now - lastRead < RECENT_MILLIS) {
-      return Reports.of(path, gathered).build();
+      return Reports.of(path, gathered, 0);
     }
-    return Reports.of(path, gather(query, lastRead + Window.TICK_MILLIS))
-        .setAgeMillis(now - lastRead)
-        .build();
+    return Reports.of(path, gather(query, lastRead + Window.TICK_MILLIS), now - lastRead);
   }
 
   private Gatherer.Gathered gather(ReadsQuery.Builder query, long untilMillis)

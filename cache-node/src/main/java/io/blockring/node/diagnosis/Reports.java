@@ -37,19 +37,21 @@ final class Reports {
 
   /**
    * @param path as the user gave it; empty for all paths
+   * @param ageMillis how long ago the reads ended; 0 while they run
    */
-  static ReadReport.Builder of(String path, Gatherer.Gathered gathered) {
-    List<ReaderVerdict> readers = Verdicts.of(gathered.byNode());
+  static ReadReport of(String path, Gatherer.Gathered gathered, long ageMillis) {
+    List<ReaderVerdict> readers = Verdicts.of(gathered.byNode(), ageMillis);
     ReadReport.Builder report =
         ReadReport.newBuilder()
             .setWindowMillis(Window.MILLIS)
+            .setAgeMillis(ageMillis)
             .addAllReaders(readers.stream().limit(MOST_READERS).toList())
             .addAllUnanswered(gathered.unanswered());
     addTraffic(gathered.byNode(), report);
     ReaderVerdict slowest =
         readers.isEmpty() ? ReaderVerdict.getDefaultInstance() : readers.getFirst();
     explain(path.isEmpty() ? slowest.getPath() : path, slowest, gathered.byNode(), report);
-    return report;
+    return report.build();
   }
 
   private static void addTraffic(Map<String, Figures> byNode, ReadReport.Builder report) {
@@ -104,9 +106,13 @@ final class Reports {
     String node = worst.getNode();
     boolean hasSamples = byNode.getOrDefault(node, Figures.getDefaultInstance()).hasReads();
     if (reader.getCause() == ReadCause.SLOW_NODE && !hasSamples) {
-      words = new Words(words.verdict,
-          "the reader waited for " + node + ", which did not say what it waited for",
-          "Check with `cachectl status` that " + node + " runs. If so, check its CPU, disks and link, and that the path is warm.");
+      words =
+          new Words(
+              words.verdict,
+              "the reader waited for " + node + ", which did not say what it waited for",
+              "Check with `cachectl status` that "
+                  + node
+                  + " runs. If so, check its CPU, disks and link, and that the path is warm.");
     }
     report.setCause(reader.getCause()).setVerdict(words.verdict).setNextStep(words.nextStep);
     if (!shares.isEmpty()) {
@@ -199,7 +205,9 @@ final class Reports {
           new Words(
               "The bucket is slow.",
               "the reader waited for the bucket",
-              "Check the bucket with `cachectl origin probe`, and the mount's budget. " + warmup + " before the job hides the wait.");
+              "Check the bucket with `cachectl origin probe`, and the mount's budget. "
+                  + warmup
+                  + " before the job hides the wait.");
       case NOT_WARM ->
           new Words(
               path + " was not warm.",

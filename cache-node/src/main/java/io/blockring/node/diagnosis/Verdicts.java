@@ -56,11 +56,15 @@ final class Verdicts {
 
   private final Map<String, Figures> byNode;
 
+  /** A node that gives no answer now may have been well when older reads ran. */
+  private final boolean isRecent;
+
   // By the reader, then by the node that saw it.
   private final Map<String, Map<String, SampledReader>> clients = new TreeMap<>();
   private final Map<String, Map<String, SampledReader>> members = new HashMap<>();
 
-  private Verdicts(Map<String, Figures> byNode) {
+  private Verdicts(Map<String, Figures> byNode, long ageMillis) {
+    this.isRecent = ageMillis < Window.MILLIS;
     this.byNode = byNode;
     byNode.forEach(
         (node, figures) -> {
@@ -72,15 +76,20 @@ final class Verdicts {
   }
 
   /**
-   * One verdict for each reader, by the time that it lost. Readers that set their own pace come after those that are held up.
+   * One verdict for each reader, by the time that it lost. Readers that set their own pace come
+   * after those that are held up.
    *
    * @param byNode the answers of the nodes that answered
+   * @param ageMillis how long ago the reads ended
    */
-  static List<ReaderVerdict> of(Map<String, Figures> byNode) {
-    Verdicts verdicts = new Verdicts(byNode);
+  static List<ReaderVerdict> of(Map<String, Figures> byNode, long ageMillis) {
+    Verdicts verdicts = new Verdicts(byNode, ageMillis);
     return verdicts.clients.values().stream()
         .map(verdicts::judge)
-        .sorted(Comparator.comparing(Verdicts::isHeldUp).thenComparingLong(ReaderVerdict::getLostMillis).reversed())
+        .sorted(
+            Comparator.comparing(Verdicts::isHeldUp)
+                .thenComparingLong(ReaderVerdict::getLostMillis)
+                .reversed())
         .toList();
   }
 
@@ -251,7 +260,7 @@ final class Verdicts {
 
   private boolean isStalled(String node, int tick) {
     Figures figures = byNode.get(node);
-    return figures == null || Window.has(figures.getReads().getStalledTicks(), tick);
+    return figures == null ? isRecent : Window.has(figures.getReads().getStalledTicks(), tick);
   }
 
   private boolean hasUnreadableDisk(String node) {

@@ -1,6 +1,5 @@
 package io.blockring.node.doctor;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.node.figures.Gatherer;
 import io.blockring.node.http.admin.Call;
@@ -15,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /** Has every node examine itself, compares their clocks, and merges their findings. */
@@ -58,11 +58,14 @@ public final class DoctorApi {
     MergedFindings merged = new MergedFindings();
     Set<String> olderNodes = ConcurrentHashMap.newKeySet();
     Gatherer.Answers<ClockOffset> answers =
-        gatherer.ask(patience, NODES_AT_ONCE, (node, left) -> examine(node, left, merged, olderNodes));
+        gatherer.ask(
+            patience, NODES_AT_ONCE, (node, left) -> examine(node, left, merged, olderNodes));
     for (Unanswered node : answers.unanswered()) {
       merged.add(
           node.getNode(),
-          olderNodes.contains(node.getNode()) ? Diagnosis.NODE_OLD.of("", "the node's release has no doctor") : Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
+          olderNodes.contains(node.getNode())
+              ? Diagnosis.NODE_OLD.of("", "the node's release has no doctor")
+              : Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
     }
     compareClocks(answers.byNode(), merged);
     List<Finding> all = merged.worstFirst();
@@ -76,7 +79,8 @@ public final class DoctorApi {
   }
 
   /** Merges at once, because each of 1,000 answers can name 1,000 nodes. */
-  private ClockOffset examine(Gatherer.Node node, Duration left, MergedFindings merged, Set<String> olderNodes)
+  private ClockOffset examine(
+      Gatherer.Node node, Duration left, MergedFindings merged, Set<String> olderNodes)
       throws ControlException {
     long askedMillis = System.currentTimeMillis();
     Examination answer;

@@ -1,9 +1,9 @@
 package io.blockring.node.port;
 
-import io.netty.util.NetUtil;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.TierName;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.blockring.node.security;
 
-import java.util.regex.Pattern;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * One set of credentials and its permissions. Its text never shows a secret.
@@ -55,7 +55,8 @@ public record ApiKey(
    *     that segment too, but a node of an earlier release may fetch or have cached such a key.
    */
   public boolean mayRead(String path) {
-    return !isLimited() || (paths.stream().anyMatch(path::startsWith) && !PARENT.matcher(path).find());
+    return !isLimited()
+        || (paths.stream().anyMatch(path::startsWith) && !PARENT.matcher(path).find());
   }
 
   /** Whether it may read anything in a mount. */

@@ -37,6 +37,7 @@ class VerdictsTest {
   private final Figures.Builder a =
       Figures.newBuilder().setReads(SampledReads.getDefaultInstance());
   private final Figures.Builder b = a.clone();
+  private long ageMillis;
 
   private static ByteString ticks(int from, int to) {
     BitSet ticks = new BitSet();
@@ -65,7 +66,8 @@ class VerdictsTest {
 
   private ReadReport report(Unanswered... unanswered) {
     Map<String, Figures> byNode = Map.of("a", a.build(), "b", b.build());
-    return Reports.of("/models/sd", new Gatherer.Gathered(0, byNode, List.of(unanswered))).build();
+    return Reports.of(
+        "/models/sd", new Gatherer.Gathered(0, byNode, List.of(unanswered)), ageMillis);
   }
 
   private ReadCause cause() {
@@ -113,7 +115,7 @@ class VerdictsTest {
   void the_next_step_is_safe_to_paste() {
     reader(a, JOB).setPath("/m/a';b").addWaits(waiting(NOT_WARM, ""));
     var gathered = new Gatherer.Gathered(0, Map.of("a", a.build()), List.of());
-    assertThat(Reports.of("", gathered).getNextStep()).contains("warmup '/m/a'\\'';b' --wait");
+    assertThat(Reports.of("", gathered, 0).getNextStep()).contains("warmup '/m/a'\\'';b' --wait");
   }
 
   @Test
@@ -208,6 +210,9 @@ class VerdictsTest {
     reader(a, JOB).addWaits(waiting(SLOW_NODE, "c").setTicks(ticks(0, 10)));
     reader(b, JOB);
     assertThat(report().getVerdict()).isEqualTo("The node c is slow.");
+
+    ageMillis = 180_000;
+    assertThat(cause()).as("c may have fallen silent after these reads").isEqualTo(SLOW_READER);
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.blockring.node.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.Status;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.credentials.CertificateAuthority;
@@ -19,6 +18,7 @@ import io.blockring.wire.v1.DoctorReport;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.Finding;
+import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -69,9 +69,13 @@ class DoctorTest {
 
   @Test
   void a_node_of_an_earlier_release_is_not_called_silent() throws Exception {
-    DoctorReport report = report(1, (_, _) -> {
-      throw new ControlException(ControlException.Kind.REFUSED, "", Status.UNIMPLEMENTED.asRuntimeException());
-    });
+    DoctorReport report =
+        report(
+            1,
+            (_, _) -> {
+              throw new ControlException(
+                  ControlException.Kind.REFUSED, "", Status.UNIMPLEMENTED.asRuntimeException());
+            });
     assertThat(codes(report.getFindingsList())).containsExactly("node_old");
     assertThat(report.getExaminedNodes()).isZero();
   }

@@ -118,7 +118,12 @@ final class ImportCommand implements Callable<Integer> {
     List<Json> first = one.objects("firstRefused");
     for (Json refused : first) {
       out.println(
-          Human.oneLine("  not taken: " + one.text("path") + refused.text("key") + ": " + refused.text("reason")));
+          Human.oneLine(
+              "  not taken: "
+                  + one.text("path")
+                  + refused.text("key")
+                  + ": "
+                  + refused.text("reason")));
     }
     long others = one.number("refused") - first.size();
     if (others > 0) {
