@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,9 @@ public final class GeneratedBucket implements CountedBucket {
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   private final TrafficCounter traffic = new TrafficCounter();
   private final LoopbackServer server;
-  private volatile @Nullable TokenBucket link;
+
+  /** Gives each body its limit, or null for none. */
+  private volatile Supplier<@Nullable TokenBucket> limits = () -> null;
 
   private GeneratedBucket(String name, Collection<SampleFile> files) throws IOException {
     this.name = name;
@@ -86,7 +89,14 @@ public final class GeneratedBucket implements CountedBucket {
 
   /** What all answers share from now on: bytes of bodies a second. */
   public void limitLink(long bytesPerSecond) {
-    link = new TokenBucket(() -> bytesPerSecond, Duration.ofMillis(5), System::nanoTime);
+    TokenBucket link =
+        new TokenBucket(() -> bytesPerSecond, Duration.ofMillis(5), System::nanoTime);
+    limits = () -> link;
+  }
+
+  /** Limits each later body by itself, as a cloud's bucket does. */
+  public void limitStreams(long bytesPerSecond) {
+    limits = () -> new TokenBucket(() -> bytesPerSecond, Duration.ofMillis(1), System::nanoTime);
   }
 
   @Override
@@ -168,20 +178,20 @@ public final class GeneratedBucket implements CountedBucket {
 
   private void body(SampleFile file, long first, long end, OutputStream out) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, end - first));
+    TokenBucket limit = limits.get();
     for (long at = first; at < end; at += piece.limit()) {
       file.read(at, piece.clear().limit((int) Math.min(piece.capacity(), end - at)));
-      awaitLink(piece.limit());
+      await(limit, piece.limit());
       // Before they leave: who has got them finds them counted.
       traffic.bytes(Operation.GET, piece.limit());
       out.write(piece.array(), 0, piece.limit());
     }
   }
 
-  private void awaitLink(int bytes) throws IOException {
-    TokenBucket shared = link;
+  private static void await(@Nullable TokenBucket limit, int bytes) throws IOException {
     try {
-      if (shared != null) {
-        shared.await(bytes);
+      if (limit != null) {
+        limit.await(bytes);
       }
     } catch (InterruptedException e) {
       throw new IOException("interrupted", e);

@@ -5,9 +5,9 @@ import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Spread;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.EmbeddedBucket;
+import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalNode;
-import io.blockring.demo.OriginFault;
+import io.blockring.demo.Programs;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -71,6 +71,7 @@ final class Downloads {
       for (int i = 0; i < WARM_UP_READS; i++) {
         get("3 nodes, warm-up", fleet, WARM_UP_PATH);
       }
+      touchMemory();
       Cost first = get("3 nodes, first read", fleet, PATH);
       awaitCopies(fleet);
       get("3 nodes, second read", fleet, PATH);
@@ -100,18 +101,33 @@ final class Downloads {
   }
 
   /** One node in front of a bucket, with and without a limit on each of the bucket's streams. */
-  static void cold(Path folder) throws Exception {
-    List<SampleFile> files = List.of(FILE, WARM_UP);
-    EmbeddedBucket bucket = Fleet.bucketWith(folder, files);
+  static void cold(Path folder, Servers servers) throws Exception {
+    SampleFile unlimited = SampleFile.ofBytes("unlimited.bin", FILE.size(), 3);
+    List<SampleFile> files = List.of(FILE, WARM_UP, unlimited);
+    GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, files);
     try (Fleet fleet = Fleet.open(folder, files, plan(1), bucket, 1)) {
-      get("cold, no limit", fleet, WARM_UP_PATH);
-      bucket.proxy().breakWith(_ -> new OriginFault.Slow(STREAM_BYTES_PER_SECOND, () -> {}));
+      servers.pin(List.of(fleet.node(1).pid()));
+      get("cold, warm-up", fleet, WARM_UP_PATH);
+      Cost direct = get("the bucket itself", bucket.endpoint().getPort(), PATH, List.of());
+      touchMemory();
+      Cost cold = get("cold, no limit", fleet, "/" + Fleet.MOUNT + "/" + unlimited.path());
+      Goal.atLeast(
+          "cold 1 GiB, times one stream of the bucket",
+          cold.gigabytesPerSecond / direct.gigabytesPerSecond,
+          1);
+      bucket.limitStreams(STREAM_BYTES_PER_SECOND);
+      touchMemory();
       Cost limited = get("cold, streams of 90 MB/s", fleet, PATH);
       Goal.atLeast(
           "cold 1 GiB, times one stream of 90 MB/s",
           limited.gigabytesPerSecond * 1e9 / STREAM_BYTES_PER_SECOND,
           3);
     }
+  }
+
+  /** A virtual machine gives free memory back to its host, and the next use of it is slow. */
+  private static void touchMemory() throws IOException {
+    Programs.run("dd", "if=/dev/zero", "of=/dev/null", "bs=2000M", "count=1");
   }
 
   private static ClusterPlan plan(Integer... weights) {

@@ -61,7 +61,7 @@ public final class HitPathBenchmark {
           .with("signed", _ -> benchmark.signed())
           .with("young", _ -> benchmark.young())
           .with("peers", own -> Downloads.fromPeers(own, servers))
-          .with("cold", Downloads::cold)
+          .with("cold", own -> Downloads.cold(own, servers))
           .with("mix", _ -> benchmark.rangesBesideStreams())
           .with("client", _ -> benchmark.javaClient())
           .with("fills", _ -> benchmark.besideFills())
