@@ -137,13 +137,20 @@ final class Fill {
     private final List<Runnable> mine = new CopyOnWriteArrayList<>();
     // Guarded by this: nobody copies from a buffer that was given back.
     private boolean isClosed;
-    private volatile boolean isHit;
+    private volatile @Nullable TierName reported;
 
     private View() {}
 
     /** Reports the SSD if the block has arrived and only waits for its write. */
     void countAsHitIfArrived() {
-      isHit = reservation != null && arriving.arrived() == block.length();
+      if (reservation != null && arriving.arrived() == block.length()) {
+        report(TierName.SSD);
+      }
+    }
+
+    /** Reports this tier; for null, the tier that the bytes come from. */
+    void report(@Nullable TierName tier) {
+      reported = tier;
     }
 
     /** See {@link Fill#end}. */
@@ -163,7 +170,8 @@ final class Fill {
 
     @Override
     public TierName tier() {
-      return isHit ? TierName.SSD : arriving.tier();
+      TierName tier = reported;
+      return tier != null ? tier : arriving.tier();
     }
 
     @Override

@@ -281,6 +281,8 @@ public final class Fills {
         return view;
       }
       if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
+        // The fill of an open may have ended since this reader looked into the store.
+        view.report(unread.remove(block.key()));
         start(fresh, null, null, scope);
         return view;
       }

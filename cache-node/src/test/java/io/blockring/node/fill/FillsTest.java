@@ -77,6 +77,20 @@ class FillsTest {
   }
 
   @Test
+  void only_the_first_read_is_a_miss_when_the_fill_of_its_open_ends_just_before_it()
+      throws Exception {
+    fills.adopt(
+        version, origin.getFirst("k", BLOCK, scope.deadlineNanos()), TierName.ORIGIN, scope);
+    await(() -> fills.inFlight() == 0);
+    // This reader looked into the store too early, and comes too late to follow the fill.
+    try (Filling late = fills.fill(BlockRange.whole(version, 0), scope, Kind.READ)) {
+      await(() -> late.outcome() != null);
+      assertThat(fills.tierOfResident(version.block(0))).isEqualTo(TierName.SSD);
+      assertThat(late.tier()).isEqualTo(TierName.ORIGIN);
+    }
+  }
+
+  @Test
   void gives_a_follower_bytes_before_the_block_is_whole() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     origin.gate = gate;
