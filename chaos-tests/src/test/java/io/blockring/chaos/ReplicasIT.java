@@ -63,7 +63,10 @@ class ReplicasIT {
 
   private static ClusterPlan withTwo(ClusterPlan plan) {
     ClusterPlan.MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return plan.withoutLocalCopies().withMount(Stage.MOUNT, models.with("replicas", "2"));
+    // A node that waits for a processor is not late: readers would go past it to the bucket.
+    return plan.withSetting("timeouts.peer", "10s")
+        .withoutLocalCopies()
+        .withMount(Stage.MOUNT, models.with("replicas", "2"));
   }
 
   private static long kept(Stage stage) {
