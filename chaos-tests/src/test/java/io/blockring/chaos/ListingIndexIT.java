@@ -105,6 +105,7 @@ class ListingIndexIT {
     String path = "/models/" + file.path();
     if (path.contains("/../")) {
       assertThat(CachectlRun.at(node, "cat", path).err()).contains("has a segment '..'");
+      assertThat(CachectlRun.at(node, "status").out()).isNotEmpty().doesNotContain("has a segment");
       return;
     }
     assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("listed    100 bytes");
@@ -116,7 +117,9 @@ class ListingIndexIT {
   private static void answersWithoutTheBucket(LocalNode node) throws Exception {
     assertThat(paths(CachectlRun.at(node, "ls", "-r", "/models")))
         .containsExactlyInAnyOrderElementsOf(
-            KEYS.stream().map(key -> "/models/" + key.replace("\1", "\\u0001")).toList());
+            KEYS.stream()
+                .map(key -> "/models/" + key.replace("\t", "\\t").replace("\1", "\\u0001"))
+                .toList());
     assertThat(CachectlRun.at(node, "du", "/models", "--depth", "1").out())
         .contains("200 B   2 objects  /models/a/\n")
         .endsWith("1.4 KiB  14 objects  /models/\n");

@@ -1,5 +1,7 @@
 package io.blockring.client.namespace;
 
+import java.util.regex.Pattern;
+
 /**
  * One key of one mount, whatever its bytes are at the moment.
  *
@@ -7,10 +9,17 @@ package io.blockring.client.namespace;
  */
 public record ObjectName(MountId mount, String key) {
 
+  private static final Pattern PARENT = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");
+
   public ObjectName {
     if (key.isEmpty()) {
       throw new IllegalArgumentException("an object's key cannot be empty");
     }
+  }
+
+  /** Whether a key or path has a segment {@code ..}. No such name can be read. */
+  public static boolean hasParentSegment(String name) {
+    return PARENT.matcher(name).find();
   }
 
   /**

@@ -6,6 +6,7 @@ import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.origin.ListPage;
 import io.blockring.client.read.ReadScope;
@@ -216,7 +217,8 @@ public final class BlocksApi {
   /** How many of the sampled bytes are with their owners. */
   private long held(Namespace.Mount mount, ByteSample sample, Tally tally, ReadScope scope)
       throws ReadException {
-    Version version = current(mount, sample.key(), scope);
+    Version version =
+        ObjectName.hasParentSegment(sample.key()) ? null : current(mount, sample.key(), scope);
     if (version == null) {
       return 0;
     }

@@ -105,7 +105,10 @@ public final class NodeNamespace implements Namespace {
       }
       return open;
     } catch (ReadException e) {
-      counters.onFailure(e, scope, 0);
+      // Otherwise any reader could raise an alert with a made-up name.
+      if (!ObjectName.hasParentSegment(key)) {
+        counters.onFailure(e, scope, 0);
+      }
       failure = e.kind() == ReadException.Kind.NOT_FOUND ? null : e.getMessage();
       throw e;
     } finally {

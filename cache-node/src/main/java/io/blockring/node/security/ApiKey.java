@@ -1,9 +1,9 @@
 package io.blockring.node.security;
 
+import io.blockring.client.namespace.ObjectName;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * One set of credentials and its permissions. Its text never shows a secret.
@@ -28,8 +28,6 @@ public record ApiKey(
   /** Any caller of a node that has no keys. */
   public static final ApiKey ANYONE =
       new ApiKey("anyone", RoleName.OPERATOR, "", new Secret(""), new Secret(""), List.of());
-
-  private static final Pattern PARENT = Pattern.compile("[/\\\\]\\.\\.([/\\\\]|$)");
 
   public ApiKey {
     paths = paths.stream().map(path -> path.endsWith("/") ? path : path + "/").toList();
@@ -56,7 +54,7 @@ public record ApiKey(
    */
   public boolean mayRead(String path) {
     return !isLimited()
-        || (paths.stream().anyMatch(path::startsWith) && !PARENT.matcher(path).find());
+        || (paths.stream().anyMatch(path::startsWith) && !ObjectName.hasParentSegment(path));
   }
 
   /** Whether it may read anything in a mount. */

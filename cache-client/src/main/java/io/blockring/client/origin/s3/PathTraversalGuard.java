@@ -1,7 +1,7 @@
 package io.blockring.client.origin.s3;
 
+import io.blockring.client.namespace.ObjectName;
 import java.util.List;
-import java.util.regex.Pattern;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
@@ -12,8 +12,6 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
  * reads of all ports pass here.
  */
 final class PathTraversalGuard implements ExecutionInterceptor {
-  private static final Pattern PARENT = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");
-
   /** A store only compares the marker of a listing, and a listing must get past every key. */
   private static final List<String> FIELDS = List.of("Key", "Prefix", "VersionId");
 
@@ -30,7 +28,7 @@ final class PathTraversalGuard implements ExecutionInterceptor {
   public void beforeExecution(Context.BeforeExecution context, ExecutionAttributes attributes) {
     for (String field : FIELDS) {
       String value = context.request().getValueForField(field, String.class).orElse("");
-      if (PARENT.matcher(value).find()) {
+      if (ObjectName.hasParentSegment(value)) {
         throw new Refusal(field);
       }
     }
