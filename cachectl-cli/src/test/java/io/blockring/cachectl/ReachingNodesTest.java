@@ -6,9 +6,11 @@ import io.blockring.cachectl.FakeNode.Reply;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +59,20 @@ class ReachingNodesTest {
       Cli.Run run = cli.run("status", "--address", address, "--timeout", "10ms");
       assertThat(run.code()).isEqualTo(69);
       assertThat(run.err()).contains(address + ": no answer within 10 ms");
+    }
+  }
+
+  @Test
+  void the_next_address_is_asked_when_one_hangs_up_in_the_tls_handshake() throws Exception {
+    try (ServerSocket stopping = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        FakeNode node = new FakeNode()) {
+      String addresses = "https://127.0.0.1:" + stopping.getLocalPort() + "," + node.address();
+      var run = CompletableFuture.supplyAsync(() -> cli.run("nodes", "--address", addresses));
+      stopping.setSoTimeout(100_000);
+      try (Socket accepted = stopping.accept()) {
+        accepted.shutdownOutput();
+        assertThat(run.get().code()).as(run.get().err()).isZero();
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import io.blockring.cachectl.ExitCode;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
 import javax.net.ssl.SSLException;
@@ -100,17 +101,20 @@ public final class AdminClient {
             + " --help).");
   }
 
-  /** A certificate that is not believed is for a person to mend; other nodes do not help. */
+  /** A person has to mend a wrong certificate or scheme. Any other failed handshake may pass. */
   private Socket encrypted(Socket socket, Address address) throws IOException, CommandFailure {
     try {
       socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
       return login.encrypted(socket, address);
     } catch (SSLHandshakeException e) {
       socket.close();
-      throw new CommandFailure(
-          ExitCode.PROTOCOL,
-          "%s: its certificate is not believed (%s): name its authority with --ca-file"
-              .formatted(address, e.getMessage()));
+      if (e.getCause() instanceof CertificateException) {
+        throw new CommandFailure(
+            ExitCode.PROTOCOL,
+            "%s: its certificate is not trusted (%s): name its authority with --ca-file"
+                .formatted(address, e.getMessage()));
+      }
+      throw new IOException("the TLS handshake failed: " + e.getMessage(), e);
     } catch (SSLException e) {
       socket.close();
       throw new CommandFailure(

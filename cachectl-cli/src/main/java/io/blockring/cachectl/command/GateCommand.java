@@ -34,6 +34,7 @@ final class GateCommand implements Callable<Integer> {
   private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(3);
   private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LABEL_MAX_AGE = Duration.ofSeconds(30);
+  private static final Duration LONG_OUTAGE = Duration.ofSeconds(30);
   private static final Duration NO_TIMEOUT = Duration.ofDays(3650);
 
   private final Invocation invocation;
@@ -130,6 +131,7 @@ final class GateCommand implements Callable<Integer> {
             .with("include", String.join("\n", include))
             .with("exclude", String.join("\n", exclude));
     long since = System.nanoTime();
+    long answered = since;
     for (int attempt = 1; ; attempt++) {
       Duration age =
           Objects.requireNonNullElse(maxAge, Duration.ZERO).plusNanos(System.nanoTime() - since);
@@ -138,6 +140,7 @@ final class GateCommand implements Callable<Integer> {
         if (!is(answer, "checking") || isOver(deadline)) {
           return answer;
         }
+        answered = System.nanoTime();
       } catch (CommandFailure e) {
         if (!mayPass(e) || isOver(deadline)) {
           throw e;
@@ -145,7 +148,7 @@ final class GateCommand implements Callable<Integer> {
         if (isNew("closed: " + e.getMessage())) {
           invocation.environment().err().println(lastLine);
         }
-        if (isOver(since + CHECK_TIMEOUT.toNanos())) {
+        if (isOver(answered + LONG_OUTAGE.toNanos())) {
           since = System.nanoTime(); // A check from the beginning of a long outage is stale.
         }
       }
