@@ -5,6 +5,7 @@ import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
 import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GateChecks implements AutoCloseable {
   static final int MOST_RUNNING = 8;
-  private static final int MOST_REMEMBERED = 256;
+  static final int MOST_REMEMBERED = 256;
 
   /** The least pause between two checks of a path. A long check is followed by as long a pause. */
   static final Duration REST = Duration.ofSeconds(2);
@@ -100,13 +101,22 @@ public final class GateChecks implements AutoCloseable {
     if (gate == null) {
       gate = new Gate();
       gate.restsUntilNanos = now;
+    } else {
+      gates.putLast(set, gate);
     }
     gate.askedNanos = now;
-    gates.putLast(set, gate);
-    if (gates.size() > MOST_REMEMBERED) {
-      gates.pollFirstEntry().getValue().cancel();
-    }
     return gate;
+  }
+
+  /** Only a check that begins displaces a result, and nothing displaces a running check. */
+  private void remember(WarmSet set, Gate gate) {
+    gates.putLast(set, gate);
+    Iterator<Gate> oldestFirst = gates.values().iterator();
+    while (gates.size() > MOST_REMEMBERED) {
+      if (oldestFirst.next().running == null) {
+        oldestFirst.remove();
+      }
+    }
   }
 
   private void beginIfAllowed(WarmSet set, Gate gate, long now) {
@@ -124,6 +134,7 @@ public final class GateChecks implements AutoCloseable {
     String ownersNow = owners.get();
     gate.running = run;
     running++;
+    remember(set, gate);
     threads.execute(
         () -> end(gate, new Result(verdict(run.run()), now, ownersNow), run.requests()));
   }

@@ -83,6 +83,26 @@ class GateChecksTest {
     assertThat(ask("/models/0", Duration.ofDays(1))).isEqualTo(State.CHECKING);
   }
 
+  @Test
+  void paths_that_wait_for_their_turn_displace_no_result() {
+    for (int i = 0; i < GateChecks.MOST_REMEMBERED; i++) {
+      ask("/models/" + i, MINUTE);
+    }
+    assertThat(ask(SD, MINUTE)).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void a_long_check_outlasts_many_short_ones() {
+    ask(SD + "/a", MINUTE);
+    for (int i = 0; i < GateChecks.MOST_REMEMBERED; i++) {
+      ask("/models/" + i, MINUTE);
+      begun.removeLast().run();
+    }
+    begun.removeFirst().run();
+    assertThat(ask(SD + "/a", MINUTE)).isEqualTo(State.COMPLETE);
+    assertThat(ask(SD, MINUTE)).as("the oldest result").isEqualTo(State.CHECKING);
+  }
+
   private State check(String path) {
     clock.advanceMillis(GateChecks.REST.toMillis());
     assertThat(ask(path, Duration.ZERO)).isEqualTo(State.CHECKING);

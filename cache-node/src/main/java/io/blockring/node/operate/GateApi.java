@@ -7,6 +7,7 @@ import io.blockring.client.namespace.Digest;
 import io.blockring.node.http.admin.Call;
 import io.blockring.node.http.admin.MountPath;
 import io.blockring.node.http.admin.OperationException;
+import io.blockring.node.http.admin.RequestLimit;
 import io.blockring.node.http.admin.Route;
 import io.blockring.node.membership.Cluster;
 import io.blockring.node.membership.Member;
@@ -15,13 +16,16 @@ import io.blockring.wire.v1.GateRequest;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
+import java.util.Set;
 
 /** Answers {@code cachectl gate}. One member checks each path, whichever nodes the pods ask. */
 record GateApi(Cluster cluster, ControlClient control, Namespace namespace, GateChecks checks) {
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
+  /** Gates have a limit of their own, so that a crowd of pods cannot keep operators out. */
   Route route() {
-    return Route.of("GET", "gate", this::answer, "path", "include", "exclude", "maxAgeMillis");
+    Set<String> parameters = Set.of("path", "include", "exclude", "maxAgeMillis");
+    return new Route("GET", "/api/v1/gate", parameters, RequestLimit.Kind.GATES, this::answer);
   }
 
   private Warmup answer(Call call) throws OperationException {

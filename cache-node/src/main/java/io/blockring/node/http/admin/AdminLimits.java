@@ -18,6 +18,9 @@ public final class AdminLimits {
   /** Objects being read at once. */
   public static final int MAX_STREAMS = 16;
 
+  /** Requests of gates under way at once. */
+  public static final int MAX_GATES = 32;
+
   /** Requests for metrics and readiness under way at once. */
   public static final int MAX_PROBES = 8;
 

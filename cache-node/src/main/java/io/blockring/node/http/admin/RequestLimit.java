@@ -10,6 +10,7 @@ public final class RequestLimit {
   public enum Kind {
     REQUESTS("admin-requests", AdminLimits.MAX_REQUESTS),
     OBJECTS("admin-streams", AdminLimits.MAX_STREAMS),
+    GATES("admin-gates", AdminLimits.MAX_GATES),
     PROBES("admin-probes", AdminLimits.MAX_PROBES);
 
     private final String label;

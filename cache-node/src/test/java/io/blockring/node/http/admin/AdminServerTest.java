@@ -310,6 +310,7 @@ class AdminServerTest {
                 + "; "
                 + AdminLimits.MAX_PROBES
                 + " |")
+        .contains("| requests of gates under way | " + AdminLimits.MAX_GATES + " |")
         .contains("| a path | " + AdminLimits.MAX_PATH_BYTES + " bytes |")
         .contains(AdminLimits.MAX_LIST_ENTRIES + " (" + AdminLimits.DEFAULT_LIST_ENTRIES + " when")
         .contains("| `depth` of a usage | " + AdminLimits.MAX_DEPTH + " |")
