@@ -9,7 +9,7 @@ set -euo pipefail
 self=$(readlink -f "${BASH_SOURCE[0]}")
 readonly TREE=${self%/*/*/*} ROOT=${CLEAN_ROOT:-/var/cache/blockring-cluster-test} DEADLINE_SECONDS=600
 readonly TOOLS=(etcd kube{adm,ctl,let} kube-{apiserver,controller-manager,scheduler,proxy} helm containerd runc iptables dnsmasq buildah debootstrap jq)
-readonly STEPS=(install read rights restarts upgrade leave uninstall host_network)
+readonly STEPS=(install read inline probe rights restarts upgrade leave uninstall host_network)
 readonly CONTROL=192.0.2.100 IMAGE=registry.example/blockring
 VERSION=$(sed -n 's/^appVersion: //p' "$TREE/docker/helm/Chart.yaml")
 
@@ -186,6 +186,7 @@ readers_server() { kubectl get pod reader -o 'jsonpath={.spec.nodeName}'; }
 upgrade() { helm -n blockring upgrade blockring docker/helm --reset-then-reuse-values "$@" >/dev/null; }
 is_model() { [ "$(in_reader "$1 | cksum")" = "$(cksum <bucket/sd/unet.bin)" ]; }
 is_whole() { ctl status && ctl nodes -o json | jq -e '[.nodes[] | select(.state == "alive" and .ownedPercent > 0)] | length == 3'; }
+has_labels() { kubectl get node -o json -l blockring.io/sd=warm | jq -e ".items | length == $1" >/dev/null; }
 bucket_bytes() { curl -fsS $CONTROL:7073/metrics | awk '/^blockring_read_bytes_total/ { sum += $2 } END { printf "%d\n", sum }'; }
 
 readonly S3_GET='curl -fsS --max-time 120 --cacert $AWS_CA_BUNDLE --aws-sigv4 aws:amz:us-east-1:s3 -u $AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY \
@@ -226,19 +227,70 @@ step_install() {
   follow install
   await "three nodes form a cluster" is_whole
   await "a node has its server's name and zone" "ctl nodes | grep 'gpu-2-example.*zone-2'"
-  upgrade --set gate.labels.sd=/models/sd
+  upgrade --set gate.labels.sd=/models/sd --set 'gate.options={--max-age=20s}'
 }
 
 step_read() {
   follow read
   await "the gate reports" 'kubectl logs reader -c gate | grep /models/sd'
   check "the pod waits for the cold model" 'kubectl get pod reader | grep Init:0/1'
-  check "no server has the label" '[ -z "$(kubectl get node -o name -l blockring.io/sd)" ]'
+  check "no server has the label" 'has_labels 0'
   follow warm
   check "the volume has the right bytes" "is_model 'cat /model/unet.bin'"
   check "the mount has set the kernel's read-ahead" "in_reader 'grep -qx 4096 /sys/class/bdi/\$(mountpoint -d /model)/read_ahead_kb'"
   check "S3 gives the right bytes" 'is_model "$S3_GET"'
-  await "all servers have the label" '(($(kubectl get node -o name -l blockring.io/sd=warm | wc -l) == 3))'
+  await "all servers have the label" 'has_labels 3'
+}
+
+# start_pod NAME PATH [FIELD]: a pod with an inline volume that asks for write access. Its container runs as root.
+start_pod() {
+  kubectl apply -f - <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: $1}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: main
+      image: $IMAGE:$VERSION
+      command: [sleep, infinity]
+      securityContext: {runAsUser: 0}
+      env:
+        - {name: CACHECTL_ADDRESS, value: "https://blockring.blockring.svc:7073"}
+        - {name: CACHECTL_CA_FILE, value: /etc/blockring/ca.pem}
+        - {name: CACHECTL_TOKEN, valueFrom: {secretKeyRef: {name: blockring-reader, key: token}}}
+      volumeMounts: [{name: ca, mountPath: /etc/blockring}, {name: model, mountPath: /model}]
+      ${3-}
+  volumes:
+    - {name: ca, secret: {secretName: blockring-reader}}
+    - {name: model, csi: {driver: csi.blockring.io, volumeAttributes: {path: $2}}}
+END
+}
+
+step_inline() {
+  start_pod inline /models/sd
+  await "inline volumes are refused by default" "kubectl events --for pod/inline | grep 'Ephemeral.*not supported'"
+  check "Kubernetes refuses to change the CSIDriver" '! upgrade --set csi.inlineVolumes=true'
+  kubectl delete csidriver csi.blockring.io
+  upgrade --set csi.inlineVolumes=true
+  start_pod escape /models/../../..
+  await "an inline volume has the right bytes" 'kubectl exec inline -- cat /model/unet.bin | cmp - bucket/sd/unet.bin'
+  check "root cannot write to the volume" "kubectl exec inline -- sh -c 'rm /model/unet.bin 2>&1 | grep Read-only'"
+  await "a path out of the mount is refused" "kubectl events --for pod/escape | grep 'must be without'"
+  check "both pods end" 'kubectl delete pod inline escape --timeout ${DEADLINE_SECONDS}s'
+}
+
+step_probe() {
+  start_pod probed /models/sd \
+    'readinessProbe: {exec: {command: [cachectl, gate, /models/sd, --once, --max-age=5s]}, periodSeconds: 5, timeoutSeconds: 15, failureThreshold: 1}'
+  await "the probe passes for the warm model" 'kubectl wait --for condition=Ready pod/probed'
+  head -c 1M /dev/urandom >vae.bin && mv vae.bin bucket/sd/
+  await "the probe reports a new, cold file" "kubectl events --for pod/probed | grep 'a warm-up has to fetch the rest'"
+  await "the pod is unready" 'kubectl wait --for condition=Ready=false pod/probed'
+  await "the labels have gone" 'has_labels 0'
+  ctl warmup /models/sd --wait
+  await "the pod is ready after a warm-up" 'kubectl wait --for condition=Ready pod/probed'
+  kubectl delete pod probed
 }
 
 as_gate() {
@@ -308,10 +360,12 @@ step_leave() {
 
 step_uninstall() {
   kubectl delete pod reader --grace-period 1 --ignore-not-found
+  await "all servers have the label" 'has_labels 3'
   follow uninstall
   await "no pod is left" '[ -z "$(k get pod -o name)" ]'
   check "no mount is left" '! grep -qs fuse.blockring /proc/[0-9]*/mounts'
-  check "no server has the label" '[ -z "$(kubectl get node -o name -l blockring.io/sd)" ]'
+  check "no server has the label" 'has_labels 0'
+  follow rights
 }
 
 step_host_network() {

@@ -95,6 +95,7 @@ mount:
 csi:
   enabled: false
   # With inline volumes, everybody who may create a pod can read all files. Otherwise pods need a PersistentVolume.
+  # Kubernetes refuses a later change: run `kubectl delete csidriver csi.blockring.io` before that upgrade.
   inlineVolumes: false
   kubeletDir: /var/lib/kubelet
   resources:
@@ -103,6 +104,8 @@ csi:
 gate:
   # With {sd: /models/sd}, servers have the label blockring.io/sd=warm while that path is warm.
   labels: {}
+  # More options of `cachectl gate`. A path with thousands of large files needs, for example, [--max-age=5m].
+  options: []
   # For each label.
   resources:
     requests: {cpu: 100m, memory: 128Mi}

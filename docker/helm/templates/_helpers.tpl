@@ -100,7 +100,7 @@ seccompProfile: {type: RuntimeDefault}
 {{- end }}
 {{- end }}
 
-{{/* (list $ COMPONENT VERB ANNOTATIONS): a service account that may do one thing to Node objects. */}}
+{{/* (list $ COMPONENT VERB ANNOTATIONS): a service account that may do one thing to Node objects. All three objects get the annotations. */}}
 {{- define "blockring.account" -}}
 {{- $root := first . -}}
 {{- $component := index . 1 -}}
@@ -114,6 +114,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $role }}
+  annotations: {{ toJson (last .) }}
 rules:
   - {apiGroups: [""], resources: [nodes], verbs: [{{ index . 2 }}]}
 ---
@@ -121,6 +122,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ $role }}
+  annotations: {{ toJson (last .) }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $role }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $root.Release.Name }}-{{ $component }}, namespace: {{ $root.Release.Namespace }}}

@@ -3,13 +3,16 @@
 {{- fail "gate.labels needs TLS on the admin port, because a gate sends a token: set settings.security.tls" }}
 {{- end }}
 {{- $policy := print (include "blockring.uniqueName" .) "-gate" }}
-{{ include "blockring.account" (list . "gate" "patch" dict) }}
+{{- /* A gate removes its label when it stops, and Helm does not wait for that. So the rights outlive the release. */}}
+{{- $keep := dict "helm.sh/resource-policy" "keep" }}
+{{ include "blockring.account" (list . "gate" "patch" $keep) }}
 ---
 # RBAC alone would let a gate change everything of every server.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ $policy }}
+  annotations: {{ toJson $keep }}
 spec:
   matchConstraints:
     resourceRules:
@@ -33,6 +36,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $policy }}
+  annotations: {{ toJson $keep }}
 spec:
   policyName: {{ $policy }}
   validationActions: [Deny]
@@ -63,6 +67,9 @@ spec:
             - --address=https://{{ include "blockring.host" $ }}:7073
             - --ca-file=/etc/blockring/ca.pem
             - --token-file=/etc/blockring/metrics.token
+            {{- range $.Values.gate.options }}
+            - {{ quote . }}
+            {{- end }}
           env:
             - {name: SERVER, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           securityContext: {{- include "blockring.unprivileged" $ | nindent 12 }}
