@@ -16,7 +16,7 @@
     </license>
   </licenses>
 
-  <!-- What is needed comes first. Two are built at a time: cache-node, the longest, starts as soon as it can. -->
+  <!-- What is needed comes first. Three are built at a time: cache-node, the longest, starts as soon as it can. -->
   <modules>
     <module>ring</module>
     <module>cache-client</module>
@@ -76,8 +76,8 @@
 
     <!-- Flags every Blockring JVM gets: FFM and Netty call native code, Netty and Hazelcast use Unsafe, warm-ups have carriers of their own. -->
     <blockring.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</blockring.jvm.flags>
-    <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler and threads of a collector would only cost. -->
-    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags}</test.jvm.flags>
+    <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler, threads of a collector and the bytecode verifier would only cost. -->
+    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+UseSerialGC -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags}</test.jvm.flags>
   </properties>
 
   <dependencyManagement>
