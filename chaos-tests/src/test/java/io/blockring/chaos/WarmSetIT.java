@@ -117,7 +117,9 @@ class WarmSetIT {
 
   private static ClusterPlan ofSmallBlocks(ClusterPlan plan) {
     MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return plan.withMount(Stage.MOUNT, models.with("blockBytes", "1MiB"));
+    // A node that waits for a processor is not slow: others would prefer the bucket to a peek.
+    return plan.withSetting("timeouts.peer", "10s")
+        .withMount(Stage.MOUNT, models.with("blockBytes", "1MiB"));
   }
 
   /** Also what is pinned, and what the bucket lost while nobody asked it. */
