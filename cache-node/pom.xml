@@ -35,6 +35,14 @@
   <build>
     <finalName>cache-node</finalName>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- One more than elsewhere: PortAttacksTest and then ClusterGroupTest each wait for half a minute. -->
+          <forkCount>4</forkCount>
+        </configuration>
+      </plugin>
       <!-- Starts without Maven: java -jar target/cache-node.jar, whose manifest names the jars in target/lib. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

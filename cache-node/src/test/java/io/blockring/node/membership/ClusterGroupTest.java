@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three frames of nodes with real Hazelcast, gRPC and tokens, in one process. */
-class ClusterIT {
+class ClusterGroupTest {
   @TempDir Path directory;
   private final List<TestNode> nodes = new ArrayList<>();
 
