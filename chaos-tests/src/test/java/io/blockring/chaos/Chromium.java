@@ -24,6 +24,30 @@ final class Chromium implements AutoCloseable {
   private static final List<String> NAMES =
       List.of("chromium", "chromium-browser", "google-chrome-stable", "google-chrome");
 
+  /** This list replaces Playwright's own. */
+  private static final List<String> DISABLED_FEATURES =
+      List.of(
+          // Each window would render an address bar that nobody sees, in a process of its own.
+          "WebUIOmniboxPopup",
+          "WebUIOmniboxAimPopup",
+          "WebUIOmniboxFullPopup",
+          "WebUIReloadButton",
+          "InitialWebUI",
+          "PreloadTopChromeWebUI",
+          "SpareRendererForSitePerProcess",
+          // Playwright disables these too.
+          "AvoidUnnecessaryBeforeUnloadCheckSync",
+          "BoundaryEventDispatchTracksNodeRemoval",
+          "DestroyProfileOnBrowserClose",
+          "DialMediaRouteProvider",
+          "GlobalMediaControls",
+          "HttpsUpgrades",
+          "LensOverlay",
+          "MediaRouter",
+          "OptimizationHints",
+          "PaintHolding",
+          "Translate");
+
   /** Only the requests of a page should go over the network. */
   private static final List<String> FLAGS =
       List.of(
@@ -34,6 +58,7 @@ final class Chromium implements AutoCloseable {
           "--no-first-run",
           "--disable-background-networking",
           "--disable-component-update",
+          "--disable-features=" + String.join(",", DISABLED_FEATURES),
           "--disable-sync");
 
   private static final double PATIENCE_MILLIS = 60_000;
