@@ -76,8 +76,9 @@
 
     <!-- Flags every Blockring JVM gets: FFM and Netty call native code, Netty and Hazelcast use Unsafe, warm-ups have carriers of their own. -->
     <blockring.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</blockring.jvm.flags>
-    <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler, threads of a collector and the bytecode verifier would only cost. -->
-    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+UseSerialGC -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags}</test.jvm.flags>
+    <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler, threads of a collector and the bytecode verifier would only cost.
+         With less room for classes and compiled code, their growth starts full collections. -->
+    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags}</test.jvm.flags>
   </properties>
 
   <dependencyManagement>

@@ -25,7 +25,7 @@
         <configuration>
           <!-- One process has the shared stage; junit-platform.properties gives it three threads. -->
           <forkCount>1</forkCount>
-          <argLine>${test.jvm.flags} -Xmx2g -XX:MaxDirectMemorySize=2g -XX:ReservedCodeCacheSize=128m</argLine>
+          <argLine>${test.jvm.flags} -Xmx2g -XX:MaxDirectMemorySize=2g</argLine>
           <environmentVariables>
             <!-- The console is tested in the system's Chromium; nothing is downloaded. -->
             <PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD>1</PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD>

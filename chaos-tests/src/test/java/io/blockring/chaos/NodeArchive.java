@@ -34,6 +34,17 @@ final class NodeArchive {
       exec '%s' $options io.blockring.node.Node "$@"
       """;
 
+  private static final List<String> SHORT_LIFE =
+      List.of(
+          "-XX:+UnlockDiagnosticVMOptions",
+          // The compiler works only on what this process finds hot.
+          "-XX:TieredStopAtLevel=1",
+          "-XX:-AOTReplayTraining",
+          // A start needs no full collection.
+          "-Xms128m",
+          "-XX:MetaspaceSize=128m",
+          "-XX:ReservedCodeCacheSize=240m");
+
   private static String @Nullable [] flags;
 
   private NodeArchive() {}
@@ -54,7 +65,7 @@ final class NodeArchive {
     if (flags == null) {
       // An archive cannot be made of directories.
       boolean isOfJars = jars().allMatch(entry -> entry.endsWith(".jar"));
-      List<String> all = new ArrayList<>(List.of("-XX:TieredStopAtLevel=1"));
+      List<String> all = new ArrayList<>(SHORT_LIFE);
       all.addAll(isOfJars ? make() : List.of());
       flags = all.toArray(String[]::new);
     }
