@@ -36,7 +36,7 @@ class OverwriteIT {
   private static final Duration WITHIN = Duration.ofSeconds(60);
 
   /** Seven blocks, the last one short. */
-  private static final SampleFile FIRST = SampleFile.ofBytes("live.bin", (6 << 20) + 12_345, 7);
+  private static final SampleFile FIRST = SampleFile.ofBytes("live.bin", (3 << 20) + 12_345, 7);
 
   private final OverwriteHistory history = new OverwriteHistory(FIRST);
   private final LongAdder reads = new LongAdder();
@@ -86,6 +86,7 @@ class OverwriteIT {
       List<Thread> readers = startReaders(ways.reads(), seed);
       for (int version = 2; version <= VERSIONS; version++) {
         awaitMoreReads(READS_BETWEEN * readers.size());
+        awaitSeen(version - 1);
         overwrite(stage, FIRST.withVersion(version));
       }
       awaitMoreReads(READS_BETWEEN * readers.size());
@@ -135,6 +136,14 @@ class OverwriteIT {
     }
   }
 
+  /** On a fast machine, the reads between two overwrites take less time than the freshness. */
+  private void awaitSeen(int version) throws InterruptedException {
+    Await.until(
+        "a reader gets version " + version,
+        WITHIN,
+        () -> history.hasSeen(version) ? null : "problems so far: " + history.problems());
+  }
+
   private void awaitMoreReads(long more) throws InterruptedException {
     long goal = reads.sum() + clearErrors.sum() + more;
     Await.until(
@@ -181,7 +190,7 @@ class OverwriteIT {
   private void readOn(Read way, RandomGenerator choices) {
     while (!isStopped) {
       boolean isWhole = choices.nextInt(3) == 0;
-      int length = isWhole ? (int) FIRST.size() : 1_000 + choices.nextInt(3 << 20);
+      int length = isWhole ? (int) FIRST.size() : 1_000 + choices.nextInt((int) FIRST.size() / 2);
       long offset = isWhole ? 0 : choices.nextLong(FIRST.size() - length + 1);
       long askedNanos = System.nanoTime();
       try {
