@@ -9,19 +9,20 @@ import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
  * Gives the scenarios one stage: three nodes, a bucket, and Toxiproxy where there is one. Started
- * for the first scenario, stopped after the last test of the JVM; each scenario leaves it healthy
- * and uses keys of its own. The nodes' logs stay in {@code target/chaos-logs}.
+ * for the first scenario, stopped after the last one; each scenario leaves it healthy and uses keys
+ * of its own. The nodes' logs stay in {@code target/chaos-logs}.
  *
  * <p>Memory is small and only node-1 keeps local copies, so that reads meet SSDs and peers. All
  * other limits are the defaults.
  */
-final class SharedStage implements ParameterResolver {
+final class SharedStage implements ParameterResolver, AfterAllCallback {
   /** Like {@link Stage#MOUNT}, with keys that change. */
   static final String LIVE = "live";
 
@@ -42,7 +43,18 @@ final class SharedStage implements ParameterResolver {
         .stage();
   }
 
-  /** Closed by JUnit at the end. */
+  /** Idle nodes would take processor time from the tests that still run. */
+  @Override
+  public void afterAll(ExtensionContext context) throws IOException {
+    if (PendingScenarios.countDown() == 0) {
+      Open open = context.getRoot().getStore(NAMESPACE).remove(Open.class, Open.class);
+      if (open != null) {
+        open.close();
+      }
+    }
+  }
+
+  /** JUnit closes a stage that is still open at the end, as after a disabled scenario. */
   private record Open(Stage stage, Path directory) implements AutoCloseable {
     static Open start() {
       try {

@@ -84,11 +84,13 @@ final class Toxiproxy implements AutoCloseable {
   static Toxiproxy start(Path program, Path log) throws IOException, InterruptedException {
     int port = FreePorts.next();
     ProcessGuard guard = ProcessGuard.start();
-    Process process =
+    ProcessBuilder builder =
         new ProcessBuilder(program.toString(), "-host", "127.0.0.1", "-port", "" + port)
             .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+            .redirectOutput(log.toFile());
+    // Toxiproxy allocates each chunk, so its small heap would be collected every few megabytes.
+    builder.environment().put("GOGC", "1000");
+    Process process = builder.start();
     guard.guards(process);
     process.getOutputStream().close();
     Toxiproxy started =
