@@ -78,6 +78,8 @@ public final class Node {
         System.exit(MountCheck.passes(settings, System.out::println) ? STOPPED : CANNOT_START);
       }
       boundSharedPools(settings.limits());
+      // Netty would follow every 128th buffer, and compile each hit for two kinds of buffers.
+      System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
       settings.checkOpenFiles();
       try (NodeParts parts = NodeParts.start(settings)) {
         Runtime.getRuntime()

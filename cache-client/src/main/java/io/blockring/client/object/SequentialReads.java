@@ -1,9 +1,6 @@
 package io.blockring.client.object;
 
-import io.blockring.client.namespace.Digest;
 import io.blockring.client.namespace.Version;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /**
  * Readers that go through an object in separate reads, each from where the one before ended:
@@ -11,20 +8,23 @@ import java.util.Map;
  * for many threads.
  */
 final class SequentialReads {
-  /** Places where reads ended that are remembered; random reads push each other out. */
-  private static final int MOST_PLACES = 4_096;
+  /**
+   * Places where reads ended that are remembered; places with the same hash push each other out.
+   */
+  private static final int PLACES = 8_192;
 
   /** A header and what it points to are two; nobody knows what comes then. */
   private static final int LEAST_READS = 3;
 
-  private record Place(Digest version, long offset) {}
+  // The fields of a run: what was read up to a place without a gap.
+  private static final int PLACE = 0;
+  private static final int READS = 1;
+  private static final int BYTES = 2;
 
-  /**
-   * What was read up to a place without a gap.
-   *
-   * @param next the first block that was not named yet
-   */
-  private record Run(int reads, long bytes, int next) {}
+  /** The first block that was not named yet. */
+  private static final int NEXT = 3;
+
+  private static final int FIELDS = 4;
 
   /** Blocks from the first up to, not including, the end. */
   record Coming(int first, int end) {
@@ -32,16 +32,9 @@ final class SequentialReads {
   }
 
   private final int aheadBlocks;
-  // Guarded by itself.
-  private final Map<Place, Run> runs =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
 
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Place, Run> eldest) {
-          return size() > MOST_PLACES;
-        }
-      };
+  /** Every hit comes by here, so there is no lock and no object. A race costs one read-ahead. */
+  private final long[] runs = new long[PLACES * FIELDS];
 
   /**
    * @param aheadBlocks how far it looks beyond the block in which a read ends; half a block read
@@ -55,18 +48,34 @@ final class SequentialReads {
   Coming begins(Version version, long offset, long length) {
     long end = offset + length;
     int last = (int) ((end - 1) / version.blockBytes());
-    synchronized (runs) {
-      Run before = runs.remove(new Place(version.digest(), offset));
-      int reads = before == null ? 1 : before.reads() + 1;
-      long bytes = length + (before == null ? 0 : before.bytes());
-      int first = Math.max(last + 1, before == null ? 0 : before.next());
-      long ahead =
-          reads < LEAST_READS ? 0 : Math.min(aheadBlocks, 2 * bytes / version.blockBytes());
-      int stop = (int) Math.min(version.blockCount(), last + 1 + ahead);
-      if (end < version.size()) {
-        runs.put(new Place(version.digest(), end), new Run(reads, bytes, Math.max(first, stop)));
-      }
-      return first < stop ? new Coming(first, stop) : Coming.NONE;
+    long place = place(version, offset);
+    int before = indexOf(place);
+    long reads = 1;
+    long bytes = length;
+    int first = last + 1;
+    if (runs[before + PLACE] == place) {
+      runs[before + PLACE] = 0;
+      reads += runs[before + READS];
+      bytes += runs[before + BYTES];
+      first = (int) Math.max(first, runs[before + NEXT]);
     }
+    long ahead = reads < LEAST_READS ? 0 : Math.min(aheadBlocks, 2 * bytes / version.blockBytes());
+    int stop = (int) Math.min(version.blockCount(), last + 1 + ahead);
+    long next = place(version, end);
+    int after = indexOf(next);
+    runs[after + PLACE] = next;
+    runs[after + READS] = reads;
+    runs[after + BYTES] = bytes;
+    runs[after + NEXT] = Math.max(first, stop);
+    return first < stop ? new Coming(first, stop) : Coming.NONE;
+  }
+
+  /** Fibonacci hashing (Knuth, volume 3, 6.4): the high bits are well mixed. */
+  private static long place(Version version, long offset) {
+    return (version.digest().low() + offset) * 0x9E37_79B9_7F4A_7C15L;
+  }
+
+  private static int indexOf(long place) {
+    return (int) Math.unsignedMultiplyHigh(place, PLACES) * FIELDS;
   }
 }

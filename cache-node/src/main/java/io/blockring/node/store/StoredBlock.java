@@ -236,12 +236,12 @@ final class StoredBlock implements BlockLease {
             && target.isDirect()
             && offset % CELL_BYTES == 0
             && (end % CELL_BYTES == 0 || end == length());
-    ByteBuffer scratch = disk.buffers.take();
+    ByteBuffer scratch = isInPlace ? null : disk.buffers.take();
     try {
       int at = offset;
       while (at < end) {
         ByteBuffer room =
-            isInPlace
+            scratch == null
                 ? target.slice(target.position(), Math.min(PIECE_BYTES, end - at))
                 : scratch.clear();
         int start = at / CELL_BYTES * CELL_BYTES;
@@ -270,7 +270,9 @@ final class StoredBlock implements BlockLease {
       }
       return true;
     } finally {
-      disk.buffers.giveBack(scratch);
+      if (scratch != null) {
+        disk.buffers.giveBack(scratch);
+      }
     }
   }
 
