@@ -68,7 +68,10 @@ public interface Namespace {
     return null;
   }
 
-  /** Like {@link #read}, for event loops: delivers all bytes without waiting, or none. */
+  /**
+   * Like {@link #read}, for event loops: never waits, and delivers nothing unless the bytes are in
+   * memory.
+   */
   default void readAtOnce(
       OpenObject object, long offset, int length, ByteSink sink, ReadScope scope) {}
 

@@ -80,11 +80,16 @@ public final class ByteBudget {
   /** A buffer for work nobody waits for: null at once when the process is busy. */
   public @Nullable Loan borrowIfQuiet() {
     synchronized (free) { // Two at once would both take the last that they may have.
-      if (free.availablePermits() <= buffers / 4 || !free.tryAcquire()) {
+      if (!isQuiet() || !free.tryAcquire()) {
         return null;
       }
     }
     return new Loan(take());
+  }
+
+  /** Whether more than the last quarter is free. */
+  public boolean isQuiet() {
+    return free.availablePermits() > buffers / 4;
   }
 
   public long totalBytes() {

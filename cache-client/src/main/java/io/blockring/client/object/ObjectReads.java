@@ -8,18 +8,19 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads any bytes of one version through a read path: cuts them into blocks, reads ahead where a
@@ -64,35 +65,38 @@ public final class ObjectReads {
     List<BlockRange> ranges = cut(version, offset, length);
     fetchAhead(version, offset, length, scope);
     CountedSink counted = CountedSink.of(sink);
-    Deque<ReadAhead> ahead = new ArrayDeque<>();
+    @Nullable Prefetch[] ahead = new Prefetch[ranges.size()];
     int started = 1;
     try {
       for (int i = 0; i < ranges.size(); i++) {
         started = Math.max(started, i + 1);
-        while (started < ranges.size() && started <= i + aheadBlocks) {
-          if (readPath.isInMemory(ranges.get(started))) {
-            started++;
-            continue;
-          }
-          ReadAhead next = ReadAhead.start(readPath, ranges.get(started), budget, scope);
-          if (next == null) {
+        for (; started < ranges.size() && started <= i + aheadBlocks; started++) {
+          ahead[started] = prefetch(ranges.get(started), scope);
+          if (ahead[started] == null) {
             break;
           }
-          ahead.addLast(next);
-          started++;
         }
-        ReadAhead first = ahead.peekFirst();
-        if (first != null && first.range().equals(ranges.get(i))) {
-          ahead.removeFirst();
-          deliver(ranges.get(i), first, counted, scope);
-        } else {
-          deliver(ranges.get(i), counted, scope);
-        }
+        Prefetch prefetched = Objects.requireNonNullElse(ahead[i], Prefetch.NONE);
+        ahead[i] = null;
+        deliver(ranges.get(i), prefetched, counted, scope);
       }
       return counted.deepest();
     } finally {
-      ahead.forEach(ReadAhead::close);
+      for (Prefetch unread : ahead) {
+        if (unread != null) {
+          unread.close();
+        }
+      }
     }
+  }
+
+  /** Null when the process is too busy to do more than it is asked. */
+  private @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
+    TrafficClass trafficClass =
+        scope.trafficClass() == TrafficClass.READ ? TrafficClass.READ_AHEAD : scope.trafficClass();
+    ReadScope own = new ReadScope(scope.traceId(), trafficClass, scope.deadlineNanos());
+    Prefetch prefetch = readPath.prefetch(range, own);
+    return prefetch != null ? prefetch : ReadAhead.start(readPath, range, budget, own);
   }
 
   /**
@@ -124,7 +128,7 @@ public final class ObjectReads {
    * Never waits.
    */
   public void fetchAhead(Version version, long offset, long length, ReadScope scope) {
-    // Nothing follows the last block, so small objects need not take the lock of the sequences.
+    // Nothing follows the last block, so small objects need not be remembered.
     boolean endsInLastBlock =
         (offset + length - 1) / version.blockBytes() + 1 == version.blockCount();
     if (length == 0 || endsInLastBlock || scope.trafficClass() != TrafficClass.READ) {
@@ -149,7 +153,7 @@ public final class ObjectReads {
     }
   }
 
-  private void deliver(BlockRange range, ReadAhead ahead, CountedSink sink, ReadScope scope)
+  private void deliver(BlockRange range, Prefetch ahead, CountedSink sink, ReadScope scope)
       throws ReadException, IOException {
     long before = sink.delivered();
     try (ahead) {

@@ -6,9 +6,9 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.ArrivingBlock;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * One range on its way into a borrowed buffer before its reader gets there. The reader and the
  * fetching thread both hold the buffer; it goes back when both are done.
  */
-final class ReadAhead implements AutoCloseable {
+final class ReadAhead implements Prefetch {
   private final BlockRange range;
   private final ByteBudget.Loan loan;
   private final ArrivingBlock arriving;
@@ -40,25 +40,17 @@ final class ReadAhead implements AutoCloseable {
       return null;
     }
     ReadAhead ahead = new ReadAhead(range, loan);
-    TrafficClass trafficClass =
-        scope.trafficClass() == TrafficClass.READ ? TrafficClass.READ_AHEAD : scope.trafficClass();
-    ReadScope own = new ReadScope(scope.traceId(), trafficClass, scope.deadlineNanos());
     Thread.ofVirtual()
         .name("read-ahead-" + scope.traceId())
-        .start(() -> ahead.fetch(readPath, own));
+        .start(() -> ahead.fetch(readPath, scope));
     return ahead;
   }
 
-  BlockRange range() {
-    return range;
+  @Override
+  public Answer copyTo(ByteSink reader, ReadScope scope) throws IOException {
+    return arriving.copyTo(reader, 0, range.length(), arriving::tier, scope);
   }
 
-  /** Streams what has come and what still comes. */
-  Answer copyTo(ByteSink reader, ReadScope scope) throws IOException {
-    return arriving.copyTo(reader, 0, range.length(), scope);
-  }
-
-  /** The reader is done with it, or will never come. */
   @Override
   public void close() {
     isAbandoned = true;

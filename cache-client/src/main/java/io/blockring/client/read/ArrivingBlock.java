@@ -8,6 +8,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,12 @@ import org.jspecify.annotations.Nullable;
  * <p>The buffer belongs to the creator of this object; it must outlive every reader.
  */
 public final class ArrivingBlock implements ByteSink {
+  /** Waking a reader costs about as much as copying 64 KiB, so readers take bytes in batches. */
+  private static final int BATCH_BYTES = 1024 * 1024;
+
+  /** The longest that bytes wait for the rest of their batch. */
+  private static final long BATCH_NANOS = 10_000_000;
+
   private final int length;
   private final int first;
   private volatile @Nullable ByteBuffer buffer;
@@ -26,6 +33,10 @@ public final class ArrivingBlock implements ByteSink {
   private final Condition progress = lock.newCondition();
   // Called outside of the lock.
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+  /** No waiting reader has enough before this many bytes have arrived. Guarded by the lock. */
+  private int awaited = Integer.MAX_VALUE;
+
   private volatile int arrived;
   private volatile TierName deepest = TierName.MEMORY;
   private volatile @Nullable Answer outcome;
@@ -141,42 +152,57 @@ public final class ArrivingBlock implements ByteSink {
   /**
    * Copies a range to a reader as it arrives.
    *
+   * @param tier what the reader is told about the bytes, as a rule {@link #tier}
    * @return {@link Answer.Complete}, why the block stopped arriving, or a failure when the scope's
    *     deadline passes
    */
-  public Answer copyTo(ByteSink reader, int offset, int count, ReadScope scope) throws IOException {
+  public Answer copyTo(
+      ByteSink reader, int offset, int count, Supplier<TierName> tier, ReadScope scope)
+      throws IOException {
     int at = offset;
     int end = offset + count;
     while (at < end) {
-      int there = Math.min(end, awaitBeyond(at, scope));
+      int there = await(at, end, at > offset, scope);
       if (there <= at) {
         return whyNoMore(at);
       }
-      reader.write(room().slice(at, there - at), deepest);
+      reader.write(room().slice(at, there - at), tier.get());
       at = there;
     }
     return new Answer.Complete();
   }
 
   /**
-   * Waits until the byte at {@code offset} is there, or will not come, or the deadline; returns the
-   * end of what is there from it on.
+   * Waits until the byte at {@code offset} is there, or will not come, or the deadline.
+   *
+   * @param end behind the last byte that the reader wants
+   * @param isBatched whether to wait up to 10 ms for more bytes; false for a reader's first bytes
+   * @return the end of the wanted bytes that are there; {@code offset} when none came
    */
-  public int awaitBeyond(int offset, ReadScope scope) throws IOException {
-    int there = reach(offset, arrived);
-    if (there > offset) {
-      return there;
+  public int await(int offset, int end, boolean isBatched, ReadScope scope) throws IOException {
+    if (isBatched) {
+      awaitUntil(offset, Math.min(end, offset + BATCH_BYTES), System.nanoTime() + BATCH_NANOS);
+    }
+    awaitUntil(offset, offset + 1, scope.deadlineNanos());
+    return Math.min(end, reach(offset, arrived));
+  }
+
+  private void awaitUntil(int offset, int end, long deadlineNanos) throws IOException {
+    if (reach(offset, arrived) >= end) {
+      return;
     }
     lock.lock();
     try {
-      while (reach(offset, arrived) <= offset && outcome == null) {
-        long nanos = scope.deadlineNanos() - System.nanoTime();
+      while (reach(offset, arrived) < end && outcome == null) {
+        long nanos = deadlineNanos - System.nanoTime();
         if (nanos <= 0) {
           break;
         }
+        // Bytes behind the middle where the block began are there before the gap to them closes.
+        int missing = offset < first ? 1 : end - reach(offset, arrived);
+        awaited = Math.min(awaited, arrived + missing);
         progress.await(nanos, TimeUnit.NANOSECONDS);
       }
-      return reach(offset, arrived);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while waiting for byte " + offset, e);
@@ -201,7 +227,10 @@ public final class ArrivingBlock implements ByteSink {
     lock.lock();
     try {
       change.run();
-      progress.signalAll();
+      if (arrived >= awaited || outcome != null) {
+        awaited = Integer.MAX_VALUE;
+        progress.signalAll();
+      }
     } finally {
       lock.unlock();
     }

@@ -2,6 +2,7 @@ package io.blockring.client.read;
 
 import io.blockring.client.namespace.BlockRange;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A place that may have blocks: memory, a store, a peer, a bucket. Implementations verify bytes
@@ -18,10 +19,12 @@ public interface BlockSource {
   Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException;
 
   /**
-   * Whether the range is in this host's memory, so that reading it ahead gains nothing. Never
-   * waits.
+   * Begins to fetch a range that a reader will need soon, if this source has room of its own for
+   * it. Never waits.
+   *
+   * @return null when the caller must bring a buffer and {@link #read} into that
    */
-  default boolean isInMemory(BlockRange range) {
-    return false;
+  default @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
+    return null;
   }
 }

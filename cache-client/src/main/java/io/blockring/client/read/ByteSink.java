@@ -25,7 +25,10 @@ public interface ByteSink {
    */
   void commit(int bytes, TierName tier) throws IOException;
 
-  /** Delivers the rest of a buffer of proved bytes. */
+  /**
+   * Delivers the rest of a buffer of proved bytes. The sink may send straight from the buffer, and
+   * does not use the buffer after it has returned.
+   */
   default void write(ByteBuffer source, TierName tier) throws IOException {
     while (source.hasRemaining()) {
       ByteBuffer room = claim(source.remaining());

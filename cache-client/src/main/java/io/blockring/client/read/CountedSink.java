@@ -32,6 +32,16 @@ public final class CountedSink implements ByteSink {
     count(bytes, tier);
   }
 
+  @Override
+  public void write(ByteBuffer source, TierName tier) throws IOException {
+    int bytes = source.remaining();
+    try {
+      reader.write(source, tier);
+    } finally {
+      count(bytes - source.remaining(), tier);
+    }
+  }
+
   /** The sink that gets the bytes. */
   public ByteSink reader() {
     return reader;

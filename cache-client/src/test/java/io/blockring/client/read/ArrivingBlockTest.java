@@ -3,10 +3,16 @@ package io.blockring.client.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ArrivingBlockTest {
 
@@ -34,6 +40,44 @@ class ArrivingBlockTest {
       }
       assertThat(block.arrived()).isEqualTo(length);
     }
+  }
+
+  @Test
+  @Timeout(60)
+  void a_reader_gets_the_bytes_that_are_there_when_their_batch_never_fills() throws IOException {
+    ArrivingBlock block = new ArrivingBlock(100);
+    block.begin(ByteBuffer.allocate(100));
+    block.commit(30, TierName.ORIGIN);
+
+    assertThat(block.await(10, 100, true, ReadScope.forReader(600_000))).isEqualTo(30);
+  }
+
+  /** The writer goes on only when the reader has caught up, so a lost wake-up hangs the test. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 40})
+  @Timeout(60)
+  void a_waiting_reader_wakes_for_each_of_its_bytes(int first) throws Exception {
+    ArrivingBlock block = new ArrivingBlock(100, first);
+    block.begin(ByteBuffer.allocate(100));
+    block.commit(first == 0 ? 10 : 70, TierName.ORIGIN);
+    AtomicInteger read = new AtomicInteger();
+    Thread writer =
+        Thread.ofPlatform()
+            .daemon()
+            .start(
+                () -> {
+                  while (block.arrived() < 100) {
+                    while (read.get() < block.availableFrom(0)) {
+                      LockSupport.parkNanos(1_000_000);
+                    }
+                    block.commit(10, TierName.ORIGIN);
+                  }
+                });
+
+    while (read.get() < 100) {
+      read.set(block.await(read.get(), 100, false, ReadScope.forReader(600_000)));
+    }
+    writer.join();
   }
 
   private static void check(ArrivingBlock block, BitSet there, int length, String where) {

@@ -213,13 +213,13 @@ final class ResidentReply implements PortExchange.Body {
       release();
       exchange.write(out, true, this::copied);
     } else {
-      exchange.write(out, false, written -> {});
+      exchange.connection().writeHead(out);
       isInUse = true;
       new BlockTransfer(
               exchange.connection(),
               lease,
               port.settings().chunkBytes(),
-              isProvedHere(),
+              isProvedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
               this::chunkSent,
               this::transferred)
           .send(range.offset(), range.length());

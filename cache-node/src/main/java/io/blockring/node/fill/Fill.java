@@ -153,6 +153,11 @@ final class Fill {
       reported = tier;
     }
 
+    /** Another hold, which lasts however long its reader lags; null when this one is closed. */
+    synchronized @Nullable View hold() {
+      return isClosed ? null : follow();
+    }
+
     /** See {@link Fill#end}. */
     CompletableFuture<FillEnd> end() {
       return end;

@@ -13,6 +13,7 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
@@ -65,7 +66,7 @@ public final class Fills {
   private final Limits limits;
   private final FillCounters counters;
 
-  /** Blocks that came in with an open and have not been read yet, with the tier they came from. */
+  /** Blocks that came in with an open or a prefetch and were not read yet, with their tiers. */
   private final ConcurrentMap<BlockKey, TierName> unread =
       Caffeine.newBuilder()
           .maximumSize(4_096)
@@ -154,15 +155,67 @@ public final class Fills {
   public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
     Fill.View view = join(relayed, block.key(), scope);
     if (view == null) {
-      view = startCopy(block, scope);
+      view = startIfRoom(block, scope);
     }
     return view == null ? new Answer.Absent("no room now") : stream(view, block, sink, scope);
   }
 
-  private Fill.@Nullable View startCopy(BlockRange block, ReadScope scope) {
+  /**
+   * Brings a block into the store ahead of its reader, as an owned block or a local copy. The
+   * reader takes the range from the fill's buffer, so it needs no buffer of its own.
+   *
+   * @return null when there is no spare buffer, or no room on disk
+   */
+  public @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
+    if (!budget.isQuiet()) {
+      return null; // A slow reader would keep the buffers of blocks that the store refuses.
+    }
+    Fill.View joined = join(running, range.key(), scope);
+    if (joined == null) {
+      joined = join(relayed, range.key(), scope);
+    }
+    Fill.View view =
+        joined != null
+            ? joined
+            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
+    if (view == null) {
+      return null;
+    }
+    view.leaveToSlot();
+    return new Prefetch() {
+      @Override
+      public Answer copyTo(ByteSink sink, ReadScope reader) throws IOException {
+        Answer answer = send(view, range, sink, reader);
+        if (answer instanceof Answer.Absent && view.outcome() instanceof Answer.Complete) {
+          // The reader is late and goes on from the slot, but the block came in for this reader.
+          unread.put(range.key(), view.tier());
+        }
+        return answer;
+      }
+
+      @Override
+      public void close() {
+        view.close();
+      }
+    };
+  }
+
+  /** A slow reader keeps the buffer that it sends from, so it copies from the last quarter. */
+  private Answer send(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
+      throws IOException {
+    try (Fill.View held = budget.isQuiet() ? view.hold() : null) {
+      return held == null
+          ? stream(view, range, sink, scope)
+          : held.arriving().copyTo(sink, range.offset(), range.length(), view::tier, scope);
+    }
+  }
+
+  /** Starts a fill that nobody needs: only with a spare buffer, and only if the store takes it. */
+  private Fill.@Nullable View startIfRoom(BlockRange block, ReadScope scope) {
     List<Tier> fillers = tiers.fillers(block);
     // Replicas and handoffs need spare buffers too, and cannot do without.
-    boolean mayStart = !fillers.isEmpty() && relayed.size() < budget.buffers() / 2;
+    boolean mayStart =
+        fillers.isEmpty() ? tiers.isOwner(block) : relayed.size() < budget.buffers() / 2;
     ByteBudget.Loan loan = mayStart ? budget.borrowIfQuiet() : null;
     if (loan == null) {
       return null;
@@ -170,11 +223,11 @@ public final class Fills {
     Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag());
     BlockStore.Reservation room = reserve(fill);
     fill.begin(loan, room);
-    if (room == null || relayed.putIfAbsent(block.key(), fill) != null) {
+    if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
       try (room) {
         fill.letGo();
       }
-      return join(relayed, block.key(), scope);
+      return join(mapOf(fill), block.key(), scope);
     }
     Fill.View view = fill.follow();
     start(fill, null, null, scope);
@@ -192,8 +245,10 @@ public final class Fills {
     try (view) {
       view.leaveToSlot();
       int end = range.offset() + range.length();
-      for (int at = range.offset(); at < end; ) {
-        int there = Math.min(end, view.arriving().awaitBeyond(at, scope));
+      for (int at = range.offset(), there = at; at < end; ) {
+        if (at == there) {
+          there = view.arriving().await(at, end, at > range.offset(), scope);
+        }
         if (there <= at) {
           return view.arriving().whyNoMore(at);
         }
@@ -332,7 +387,7 @@ public final class Fills {
   private void run(Fill fill, @Nullable BlockSource first, ReadScope scope) {
     Answer answer = new Answer.Failed("the filler of " + fill.block() + " broke");
     try {
-      // A local copy comes with its buffer and its room.
+      // A local copy and a prefetch come with their buffer and their room.
       if (fill.reservation() == null && !begin(fill)) {
         counters.shed.increment();
         answer =
@@ -434,7 +489,9 @@ public final class Fills {
   private Answer copyFromRunning(BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     try (Fill.View view = follow(range, scope, Kind.FILL)) {
-      Answer answer = view.arriving().copyTo(sink, range.offset(), range.length(), scope);
+      Answer answer =
+          view.arriving()
+              .copyTo(sink, range.offset(), range.length(), view.arriving()::tier, scope);
       view.end().join();
       return answer;
     }

@@ -14,34 +14,50 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends a range of a resident block, for the S3 port and the block port. The event loop serves its
  * other connections between two chunks. A chunk leaves by sendfile if it is stored plain, needs no
- * TLS and needs no new proof. Other chunks are copied. See ADR 0039.
+ * TLS and needs no new proof. See ADR 0039.
  *
  * <p>Use it on the connection's event loop, and keep the lease open until the transfer has ended.
  *
- * @param needsProof false when the client compares the checksums itself
  * @param onChunk gets the size of each chunk that the kernel has taken
- * @param onEnd gets false when the connection died or the block turned out unreadable
+ * @param onEnd gets false when the connection died or a chunk could not be sent
  */
 public record BlockTransfer(
     HttpConnection connection,
     BlockLease lease,
     int chunkBytes,
-    boolean needsProof,
+    Mode mode,
     IntConsumer onChunk,
     Consumer<Boolean> onEnd) {
-
   private static final Logger LOG = LoggerFactory.getLogger(BlockTransfer.class);
+
+  /** Which bytes may leave, and how. */
+  public enum Mode {
+    /** The client compares the checksums itself. A chunk that sendfile cannot send is copied. */
+    UNPROVED,
+    /** A chunk that sendfile cannot send is copied and proved. */
+    PROVED,
+    /** A chunk that sendfile cannot send ends the transfer. The caller sends the rest. */
+    PROVED_FILE
+  }
 
   /** Sends bytes of the block, and flushes what was written before. */
   public void send(int offset, int length) {
-    send(offset, length, false);
+    send(offset, length, false, false);
   }
 
-  private void send(int offset, int length, boolean isLoaded) {
+  /** The same for a caller that has just found these bytes fit for sendfile, on this event loop. */
+  public void sendProved(int offset, int length) {
+    send(offset, length, true, false);
+  }
+
+  private void send(int offset, int length, boolean isProved, boolean isLoaded) {
     int bytes = Math.min(chunkBytes, length);
     Object chunk;
     try {
-      chunk = chunk(offset, bytes);
+      chunk =
+          isProved || isForSendfile(offset, bytes)
+              ? new BlockRegion(lease.channel(), lease.position() + offset, bytes)
+              : copy(offset, bytes);
     } catch (IOException | RuntimeException e) {
       LOG.warn("{} cannot be sent: {}", lease, e.toString());
       onEnd.accept(false);
@@ -49,26 +65,30 @@ public record BlockTransfer(
     }
     if (chunk != null) {
       connection.write(chunk, true, isWritten -> written(isWritten, offset, length, bytes));
-    } else if (isLoaded) {
+    } else if (isLoaded || mode == Mode.PROVED_FILE) {
       onEnd.accept(false);
     } else {
       lease
           .load(offset, length)
-          .whenComplete((_, _) -> connection.onLoop(() -> send(offset, length, true)));
+          .whenComplete((_, _) -> connection.onLoop(() -> send(offset, length, false, true)));
     }
   }
 
-  /** Returns null when the bytes have left the page cache. */
-  private @Nullable Object chunk(int offset, int bytes) throws IOException {
+  private boolean isForSendfile(int offset, int bytes) {
     // Asked for every client: a missing page must end the proof before sendfile reads the page.
-    if (lease.isPlain()
+    return lease.isPlain()
         && !connection.isEncrypted()
-        && (lease.isProved(offset, bytes) || !needsProof)) {
-      return new BlockRegion(lease.channel(), lease.position() + offset, bytes);
+        && (lease.isProved(offset, bytes) || mode == Mode.UNPROVED);
+  }
+
+  /** Returns null when the bytes have left the page cache, or must not be copied. */
+  private @Nullable ByteBuf copy(int offset, int bytes) throws IOException {
+    if (mode == Mode.PROVED_FILE) {
+      return null;
     }
     ByteBuf copy = connection.channel().alloc().directBuffer(bytes);
     try {
-      boolean isRead = lease.readAtOnce(offset, copy.nioBuffer(0, bytes), needsProof);
+      boolean isRead = lease.readAtOnce(offset, copy.nioBuffer(0, bytes), mode == Mode.PROVED);
       return isRead ? copy.writerIndex(bytes).retain() : null;
     } finally {
       copy.release();

@@ -7,6 +7,8 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.FileRegion;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -63,6 +65,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   private boolean isReplying;
   private boolean isServing;
   private boolean isLingering;
+  private boolean isHeadWaiting;
   private boolean hasWritten;
   private long lastProgress;
   private volatile boolean isAdmitted;
@@ -185,12 +188,39 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
       end.accept(false);
       return;
     }
+    // A head and a file are two system calls. Corked, they share a packet and wake the reader once.
+    boolean isCorked = isHeadWaiting && message instanceof FileRegion;
+    isHeadWaiting = false;
+    if (isCorked) {
+      cork(true);
+    }
     ChannelFuture written = isFlushed ? channel.writeAndFlush(message) : channel.write(message);
+    if (isCorked) {
+      cork(false);
+    }
     written.addListener(
         done -> {
           hasWritten = true;
           end.accept(done.isSuccess());
         });
+  }
+
+  /**
+   * Queues a reply's head. The head leaves with the next {@link #write}, which reports failures.
+   */
+  public final void writeHead(ByteBuf head) {
+    if (channel.isActive()) {
+      channel.write(head, channel.voidPromise());
+      isHeadWaiting = true;
+    } else {
+      head.release();
+    }
+  }
+
+  private void cork(boolean isOn) {
+    if (channel instanceof EpollSocketChannel socket && socket.isOpen()) {
+      socket.config().setTcpCork(isOn);
+    }
   }
 
   /** The last byte of a reply has been handed to the kernel. */

@@ -5,6 +5,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.TierName;
 import io.blockring.node.store.BlockLease;
 import java.io.IOException;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 
 /** A reply that can take bytes straight from a resident block. */
@@ -24,6 +25,8 @@ public interface LeaseSink extends ByteSink {
    * Closes the lease in any case.
    *
    * @param tier is asked once, and only if the range is sent
+   * @param onSent gets that tier and the bytes that left from this lease, which may be too few
    */
-  void sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier);
+  void sendAtOnce(
+      BlockLease lease, BlockRange range, Supplier<TierName> tier, ObjIntConsumer<TierName> onSent);
 }

@@ -143,11 +143,14 @@ public final class NodeNamespace implements Namespace {
           lease,
           range,
           () -> {
-            TierName tier = blocks.tierOfResident(range.key());
-            counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
-            counters.onDelivered(tier, scope.trafficClass(), length);
             reads.fetchAhead(version, offset, length, scope);
-            return tier;
+            return blocks.tierOfResident(range.key());
+          },
+          (tier, bytes) -> {
+            counters.onDelivered(tier, scope.trafficClass(), bytes);
+            if (bytes == length) {
+              counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
+            }
           });
     }
   }

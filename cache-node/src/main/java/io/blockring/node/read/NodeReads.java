@@ -7,6 +7,7 @@ import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
@@ -17,6 +18,7 @@ import io.blockring.node.store.BlockStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where the readers of this node look, in order: its SSDs, its memory, the members that own the
@@ -70,14 +72,43 @@ public final class NodeReads implements BlockSource {
     return ReadPath.read(tiers, range, sink, scope);
   }
 
+  /** A block that will be stored here arrives in its fill's buffer, and needs no second one. */
   @Override
-  public boolean isInMemory(BlockRange range) {
-    try (BlockLease lease = mounts.isBypassed(range.version()) ? null : store.lease(range.key())) {
-      return lease != null
-          && lease.isPlain()
-          && lease.length() == range.blockLength()
-          && lease.isInPageCache(range.offset(), range.length());
+  public @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
+    if (mounts.isBypassed(range.version())) {
+      return null;
     }
+    try (BlockLease lease = store.lease(range.key())) {
+      if (lease != null) {
+        boolean isInMemory =
+            lease.isPlain()
+                && lease.length() == range.blockLength()
+                && lease.isInPageCache(range.offset(), range.length());
+        return isInMemory ? Prefetch.NONE : null;
+      }
+    }
+    boolean isCopied = shouldCopy(range, scope);
+    boolean isKept = isCopied ? range.length() == range.blockLength() : tiers.isOwner(range);
+    Prefetch fill = isKept ? fills.prefetch(range, scope) : null;
+    if (fill == null) {
+      return null;
+    }
+    return new Prefetch() {
+      @Override
+      public Answer copyTo(ByteSink sink, ReadScope reader) throws IOException {
+        long begun = System.nanoTime();
+        Answer answer = fill.copyTo(sink, reader);
+        if (!(answer instanceof Answer.Absent)) {
+          ended(range, isCopied, answer, begun, scope);
+        }
+        return answer;
+      }
+
+      @Override
+      public void close() {
+        fill.close();
+      }
+    };
   }
 
   private Answer readBeyondSsd(BlockRange range, ByteSink sink, ReadScope scope)
@@ -89,12 +120,18 @@ public final class NodeReads implements BlockSource {
         isCopied && isWhole
             ? ReadPath.read(copying, range, sink, scope)
             : remembered.source().read(range, sink, scope);
+    ended(range, isCopied, answer, begun, scope);
+    return answer;
+  }
+
+  /** Logs a read, and has the copy made later that could not be made on the way. */
+  private void ended(
+      BlockRange range, boolean isCopied, Answer answer, long begunNanos, ReadScope scope) {
     boolean isComplete = answer instanceof Answer.Complete;
     if (isComplete && isCopied && !fills.isRunning(range.key()) && !store.contains(range.key())) {
       copies.onRead(range);
     }
-    log.ended(scope, begun, range, isComplete ? null : answer);
-    return answer;
+    log.ended(scope, begunNanos, range, isComplete ? null : answer);
   }
 
   /** Background work, such as a mirror's, leaves no copies. */

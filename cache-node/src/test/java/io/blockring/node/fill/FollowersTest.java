@@ -12,6 +12,7 @@ import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
@@ -22,6 +23,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -148,14 +151,106 @@ class FollowersTest {
     assertThat(budget.bytesInFlight()).isZero();
   }
 
+  @Test
+  void a_prefetched_block_takes_one_buffer_and_is_stored() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    Slow reader = new Slow(BLOCK, 100_000);
+
+    try (Prefetch prefetch = prefetch()) {
+      CompletableFuture<Answer> answer = later(() -> prefetch.copyTo(reader, scope));
+      reader.stalls.await();
+      gate.countDown();
+      FillsTest.await(() -> fills.inFlight() == 0);
+
+      prefetch.close(); // As the end of the lag does. The reader still sends from the buffer.
+
+      assertThat(budget.bytesInFlight()).isEqualTo(BLOCK);
+      reader.goOn.countDown();
+      assertThat(answer.get()).isInstanceOf(Answer.Complete.class);
+    }
+
+    assertThat(reader.bytes()).isEqualTo(slice(0, BLOCK));
+    assertThat(store.contains(version.block(0))).isTrue();
+    assertThat(origin.gets).hasValue(1);
+    FillsTest.await(() -> budget.bytesInFlight() == 0);
+  }
+
+  @Test
+  void a_prefetch_whose_reader_is_late_gives_its_buffer_back() throws Exception {
+    try (Prefetch prefetch = prefetch()) {
+      FillsTest.await(() -> store.contains(version.block(0)) && budget.bytesInFlight() == 0);
+
+      assertThat(prefetch.copyTo(new Slow(BLOCK, 0), scope)).isInstanceOf(Answer.Absent.class);
+      assertThat(fills.tierOfResident(version.block(0))).isEqualTo(TierName.ORIGIN);
+      assertThat(fills.tierOfResident(version.block(0))).isEqualTo(TierName.SSD);
+    }
+  }
+
+  @Test
+  void a_stalled_reader_of_a_prefetch_keeps_none_of_the_last_buffers() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    Slow reader = new Slow(BLOCK, 100_000);
+
+    try (Prefetch prefetch = prefetch();
+        ByteBudget.Loan _ = budget.borrow(0);
+        ByteBudget.Loan _ = budget.borrow(0)) {
+      CompletableFuture<Answer> answer = later(() -> prefetch.copyTo(reader, scope));
+      reader.stalls.await();
+      gate.countDown();
+
+      FillsTest.await(() -> budget.bytesInFlight() == 2L * BLOCK);
+      reader.goOn.countDown();
+      assertThat(answer.get()).isInstanceOf(Answer.Absent.class);
+    }
+  }
+
+  @Test
+  void no_fill_starts_ahead_of_its_reader_without_room_on_disk_or_a_spare_buffer() {
+    BlockRange block = BlockRange.whole(version, 0);
+    store.isBehind = true;
+    assertThat(fills.prefetch(block, scope)).isNull();
+    assertThat(budget.bytesInFlight()).isZero();
+
+    store.isBehind = false;
+    while (budget.borrowIfQuiet() != null) {}
+    assertThat(fills.prefetch(block, scope)).isNull();
+
+    assertThat(origin.gets).hasValue(0);
+    assertThat(store.openReservations).hasValue(0);
+  }
+
+  @Test
+  void a_prefetch_does_not_join_a_fill_that_has_one_of_the_last_buffers() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    BlockRange block = BlockRange.whole(version, 0);
+    while (budget.borrowIfQuiet() != null) {}
+
+    try (Filling _ = fills.fill(block, scope, Kind.READ)) {
+      assertThat(fills.prefetch(block, scope)).isNull();
+    } finally {
+      gate.countDown();
+    }
+  }
+
+  private Prefetch prefetch() {
+    return Objects.requireNonNull(fills.prefetch(BlockRange.whole(version, 0), scope));
+  }
+
   private CompletableFuture<Answer> later(BlockRange range, ByteSink sink) {
+    return later(() -> ownFill.read(range, sink, scope));
+  }
+
+  private static CompletableFuture<Answer> later(Callable<Answer> read) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     Thread.ofVirtual()
         .start(
             () -> {
               try {
-                answer.complete(ownFill.read(range, sink, scope));
-              } catch (IOException | RuntimeException e) {
+                answer.complete(read.call());
+              } catch (Exception e) {
                 answer.completeExceptionally(e);
               }
             });

@@ -15,6 +15,7 @@ import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
@@ -133,6 +134,19 @@ class LocalCopiesTest {
   void a_block_read_whole_crosses_the_network_once() throws Exception {
     useMemory(4 * BLOCK);
     assertThat(read(block)).isEqualTo(TierName.PEER);
+    expectCopy();
+    assertThat(peers.counters().bytes.sum()).isEqualTo(BLOCK);
+  }
+
+  @Test
+  void a_block_that_was_read_ahead_is_kept_as_a_copy() throws Exception {
+    ReadScope scope = ReadScope.forReader(60_000);
+    assertThat(reads.prefetch(block.after(1), scope)).as("a part makes no copy").isNull();
+
+    try (Prefetch prefetch = reads.prefetch(block, scope)) {
+      assertThat(prefetch).isNotNull();
+    }
+
     expectCopy();
     assertThat(peers.counters().bytes.sum()).isEqualTo(BLOCK);
   }

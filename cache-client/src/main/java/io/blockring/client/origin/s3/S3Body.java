@@ -25,7 +25,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
  * it.
  */
 final class S3Body implements Origin.Body {
-  private static final int LONGEST_READ = 64 * 1024;
+  private static final int LONGEST_READ = 128 * 1024;
 
   private final String what;
   private final OpenCall<?> call;

@@ -130,12 +130,11 @@ final class ObjectAnswers {
     if (numbered != null && numbered.count() > 0) {
       reply.header("x-amz-mp-parts-count", Integer.toString(numbered.count()));
     }
-    reply.body(length);
     if (request.isHead() || length == 0) {
+      reply.body(length);
       reply.end();
     } else {
-      reply.connection().trace().reads(opened.name(), opened.version(), offset, length);
-      send(opened, offset, length, reply);
+      send(opened, offset, length, request, reply);
     }
   }
 
@@ -146,14 +145,27 @@ final class ObjectAnswers {
     return request.isHead() && "ENABLED".equalsIgnoreCase(request.header("x-amz-checksum-mode"));
   }
 
-  private void send(OpenObject object, long offset, long length, S3Reply reply)
+  private void send(OpenObject object, long offset, long length, S3Request request, S3Reply reply)
       throws ReadException, IOException {
-    if (reply.isOnEventLoop()) {
-      if (length <= S3Reply.AT_ONCE_BYTES) {
-        namespace.readAtOnce(object, offset, (int) length, reply, newScope(reply));
-      }
-      return;
+    reply.body(
+        length,
+        () -> {
+          try {
+            sendRest(object, offset, length, reply);
+          } catch (ReadException e) {
+            throw S3Exception.of(e, request);
+          }
+        });
+    reply.connection().trace().reads(object.name(), object.version(), offset, length);
+    if (!reply.isOnEventLoop()) {
+      sendRest(object, offset, length, reply);
+    } else if (length <= object.mount().blockBytes()) {
+      namespace.readAtOnce(object, offset, (int) length, reply, newScope(reply));
     }
+  }
+
+  private void sendRest(OpenObject object, long offset, long length, S3Reply reply)
+      throws ReadException, IOException {
     // Without an identity, a second read could bring the bytes of another version.
     boolean isResumable = object.version() != null;
     while (reply.committed() < length) {

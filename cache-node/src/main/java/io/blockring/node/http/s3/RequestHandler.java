@@ -29,7 +29,8 @@ final class RequestHandler {
   private final Semaphore permits;
   private volatile boolean keepsConnections = true;
 
-  private interface Step {
+  /** A part of the work for one request. */
+  interface Step {
     void run() throws S3Exception, IOException, InterruptedException;
   }
 
@@ -48,8 +49,13 @@ final class RequestHandler {
       run(reply, () -> service.answer(request, reply));
     }
     if (!reply.isBegun()) {
-      reply.continueOnThread(() -> run(reply, () -> answer(request, reply)));
+      continueOnThread(reply, () -> service.answer(request, reply));
     }
+  }
+
+  /** Called on the event loop; never waits. */
+  void continueOnThread(S3Reply reply, Step step) {
+    reply.continueOnThread(() -> run(reply, () -> runWithPermit(step)));
   }
 
   /** Called on the event loop; never waits. */
@@ -79,8 +85,7 @@ final class RequestHandler {
     }
   }
 
-  private void answer(S3Request request, S3Reply reply)
-      throws S3Exception, IOException, InterruptedException {
+  private void runWithPermit(Step step) throws S3Exception, IOException, InterruptedException {
     // Every request counts as queued until it has a permit, even if it does not have to wait.
     counters.queued.increment();
     try {
@@ -94,7 +99,7 @@ final class RequestHandler {
     }
     counters.active.increment();
     try {
-      service.answer(request, reply);
+      step.run();
     } finally {
       permits.release();
       counters.active.decrement();

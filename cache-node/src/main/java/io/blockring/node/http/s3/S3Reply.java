@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,17 +37,14 @@ import org.jspecify.annotations.Nullable;
  * memory: sources write into it and the kernel reads from it, nothing is copied in between. A full
  * segment, or the last, goes to the socket.
  *
- * <p>On the event loop nothing waits, and the whole response is one write. A handler that would
- * have to wait there returns without an answer, and is called again on a thread.
+ * <p>On the event loop nothing waits, and a response comes from at most one block. A handler that
+ * would have to wait there returns without an answer, and is called again on a thread.
  */
 final class S3Reply implements LeaseSink {
   static final int SEGMENT_BYTES = 128 * 1024;
 
   /** Segments of one response: one that is being filled, the others on their way. */
   static final int WINDOW = 4;
-
-  /** The largest range that is answered on the event loop. */
-  static final int AT_ONCE_BYTES = 256 * 1024;
 
   /** The largest copy on the event loop. It takes no permit, so every connection may hold one. */
   private static final int AT_ONCE_COPY_BYTES = 64 * 1024;
@@ -77,6 +74,7 @@ final class S3Reply implements LeaseSink {
 
   private String encodedHeaders = "";
   private @Nullable Thread thread;
+  private RequestHandler.@Nullable Step rest;
   private volatile boolean isReaderGone;
   private volatile boolean isStalled;
   private boolean isLast;
@@ -271,6 +269,17 @@ final class S3Reply implements LeaseSink {
     deepest = TierName.MEMORY;
   }
 
+  /**
+   * The same for the bytes of an object.
+   *
+   * @param rest runs on a thread, and commits the missing bytes, if the event loop sends only a
+   *     part
+   */
+  void body(long bytes, RequestHandler.Step rest) {
+    body(bytes);
+    this.rest = rest;
+  }
+
   @Override
   public ByteBuffer claim(int maxBytes) {
     if (maxBytes < 1 || committed == length) {
@@ -295,17 +304,58 @@ final class S3Reply implements LeaseSink {
     }
     claimed = 0;
     filled.position(filled.position() + bytes);
-    committed += bytes;
-    deepest = deepest.deeper(tier);
-    connection.trace().sent(bytes, tier);
-    boolean isDue = !isBegun || committed == length || !filled.hasRemaining();
-    if (isDue && filled.position() > 0) {
+    sent(bytes, tier);
+    if (!isBegun || committed == length || !filled.hasRemaining()) {
+      sendSegment();
+    }
+  }
+
+  private void sendSegment() throws IOException {
+    ByteBuffer filled = segment;
+    segment = null;
+    if (filled != null && filled.position() == 0) {
+      handler.idleSegments.offer(filled);
+    } else if (filled != null) {
       if (!isBegun) {
         header("x-cache", deepest.label());
       }
-      segment = null;
       write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled);
     }
+  }
+
+  /** Two segments or more leave straight from the caller's buffer. */
+  @Override
+  public void write(ByteBuffer source, TierName tier) throws IOException {
+    int bytes = source.remaining();
+    if (bytes < 2 * SEGMENT_BYTES
+        || bytes > length - committed
+        || !source.isDirect()
+        || connection.isEncrypted()) {
+      LeaseSink.super.write(source, tier);
+      return;
+    }
+    if (!sendAndWait(bytes, tier, end -> writeChunks(source, tier, end))) {
+      throw readerGone();
+    }
+  }
+
+  /** On the event loop. Each chunk is counted when it has left, so a slow reader shows progress. */
+  private void writeChunks(ByteBuffer source, TierName tier, Consumer<Boolean> end) {
+    int bytes = Math.min(CHUNK_BYTES, source.remaining());
+    connection.write(
+        Unpooled.wrappedBuffer(source.slice(source.position(), bytes)),
+        true,
+        isWritten -> {
+          if (isWritten) {
+            source.position(source.position() + bytes);
+            sent(bytes, tier);
+          }
+          if (isWritten && source.hasRemaining()) {
+            writeChunks(source, tier, end);
+          } else {
+            end.accept(isWritten);
+          }
+        });
   }
 
   private boolean isForSendfile(BlockLease lease, BlockRange range) {
@@ -319,47 +369,72 @@ final class S3Reply implements LeaseSink {
     if (!isForSendfile(lease, range)) {
       return 0;
     }
-    ByteBuffer filled = segment;
-    if (filled != null && filled.position() > 0) {
-      segment = null;
-      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled);
-    }
-    ByteBuf head = isBegun ? Unpooled.EMPTY_BUFFER : header("x-cache", tier.label()).head();
     long before = committed;
-    CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    connection.onLoop(() -> transfer(head, lease, range, tier, ended::complete));
-    // No interrupt ends this wait: the lease must outlive the transfer, which a stall resets.
-    isTransferred = ended.join() && committed == length;
+    sendAndWait(
+        range.length(),
+        tier,
+        end -> transferOf(lease, tier, end).send(range.offset(), range.length()));
     return (int) (committed - before);
   }
 
-  private void transfer(
-      ByteBuf head, BlockLease lease, BlockRange range, TierName tier, Consumer<Boolean> end) {
-    if (head.isReadable()) {
-      connection.write(head, false, _ -> {});
-    }
-    IntConsumer onChunk =
-        bytes -> {
-          committed += bytes;
-          connection.trace().sent(bytes, tier);
-        };
-    new BlockTransfer(connection, lease, CHUNK_BYTES, true, onChunk, end)
-        .send(range.offset(), range.length());
+  private BlockTransfer transferOf(BlockLease lease, TierName tier, Consumer<Boolean> end) {
+    return new BlockTransfer(
+        connection,
+        lease,
+        CHUNK_BYTES,
+        BlockTransfer.Mode.PROVED_FILE,
+        bytes -> sent(bytes, tier),
+        end);
+  }
+
+  /**
+   * Sends bytes that belong to the caller, behind the head and all earlier bytes. No interrupt ends
+   * the wait, because the bytes must stay until the kernel has them. A stall resets the connection.
+   *
+   * @param send runs on the event loop, and reports whether all bytes were sent
+   */
+  private boolean sendAndWait(int bytes, TierName tier, Consumer<Consumer<Boolean>> send)
+      throws IOException {
+    sendSegment();
+    ByteBuf head = isBegun ? null : header("x-cache", tier.label()).head();
+    boolean areLast = committed + bytes == length;
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    connection.onLoop(
+        () -> {
+          if (head != null) {
+            connection.writeHead(head);
+          }
+          send.accept(ended::complete);
+        });
+    boolean isSent = ended.join();
+    isTransferred = isSent && areLast;
+    return isSent;
+  }
+
+  private void sent(int bytes, TierName tier) {
+    committed += bytes;
+    deepest = deepest.deeper(tier);
+    connection.trace().sent(bytes, tier);
   }
 
   @Override
-  public void sendAtOnce(BlockLease lease, BlockRange range, Supplier<TierName> tier) {
+  public void sendAtOnce(
+      BlockLease lease,
+      BlockRange range,
+      Supplier<TierName> tier,
+      ObjIntConsumer<TierName> onSent) {
     if (isForSendfile(lease, range)) {
       TierName source = tier.get();
-      transfer(
-          header("x-cache", source.label()).head(),
-          lease,
-          range,
-          source,
+      connection.writeHead(header("x-cache", source.label()).head());
+      handler.counters.active.increment();
+      Consumer<Boolean> end =
           isWhole -> {
             lease.close();
-            endOnLoop(isWhole);
-          });
+            handler.counters.active.decrement();
+            onSent.accept(source, (int) committed);
+            transferredOnLoop(isWhole);
+          };
+      transferOf(lease, source, end).sendProved(range.offset(), range.length());
       return;
     }
     if (range.length() > AT_ONCE_COPY_BYTES) {
@@ -371,13 +446,23 @@ final class S3Reply implements LeaseSink {
       if (lease.readAtOnce(range.offset(), copy.nioBuffer(0, range.length()), true)) {
         TierName source = tier.get();
         header("x-cache", source.label());
-        connection.trace().sent(range.length(), source);
+        sent(range.length(), source);
+        onSent.accept(source, range.length());
         write(copy.writerIndex(range.length()).retain(), null);
       }
     } catch (IOException e) {
       // The store has dropped the block, so the next attempt is a miss.
     } finally {
       copy.release();
+    }
+  }
+
+  /** A block that lost its proof halfway is a miss: a thread fetches the rest. */
+  private void transferredOnLoop(boolean isWhole) {
+    if (isWhole || rest == null || !connection.channel().isActive()) {
+      endOnLoop(isWhole);
+    } else {
+      handler.continueOnThread(this, rest);
     }
   }
 
@@ -406,7 +491,7 @@ final class S3Reply implements LeaseSink {
    */
   private void write(ByteBuf piece, @Nullable ByteBuffer lent) throws IOException {
     if (isOnEventLoop()) {
-      connection.channel().write(head(), connection.channel().voidPromise());
+      connection.writeHead(head());
       connection.write(piece, true, this::endOnLoop);
       return;
     }
@@ -415,7 +500,7 @@ final class S3Reply implements LeaseSink {
     connection.onLoop(
         () -> {
           if (head != null) {
-            connection.write(head, false, _ -> {});
+            connection.writeHead(head);
           }
           connection.write(piece, true, isWritten -> written(isWritten, lent));
         });
@@ -441,13 +526,15 @@ final class S3Reply implements LeaseSink {
       isReaderGone = true;
     }
     if (isReaderGone) {
-      String what =
-          isStalled
-              ? "took no bytes for " + handler.limits.stallDeadline()
-              : "closed its connection";
-      throw new ReaderGoneException(
-          "the reader %s, it had been given %s of %s bytes".formatted(what, committed, length));
+      throw readerGone();
     }
+  }
+
+  private ReaderGoneException readerGone() {
+    String what =
+        isStalled ? "took no bytes for " + handler.limits.stallDeadline() : "closed its connection";
+    return new ReaderGoneException(
+        "the reader %s, it had been given %s of %s bytes".formatted(what, committed, length));
   }
 
   /** Called on the event loop. */

@@ -6,6 +6,10 @@ import io.blockring.client.read.TierName;
 import io.blockring.node.RunningNode;
 import io.blockring.node.store.disk.DiskFile;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -84,7 +88,7 @@ class S3HitsTest {
       {BLOCK - 10, 20},
       {BLOCK - 9_000, BLOCK + 20_000},
       {2 * BLOCK, 70_000},
-      {5, S3Reply.AT_ONCE_BYTES + 1}
+      {5, BLOCK - 5}
     };
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
       for (int[] range : ranges) {
@@ -93,6 +97,27 @@ class S3HitsTest {
       for (int[] range : ranges) {
         assertRight(http.receive(false), range[0], range[1]);
       }
+    }
+  }
+
+  /** A cold stream leaves from the buffers of its fills, and other fills want those buffers. */
+  @Test
+  void a_reader_that_pauses_in_a_cold_object_gets_its_own_bytes() throws IOException {
+    byte[] paused = new byte[3 * BLOCK];
+    new Random(2).nextBytes(paused);
+    Files.write(folder.resolve("bucket/paused"), paused);
+    Files.write(folder.resolve("bucket/other"), new byte[6 * BLOCK]);
+    int pauseAt = BLOCK + 100_000;
+
+    try (RawHttp slow = new RawHttp(node.address.s3Port());
+        RawHttp other = new RawHttp(node.address.s3Port())) {
+      slow.send("GET", "/m/paused");
+      slow.receiveHead();
+      ByteBuffer got = ByteBuffer.allocate(paused.length).put(slow.readFully(pauseAt));
+      assertThat(Arrays.mismatch(other.get("/m/other").body(), new byte[6 * BLOCK])).isEqualTo(-1);
+      got.put(slow.readFully(got.remaining()));
+
+      assertThat(Arrays.mismatch(got.array(), paused)).isEqualTo(-1);
     }
   }
 
@@ -112,15 +137,38 @@ class S3HitsTest {
   @ParameterizedTest
   @ValueSource(ints = {4_096, 65_536, 2 * BLOCK})
   void a_block_that_rots_after_its_proof_is_fetched_again(int length) throws IOException {
-    try (DiskFile file = DiskFile.open(folder.resolve("disk/segment-000000"))) {
-      for (long slot = BLOCK; slot < file.size(); slot += BLOCK) {
-        // Unlike a write, this takes the pages out of the page cache even if a socket holds them.
-        file.punch(slot, BLOCK);
-      }
-    }
+    rot(0);
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
       assertRight(http.get("/m/k", range(0, length)), 0, length);
       assertRight(http.get("/m/k"), 0, CONTENT.length);
+    }
+  }
+
+  /** Sockets hold less than half a block. Half a block is also the largest page of the cache. */
+  @Test
+  void a_block_that_rots_while_it_is_sent_is_finished_from_the_bucket() throws IOException {
+    Socket socket = new Socket();
+    socket.setReceiveBufferSize(64 << 10);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.address.s3Port()));
+    try (RawHttp http = new RawHttp(socket)) {
+      http.get("/m/k", range(0, BLOCK));
+      http.send("GET", "/m/k", range(0, BLOCK));
+      RawHttp.Response head = http.receiveHead();
+
+      rot(BLOCK / 2);
+
+      assertRight(new RawHttp.Response(206, head.headers(), http.readFully(BLOCK)), 0, BLOCK);
+      assertRight(http.get("/m/k", range(7, 9)), 7, 9);
+    }
+  }
+
+  /** Zeroes every slot from this byte on. */
+  private static void rot(int from) throws IOException {
+    try (DiskFile file = DiskFile.open(folder.resolve("disk/segment-000000"))) {
+      for (long slot = BLOCK; slot < file.size(); slot += BLOCK) {
+        // Unlike a write, this takes the pages out of the page cache even if a socket holds them.
+        file.punch(slot + from, BLOCK - from);
+      }
     }
   }
 }

@@ -1,0 +1,21 @@
+package io.blockring.client.read;
+
+import java.io.IOException;
+
+/** A range that is on its way before its reader needs it. One thread uses it and closes it. */
+public interface Prefetch extends AutoCloseable {
+  /** For a range that is in memory already: the reader reads the range itself. */
+  Prefetch NONE = (_, _) -> new Answer.Absent("not read ahead");
+
+  /**
+   * Delivers the range as it arrives. After any other answer than {@link Answer.Complete}, the
+   * reader asks the read path for the rest.
+   *
+   * @throws IOException only what the sink throws: the reader is gone
+   */
+  Answer copyTo(ByteSink sink, ReadScope scope) throws IOException;
+
+  /** The reader has the range, or will never come for it. */
+  @Override
+  default void close() {}
+}
