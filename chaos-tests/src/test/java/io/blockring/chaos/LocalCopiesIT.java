@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,18 +63,7 @@ class LocalCopiesIT {
   void the_reader_s_node_and_an_owner_log_the_same_trace(Stage stage) throws Exception {
     SampleFile file = SampleFile.ofBytes("LocalCopies/traced", BLOCKS * BLOCK, 1);
     stage.bucket().putAll("", List.of(file), _ -> {});
-    URLConnection get =
-        stage
-            .node(1)
-            .s3Endpoint()
-            .resolve("/" + Stage.MOUNT + "/" + file.path())
-            .toURL()
-            .openConnection();
-    get.setReadTimeout((int) WITHIN.toMillis());
-    get.setRequestProperty("x-blockring-trace", "debug-7");
-    try (InputStream body = get.getInputStream()) {
-      body.skipNBytes(file.size());
-    }
+    readWithTrace(stage.node(1), file, "debug-7");
     Await.until(
         "the trace is logged",
         WITHIN,
@@ -84,6 +74,41 @@ class LocalCopiesIT {
                 ? null
                 : "not yet");
     stage.bucket().delete(file.path());
+  }
+
+  /** A node logs each open of a debug trace that it could not answer from its memory. */
+  @Test
+  void every_node_answers_a_repeated_open_without_asking_the_resolver(Stage stage)
+      throws Exception {
+    SampleFile file = SampleFile.ofBytes("LocalCopies/reopened", 100, 1);
+    stage.bucket().putAll("", List.of(file), _ -> {});
+    AtomicInteger traces = new AtomicInteger();
+    for (int number = 1; number <= stage.nodes().size(); number++) {
+      int node = number;
+      readWithTrace(stage.node(node), file, "debug-first");
+      assertThat(log(stage, node)).contains("trace debug-first: open of");
+      Await.until(
+          "node-" + node + " reuses a version",
+          WITHIN,
+          () -> {
+            String trace = "debug-again-" + traces.incrementAndGet();
+            readWithTrace(stage.node(node), file, "before");
+            readWithTrace(stage.node(node), file, trace);
+            return log(stage, node).contains("trace " + trace + ": open of") ? "it asked" : null;
+          });
+    }
+    stage.bucket().delete(file.path());
+  }
+
+  private static void readWithTrace(LocalNode node, SampleFile file, String trace)
+      throws IOException {
+    URLConnection get =
+        node.s3Endpoint().resolve("/" + Stage.MOUNT + "/" + file.path()).toURL().openConnection();
+    get.setReadTimeout((int) WITHIN.toMillis());
+    get.setRequestProperty("x-blockring-trace", trace);
+    try (InputStream body = get.getInputStream()) {
+      body.skipNBytes(file.size());
+    }
   }
 
   private static String log(Stage stage, int node) {

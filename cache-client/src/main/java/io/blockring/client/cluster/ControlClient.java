@@ -126,8 +126,14 @@ public final class ControlClient implements AutoCloseable {
    * The version that this process last got for a key.
    *
    * @param askedNanos when the process asked, on {@link System#nanoTime}'s clock
+   * @param reuse for how long after that time a member may give the version to its own readers
    */
-  public record LastAnswer(ObjectMetadata metadata, long askedNanos) {
+  public record LastAnswer(ObjectMetadata metadata, long askedNanos, Duration reuse) {
+    /** An answer that serves only in an outage. */
+    public LastAnswer(ObjectMetadata metadata, long askedNanos) {
+      this(metadata, askedNanos, Duration.ZERO);
+    }
+
     public long ageMillis() {
       return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - askedNanos);
     }
@@ -139,7 +145,7 @@ public final class ControlClient implements AutoCloseable {
    * @param isFresh whether the bucket is asked whatever the freshness says
    * @throws OriginException the bucket's answer to the resolver, NOT_FOUND included
    */
-  public ObjectMetadata open(
+  public LastAnswer open(
       ControlAddress node,
       MountId mount,
       String key,
@@ -167,6 +173,7 @@ public final class ControlClient implements AutoCloseable {
           .setLastAnswer(ControlWire.wire(last.metadata()))
           .setLastAnswerAgeMillis(last.ageMillis());
     }
+    long askedNanos = System.nanoTime();
     OpenReply reply =
         call(
             node,
@@ -178,7 +185,8 @@ public final class ControlClient implements AutoCloseable {
                     request.build(),
                     known.contains(node) ? silence : firstSilence));
     known.add(node);
-    return ControlWire.metadata(key, reply);
+    return new LastAnswer(
+        ControlWire.metadata(key, reply), askedNanos, Duration.ofMillis(reply.getReuseMillis()));
   }
 
   /**

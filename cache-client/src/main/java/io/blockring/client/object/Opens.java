@@ -89,8 +89,7 @@ public final class Opens {
       throw new ReadException(ReadException.Kind.NOT_FOUND, "'' is not a key of " + mount.name());
     }
     ObjectName name = new ObjectName(mount.id(), key);
-    return open(
-        mount, name, intent, isFresh, isFresh ? null : lastAnswers.getIfPresent(name), scope);
+    return open(mount, name, intent, isFresh, isFresh ? null : lastAnswer(name), scope);
   }
 
   private OpenObject open(
@@ -129,6 +128,11 @@ public final class Opens {
         ReadException.Kind.UNAVAILABLE,
         "/%s/%s: no member could say which version is current (%s)"
             .formatted(mount.name(), name.key(), refusals));
+  }
+
+  /** What another process last answered for this key; null when that is not remembered. */
+  public @Nullable LastAnswer lastAnswer(ObjectName name) {
+    return lastAnswers.getIfPresent(name);
   }
 
   /** See {@link Namespace#noteLastKnown}. A newer answer stays. */
@@ -186,12 +190,11 @@ public final class Opens {
     }
     ControlAddress address = ControlAddress.of(member);
     try {
-      long askedNanos = System.nanoTime();
-      ObjectMetadata metadata =
+      LastAnswer answer =
           control.open(address, name.mount(), name.key(), intent, isFresh, last, scope);
-      lastAnswers.put(name, new LastAnswer(metadata, askedNanos));
+      lastAnswers.put(name, answer);
       health.answered(port(member));
-      return metadata;
+      return answer.metadata();
     } catch (ControlException e) {
       judge(member, e.kind());
       throw e;

@@ -218,7 +218,8 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
   }
 
   private OpenReply open(OpenRequest request) {
-    Namespace.Mount mount = mount(request.getMountId()).mount();
+    MountTable.Bound bound = mount(request.getMountId());
+    Namespace.Mount mount = bound.mount();
     String key = checked(request.getKey());
     Namespace.Intent intent =
         switch (request.getIntent()) {
@@ -236,9 +237,12 @@ public final class ControlCalls extends ControlGrpc.ControlImplBase {
     long begun = System.nanoTime();
     String failure = null;
     try {
-      ObjectMetadata current =
-          keys.resolve(new ObjectName(mount.id(), key), intent, request.getFresh(), last, scope);
-      return ControlWire.wire(mount.id(), key, mount.blockBytes(), current);
+      ObjectName name = new ObjectName(mount.id(), key);
+      ObjectMetadata current = keys.resolve(name, intent, request.getFresh(), last, scope);
+      Duration reuse = keys.resolver().reuseOf(name, bound.mounted(), current);
+      return ControlWire.wire(mount.id(), key, mount.blockBytes(), current).toBuilder()
+          .setReuseMillis((int) reuse.toMillis())
+          .build();
     } catch (OriginException e) {
       if (e.kind() == OriginException.Kind.NOT_FOUND) {
         return OpenReply.newBuilder().setNotFound(NotFound.getDefaultInstance()).build();

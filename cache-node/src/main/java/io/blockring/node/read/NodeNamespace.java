@@ -5,6 +5,7 @@ import io.blockring.client.Namespace.Intent;
 import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
+import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
@@ -20,6 +21,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.port.LeaseSink;
 import io.blockring.node.resolve.KnownVersions;
@@ -102,6 +104,11 @@ public final class NodeNamespace implements Namespace {
       long home = open.name().placement().hash(0);
       if (now.isOwner(home) && !now.belongsToAnother(home)) {
         versions.opened(open, bound(mount).freshness(), now.ring());
+      } else if (scope.trafficClass() == TrafficClass.READ) {
+        LastAnswer answer = opens.lastAnswer(open.name());
+        if (answer != null) {
+          versions.reuse(mount, open.name(), answer, now.ring());
+        }
       }
       return open;
     } catch (ReadException e) {
@@ -157,7 +164,11 @@ public final class NodeNamespace implements Namespace {
 
   @Override
   public OpenObject openAnew(Mount mount, String key, ReadScope scope) throws ReadException {
-    return opens.open(mount, key, Intent.STAT, true, scope);
+    try {
+      return opens.open(mount, key, Intent.STAT, true, scope);
+    } finally {
+      versions.stopReusing(new ObjectName(mount.id(), key));
+    }
   }
 
   @Override
@@ -181,6 +192,7 @@ public final class NodeNamespace implements Namespace {
           "read of /" + object.mount().name() + "/" + object.name().key(),
           e.getMessage());
       opens.readFailed(object, e, scope);
+      versions.stopReusing(object.name());
       throw e;
     } finally {
       counters.onDelivered(counted.deepest(), scope.trafficClass(), counted.delivered());

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.Namespace;
 import io.blockring.client.OpenObject;
+import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
@@ -49,6 +50,11 @@ public final class KnownVersions {
   private static final int MOST_KEYS = 200_000;
   private static final int MAX_OFFER_BYTES = 16 << 20;
 
+  private static final int MOST_REUSED = 10_000;
+
+  /** A replacement may reach the key's resolver this much later than it reached this node. */
+  private static final long REPLACEMENT_TRAVEL_MILLIS = 5_000;
+
   /** In an {@link Entry}: any key of the mount may have been replaced. */
   private static final String EVERY_KEY = "\0";
 
@@ -78,10 +84,12 @@ public final class KnownVersions {
   }
 
   /**
-   * @param untilNanos when the bucket's answer stops being fresh
-   * @param ring by which this node resolves the key
+   * @param untilNanos when the answer stops being fresh
+   * @param ring by which the key's resolver was chosen
    */
   record OwnOpen(OpenObject object, long untilNanos, Ring ring) {}
+
+  private record Reused(OwnOpen own, int weight) {}
 
   private final Cache<ObjectName, Known> known =
       Caffeine.newBuilder()
@@ -90,6 +98,15 @@ public final class KnownVersions {
               (ObjectName name, Known one) ->
                   Math.max(weight(name), one.metadata() == null ? 1 : one.metadata().weight()))
           .build();
+
+  /** Answers of other resolvers. They are never saved or sent, and do not serve in an outage. */
+  private final Cache<ObjectName, Reused> reused =
+      Caffeine.newBuilder()
+          .maximumWeight(MOST_REUSED)
+          .weigher((ObjectName _, Reused one) -> one.weight())
+          .executor(Runnable::run)
+          .build();
+
   private final List<Consumer<Entry>> listeners = new CopyOnWriteArrayList<>();
   private final Consumer<MountId> onReplaced;
   private final LongSupplier nanoTime;
@@ -126,20 +143,50 @@ public final class KnownVersions {
   }
 
   /**
-   * The current version for a reader of this node, while the bucket's answer is fresh and the ring
-   * is unchanged.
+   * The current version for a reader of this node, while the answer of the bucket or of another
+   * resolver is fresh and the ring is unchanged.
    *
    * @return null when the key has to be resolved
    */
   public @Nullable OpenObject current(Namespace.Mount mount, ObjectName name) {
     Known entry = known.getIfPresent(name);
-    OwnOpen own = entry == null ? null : entry.own();
+    OpenObject own = entry == null ? null : ifCurrent(entry.own(), mount);
+    if (own != null) {
+      return own;
+    }
+    Reused answer = reused.getIfPresent(name);
+    return answer == null ? null : ifCurrent(answer.own(), mount);
+  }
+
+  private @Nullable OpenObject ifCurrent(@Nullable OwnOpen own, Namespace.Mount mount) {
     return own != null
             && own.ring() == ring
             && own.object().mount() == mount
             && own.untilNanos() - nanoTime.getAsLong() > 0
         ? own.object()
         : null;
+  }
+
+  /**
+   * Keeps another resolver's answer for as long as that resolver allows: see {@link #current}. A
+   * key that is being written or was just replaced is left out, because the answer may be older.
+   */
+  public synchronized void reuse(
+      Namespace.Mount mount, ObjectName name, LastAnswer answer, Ring ring) {
+    if (answer.reuse().isPositive()
+        && !isReplacedSince(name, System.currentTimeMillis() - REPLACEMENT_TRAVEL_MILLIS)) {
+      OwnOpen own =
+          new OwnOpen(
+              OpenObject.of(mount, name, answer.metadata()),
+              answer.askedNanos() + answer.reuse().toNanos(),
+              ring);
+      reused.put(name, new Reused(own, Math.max(weight(name), answer.metadata().weight())));
+    }
+  }
+
+  /** The next open of this key asks its resolver. */
+  public void stopReusing(ObjectName name) {
+    reused.invalidate(name);
   }
 
   /**
@@ -307,6 +354,7 @@ public final class KnownVersions {
 
   /** A version that seems newer loses its freshness too: an event must work with any clocks. */
   private void expire(ObjectName name, long epochMillis) {
+    stopReusing(name);
     known
         .asMap()
         .computeIfPresent(

@@ -64,6 +64,9 @@ public final class Resolver {
   /** "There is no such key" counts for a second at most: people create what they miss. */
   private static final long LONGEST_ABSENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** Bounds how long a member that misses a replacement goes on with the old version. */
+  private static final Duration LONGEST_REUSE = Duration.ofSeconds(1);
+
   /** The age of an asker's last answer does not include the time that its request travelled. */
   private static final long TRAVEL_MILLIS = 2_000;
 
@@ -138,6 +141,19 @@ public final class Resolver {
       }
       throw e;
     }
+  }
+
+  /**
+   * How long another member may give an answer of {@link #resolve} to its readers: at most a
+   * second, and never beyond the answer's freshness. See ADR 0047.
+   */
+  public Duration reuseOf(ObjectName name, Mounted mount, ObjectMetadata answer) {
+    Known known = fresh(name, mount);
+    if (known == null || !answer.equals(known.metadata())) {
+      return Duration.ZERO;
+    }
+    long left = mount.freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
+    return Duration.ofNanos(Math.clamp(left, 0, LONGEST_REUSE.toNanos()));
   }
 
   private boolean knowsNewer(ObjectName name, @Nullable LastAnswer replaced) {

@@ -338,8 +338,10 @@ class ControlPortTest {
   void open_carries_intent_and_freshness_there_and_the_version_back() throws Exception {
     origin.put("k", "\"1\"", new byte[7]);
     ReadScope scope = ReadScope.forReader(5000);
-    ObjectMetadata metadata =
+    ControlClient.LastAnswer answer =
         client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
+    ObjectMetadata metadata = answer.metadata();
+    assertThat(answer.reuse()).isEqualTo(Duration.ofSeconds(1));
     assertThat(metadata.identity()).isEqualTo(new Identity(Identity.Kind.ETAG, "\"1\""));
     assertThat(metadata.size()).isEqualTo(7);
     client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
@@ -406,14 +408,16 @@ class ControlPortTest {
               gate.countDown();
             });
     ObjectMetadata metadata =
-        client.open(
-            address,
-            MOUNT.id(),
-            "slow",
-            Namespace.Intent.READ,
-            false,
-            null,
-            ReadScope.forReader(20_000));
+        client
+            .open(
+                address,
+                MOUNT.id(),
+                "slow",
+                Namespace.Intent.READ,
+                false,
+                null,
+                ReadScope.forReader(20_000))
+            .metadata();
     assertThat(metadata.size()).isEqualTo(7);
   }
 
@@ -576,8 +580,10 @@ class ControlPortTest {
   }
 
   private ObjectMetadata open(String key) throws Exception {
-    return client.open(
-        address, MOUNT.id(), key, Namespace.Intent.READ, false, null, ReadScope.forReader(5000));
+    return client
+        .open(
+            address, MOUNT.id(), key, Namespace.Intent.READ, false, null, ReadScope.forReader(5000))
+        .metadata();
   }
 
   private OriginException trouble(String key) {
@@ -598,14 +604,16 @@ class ControlPortTest {
         new ObjectMetadata(Identity.parse("v:7"), 10, 5, "\"1\"", "text/plain");
     var last = new ControlClient.LastAnswer(version, System.nanoTime());
     assertThat(
-            client.open(
-                address,
-                MOUNT.id(),
-                "k",
-                Namespace.Intent.READ,
-                false,
-                last,
-                ReadScope.forReader(20_000)))
+            client
+                .open(
+                    address,
+                    MOUNT.id(),
+                    "k",
+                    Namespace.Intent.READ,
+                    false,
+                    last,
+                    ReadScope.forReader(20_000))
+                .metadata())
         .isEqualTo(version);
     assertThat(trouble("k").kind())
         .as("a reader cannot plant a version for others")

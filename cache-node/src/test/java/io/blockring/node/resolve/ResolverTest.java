@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.Namespace;
 import io.blockring.client.Namespace.Intent;
 import io.blockring.client.OpenObject;
+import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.memory.ByteBudget;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
@@ -322,6 +323,70 @@ class ResolverTest {
     assertThat(resolver.versions().current(mount, name)).isSameAs(open);
     resolver.versions().forget(name);
     assertThat(resolver.versions().current(mount, name)).isNull();
+  }
+
+  @Test
+  void other_members_may_reuse_an_answer_for_a_second_and_never_beyond_its_freshness()
+      throws Exception {
+    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
+    Resolver.Mounted mount = new Resolver.Mounted(origin, BLOCK, ttl(30));
+    ObjectMetadata answer = resolve(ttl(30), Intent.STAT, false);
+    assertThat(resolver.reuseOf(name, mount, answer)).isEqualTo(ttl(1));
+    assertThat(resolver.reuseOf(name, new Resolver.Mounted(origin, BLOCK, ttl(0)), answer))
+        .isZero();
+
+    clock.addAndGet(ttl(30).minusMillis(200).toNanos());
+    assertThat(resolver.reuseOf(name, mount, answer)).isEqualTo(Duration.ofMillis(200));
+
+    origin.put("k", "\"2\"", FakeOrigin.content(2, 10));
+    resolve(ttl(30), Intent.STAT, true);
+    assertThat(resolver.reuseOf(name, mount, answer)).as("a replaced answer").isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"time", "ring", "failed read", "purge", "write", "ended write", "event"})
+  void a_member_stops_reusing_an_answer_at(String end) throws Exception {
+    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
+    LastAnswer answer = new LastAnswer(resolve(ttl(30), Intent.STAT, false), clock.get(), ttl(1));
+    Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
+    Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
+    KnownVersions member = new KnownVersions(_ -> {}, clock::get);
+    member.follow(ring);
+    member.reuse(mount, name, answer, ring);
+    assertThat(member.current(mount, name)).isNotNull();
+    assertThat(member.entries()).as("saved or sent").isEmpty();
+
+    switch (end) {
+      case "time" -> clock.addAndGet(ttl(1).toNanos());
+      case "ring" -> member.follow(Ring.of(RingParameters.DEFAULT, List.of()));
+      case "failed read" -> member.stopReusing(name);
+      case "purge" -> member.forget(name);
+      case "write" -> member.mark("id", List.of(name));
+      case "ended write" -> member.unmark("id", List.of(name));
+      default -> {
+        resolver.versions().announceReplaced(name);
+        member.learn(snapshot(resolver));
+      }
+    }
+    assertThat(member.current(mount, name)).isNull();
+  }
+
+  @Test
+  void a_member_does_not_reuse_an_answer_that_a_write_overtook() throws Exception {
+    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
+    LastAnswer answer = new LastAnswer(resolve(ttl(30), Intent.STAT, false), clock.get(), ttl(1));
+    Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
+    Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
+    KnownVersions member = new KnownVersions(_ -> {}, clock::get);
+    member.follow(ring);
+
+    member.mark("id", List.of(name));
+    member.reuse(mount, name, answer, ring);
+    assertThat(member.current(mount, name)).isNull();
+
+    member.unmark("id", List.of(name));
+    member.reuse(mount, name, answer, ring);
+    assertThat(member.current(mount, name)).isNull();
   }
 
   @Test

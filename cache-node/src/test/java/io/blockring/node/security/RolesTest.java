@@ -262,7 +262,7 @@ class RolesTest {
               ReadScope.forReader(60_000));
       block =
           "GET /v1/blocks/%s/0/model HTTP/1.1\r\nx-blockring-identity: %s\r\n"
-              .formatted(mount, version.identity());
+              .formatted(mount, version.metadata().identity());
     }
     assertThat(ask(mode.node, mode.reader, block)).startsWith("HTTP/1.1 200").endsWith("true");
 

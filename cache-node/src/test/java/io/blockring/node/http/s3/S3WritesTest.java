@@ -171,6 +171,18 @@ class S3WritesTest {
   }
 
   @Test
+  void a_write_ends_the_reuse_of_a_version_that_both_nodes_have_just_read() {
+    for (String key : List.of("first", "second", "third")) {
+      put(bucket, "bucket", "prod/reused/" + key, content(5));
+      assertEverywhere("data", "reused/" + key, content(5));
+
+      put(one, "data", "reused/" + key, content(6));
+
+      assertEverywhere("data", "reused/" + key, content(6));
+    }
+  }
+
+  @Test
   void the_bucket_gets_the_headers_and_decides_conditions() {
     RequestBody body = RequestBody.fromString("mine");
     one.putObject(
