@@ -8,6 +8,7 @@ import io.blockring.client.object.CacheClient;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -38,6 +39,13 @@ public final class CrowdBenchmark {
       for (int node = 1; node <= 5; node++) {
         Programs.run("sh", "-ec", LIMIT, "" + node, "" + fleet.node(node).ports().blocks());
       }
+      double most = 0;
+      for (LocalNode node : fleet.up()) {
+        most = Math.max(most, fleet.metric(node, "blockring_store_blocks"));
+      }
+      System.out.printf(
+          "the busiest node owns %.0f of 64 blocks, so its link needs %.1f s%n",
+          most, 16 * most * Fleet.BLOCK * 8 / 400e6);
       for (boolean isStream : List.of(true, false)) {
         List<Callable<Void>> readers = new ArrayList<>();
         while (readers.size() < 16) {

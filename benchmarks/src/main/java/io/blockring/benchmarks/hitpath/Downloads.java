@@ -17,19 +17,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /** GETs of one whole object of 1 GiB: cold, from the node's own disk, and from its peers. */
 final class Downloads {
   private static final SampleFile FILE = SampleFile.ofBytes("whole.bin", 1L << 30, 1);
 
-  /** Read first, so that the compilers have seen the path. */
-  private static final SampleFile WARM_UP = SampleFile.ofBytes("warm-up.bin", 1L << 30, 2);
+  /** Each is read once. The first ones show the path to the compilers; the last three count. */
+  private static final List<SampleFile> FIRST_READS =
+      IntStream.rangeClosed(1, 6)
+          .mapToObj(number -> SampleFile.ofBytes("part-" + number, FILE.size(), number))
+          .toList();
 
   private static final int WARM_UP_READS = 12;
   private static final double GIGABYTES = FILE.size() / 1e9;
   private static final long STREAM_BYTES_PER_SECOND = 90_000_000;
-  private static final String PATH = "/" + Fleet.MOUNT + "/" + FILE.path();
-  private static final String WARM_UP_PATH = "/" + Fleet.MOUNT + "/" + WARM_UP.path();
 
   /**
    * @param cpuPerGb seconds of the servers, without their compilers
@@ -57,27 +59,24 @@ final class Downloads {
         "1 GiB over S3, server CPU per GB, of tuned nginx", new Spread(ratios).median(), 1.2);
   }
 
-  /** Three nodes have the object, and one of them is asked twice. */
-  static void fromPeers(Path folder, Servers servers) throws Exception {
-    servers.add(FILE);
-    servers.add(WARM_UP);
-    ClusterPlan plan = plan(1, 1, 1).withMount(Fleet.MOUNT, servers.mount());
-    try (Fleet fleet = Fleet.open(folder, List.of(), plan)) {
-      for (String path : List.of(WARM_UP_PATH, PATH)) {
-        fleet.cachectl("warmup", path, "--wait").orFail();
+  /** Three nodes have an object, and one of them is asked for it twice. */
+  static void fromPeers(Path folder) throws Exception {
+    GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
+    try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1, 1, 1), bucket, 3)) {
+      List<Double> first = new ArrayList<>();
+      for (SampleFile file : FIRST_READS) {
+        fleet.cachectl("warmup", pathOf(file), "--wait").orFail();
+        settle();
+        first.add(get("3 nodes, first read", fleet, file).cpuPerGb);
+        awaitCopies(fleet);
+        get("3 nodes, second read", fleet, file);
       }
-      get("3 nodes, warm-up", fleet, WARM_UP_PATH);
-      awaitCopies(fleet);
-      for (int i = 0; i < WARM_UP_READS; i++) {
-        get("3 nodes, warm-up", fleet, WARM_UP_PATH);
-      }
-      touchMemory();
-      Cost first = get("3 nodes, first read", fleet, PATH);
-      awaitCopies(fleet);
-      get("3 nodes, second read", fleet, PATH);
-      get("3 nodes, third read", fleet, PATH);
-      Goal.atMost("3 nodes, first read, CPU seconds per GB of all nodes", first.cpuPerGb, 1.0);
+      Goal.atMost("3 nodes, first read, CPU seconds per GB of all nodes", ofLast(first), 1.0);
     }
+  }
+
+  private static double ofLast(List<Double> figures) {
+    return new Spread(figures.subList(figures.size() - 3, figures.size())).median();
   }
 
   /**
@@ -102,22 +101,22 @@ final class Downloads {
 
   /** One node in front of a bucket, with and without a limit on each of the bucket's streams. */
   static void cold(Path folder, Servers servers) throws Exception {
-    SampleFile unlimited = SampleFile.ofBytes("unlimited.bin", FILE.size(), 3);
-    List<SampleFile> files = List.of(FILE, WARM_UP, unlimited);
-    GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, files);
-    try (Fleet fleet = Fleet.open(folder, files, plan(1), bucket, 1)) {
+    GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
+    bucket.put(FILE);
+    try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1), bucket, 1)) {
       servers.pin(List.of(fleet.node(1).pid()));
-      get("cold, warm-up", fleet, WARM_UP_PATH);
-      Cost direct = get("the bucket itself", bucket.endpoint().getPort(), PATH, List.of());
-      touchMemory();
-      Cost cold = get("cold, no limit", fleet, "/" + Fleet.MOUNT + "/" + unlimited.path());
-      Goal.atLeast(
-          "cold 1 GiB, times one stream of the bucket",
-          cold.gigabytesPerSecond / direct.gigabytesPerSecond,
-          1);
+      List<Double> ratios = new ArrayList<>();
+      for (SampleFile file : FIRST_READS) {
+        settle();
+        Cost direct =
+            get("the bucket itself", bucket.endpoint().getPort(), pathOf(file), List.of());
+        Cost cold = get("cold, no limit", fleet, file);
+        ratios.add(cold.gigabytesPerSecond / direct.gigabytesPerSecond);
+      }
+      Goal.atLeast("cold 1 GiB, times one stream of the bucket", ofLast(ratios), 1);
       bucket.limitStreams(STREAM_BYTES_PER_SECOND);
-      touchMemory();
-      Cost limited = get("cold, streams of 90 MB/s", fleet, PATH);
+      settle();
+      Cost limited = get("cold, streams of 90 MB/s", fleet, FILE);
       Goal.atLeast(
           "cold 1 GiB, times one stream of 90 MB/s",
           limited.gigabytesPerSecond * 1e9 / STREAM_BYTES_PER_SECOND,
@@ -125,21 +124,29 @@ final class Downloads {
     }
   }
 
-  /** A virtual machine gives free memory back to its host, and the next use of it is slow. */
-  private static void touchMemory() throws IOException {
-    Programs.run("dd", "if=/dev/zero", "of=/dev/null", "bs=2000M", "count=1");
+  /**
+   * Lets the disk finish earlier writes. Then touches free memory: a virtual machine gives that
+   * back to its host, and the next use of it is slow.
+   */
+  private static void settle() throws IOException {
+    Programs.run("sync");
+    Programs.run("dd", "if=/dev/zero", "of=/dev/null", "bs=3000M", "count=1", "iflag=fullblock");
+  }
+
+  private static String pathOf(SampleFile file) {
+    return "/" + Fleet.MOUNT + "/" + file.path();
   }
 
   private static ClusterPlan plan(Integer... weights) {
     return ClusterPlan.ofWeights(weights)
         .withSetting("memory.size", "0")
         .withSetting("timeouts.peer", "10s")
-        .withStoreBudget("6GiB");
+        .withStoreBudget("8GiB");
   }
 
-  private static Cost get(String name, Fleet fleet, String path) throws IOException {
-    return get(
-        name, fleet.node(1).ports().s3(), path, fleet.up().stream().map(LocalNode::pid).toList());
+  private static Cost get(String name, Fleet fleet, SampleFile file) throws IOException {
+    List<Long> pids = fleet.up().stream().map(LocalNode::pid).toList();
+    return get(name, fleet.node(1).ports().s3(), pathOf(file), pids);
   }
 
   /** Checks the length only: the server is what is measured. */

@@ -5,6 +5,8 @@ import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Scenarios;
 import io.blockring.benchmarks.hitpath.Comparison.Effort;
 import io.blockring.benchmarks.hitpath.Window.Result;
+import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.LocalNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,9 +60,10 @@ public final class HitPathBenchmark {
           .with("blocks", _ -> benchmark.wholeBlocks())
           .with("cells", _ -> benchmark.cells())
           .with("s3", _ -> benchmark.s3())
+          .with("members", benchmark::members)
           .with("signed", _ -> benchmark.signed())
           .with("young", _ -> benchmark.young())
-          .with("peers", own -> Downloads.fromPeers(own, servers))
+          .with("peers", Downloads::fromPeers)
           .with("cold", own -> Downloads.cold(own, servers))
           .with("mix", _ -> benchmark.rangesBesideStreams())
           .with("client", _ -> benchmark.javaClient())
@@ -148,6 +151,39 @@ public final class HitPathBenchmark {
     Downloads.warm(servers, node, tuned, effort.windows());
   }
 
+  /** Two nodes have all blocks, as owners or as copies. One of them has to ask for the version. */
+  private void members(Path folder) throws Exception {
+    ClusterPlan plan = servers.plan(1, 1).withMount(Fleet.MOUNT, servers.mount());
+    try (Fleet fleet = Fleet.open(folder, List.of(), plan)) {
+      List<Long> pids = fleet.up().stream().map(LocalNode::pid).toList();
+      List<Side> sides = new ArrayList<>();
+      for (LocalNode member : fleet.up()) {
+        String path = "/" + Fleet.MOUNT + "/" + Servers.OBJECT;
+        sides.add(
+            new Side(member.name(), pids, HttpReader.file(Wire.plain(member.ports().s3()), path)));
+        try (RangeReader reader = sides.getLast().readers().open(blocks)) {
+          for (int block = 0; block < blocks.count(); block++) {
+            reader.read(block);
+          }
+        }
+      }
+      fleet.awaitStill("blockring_store_blocks");
+      for (int turn = 0; turn < 8; turn++) { // The two nodes' compilers need both processors.
+        Window.run(sides.get(turn % 2), List.of(new Load(cells, READERS)), 4_000);
+      }
+      servers.pin(pids);
+      sides.add(nginx(NGINX, tuned));
+      Comparison both =
+          Comparison.run("S3 hits at two nodes", effort, List.of(new Load(cells, READERS)), sides);
+      Goal.atMost(
+          "4 KiB over S3 at the dearer of two nodes, CPU of both per request, of tuned nginx",
+          Math.max(
+              both.ratio("node-1", NGINX, Result::serverPerRead),
+              both.ratio("node-2", NGINX, Result::serverPerRead)),
+          1.25);
+    }
+  }
+
   private void signed() throws Exception {
     ServingNode keyed = servers.keyedNode();
     List<Side> sides =
@@ -158,11 +194,11 @@ public final class HitPathBenchmark {
     }
   }
 
-  /** Restarts the node, and reads from it without a pause as soon as it is ready. */
+  /** Restarts the node as a user starts it, and reads from it without a pause once it is ready. */
   private void young() throws Exception {
     node.node().terminate(Duration.ofMinutes(1));
     long started = System.nanoTime();
-    node.node().start();
+    node.node().start(List.of(System.getProperty("blockring.launcher"), "serve"));
     node.node().awaitReady(Duration.ofMinutes(1));
     servers.pin(node.pids());
     Side side = overS3();

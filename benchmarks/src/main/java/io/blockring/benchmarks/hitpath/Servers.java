@@ -100,7 +100,7 @@ final class Servers implements AutoCloseable {
   }
 
   ServingNode plainNode() throws IOException, InterruptedException, ReadException {
-    return node("plain", plan(), PeerCredentials.none());
+    return node("plain", plan(1), PeerCredentials.none());
   }
 
   ServingNode tokenNode() throws IOException, InterruptedException, ReadException {
@@ -108,7 +108,7 @@ final class Servers implements AutoCloseable {
     Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
     return node(
         "token",
-        plan().withSetting("security.cluster.tokenFile", secret.toString()),
+        plan(1).withSetting("security.cluster.tokenFile", secret.toString()),
         PeerCredentials.ofToken(secret));
   }
 
@@ -120,14 +120,14 @@ final class Servers implements AutoCloseable {
                 .formatted(ServingNode.SECRET, ServingNode.MOUNT));
     Files.setPosixFilePermissions(keys, PosixFilePermissions.fromString("rw-------"));
     return node(
-        "keyed", plan().withSetting("security.keysFile", keys.toString()), PeerCredentials.none());
+        "keyed", plan(1).withSetting("security.keysFile", keys.toString()), PeerCredentials.none());
   }
 
   ServingNode tlsNode(String name) throws IOException, InterruptedException, ReadException {
     String key = certificates.key("node").toString();
     return node(
         name,
-        plan()
+        plan(1)
             .withSetting("security.tls.certificate", certificate.toString())
             .withSetting("security.tls.key", key)
             .withSetting("security.mtls.certificate", certificate.toString())
@@ -144,8 +144,8 @@ final class Servers implements AutoCloseable {
     return LocalCluster.trusting(certificates.ca);
   }
 
-  private ClusterPlan plan() {
-    return ClusterPlan.ofWeights(1)
+  ClusterPlan plan(Integer... weights) {
+    return ClusterPlan.ofWeights(weights)
         .withMount(ServingNode.MOUNT, mount())
         .withSetting("memory.size", "0")
         .withSetting("limits.cpu", "" + LOOPS)
