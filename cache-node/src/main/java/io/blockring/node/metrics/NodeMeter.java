@@ -393,7 +393,10 @@ public enum NodeMeter {
       "code",
       "status"),
   S3_CONNECTIONS(Type.GAUGE, "blockring_s3_connections", "Connections open on the S3 endpoint."),
-  S3_IN_FLIGHT(Type.GAUGE, "blockring_s3_in_flight", "Requests being answered there."),
+  S3_IN_FLIGHT(
+      Type.GAUGE,
+      "blockring_s3_in_flight",
+      "Requests being answered there, with hits that the limit of 256 does not count."),
   S3_QUEUED(Type.GAUGE, "blockring_s3_queued", "Requests there that are queued."),
   S3_SHED(
       Type.COUNTER,

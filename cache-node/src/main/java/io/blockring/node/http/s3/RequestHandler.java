@@ -55,7 +55,9 @@ final class RequestHandler {
 
   /** Called on the event loop; never waits. */
   void continueOnThread(S3Reply reply, Step step) {
-    reply.continueOnThread(() -> run(reply, () -> runWithPermit(step)));
+    // A reply whose head has left cannot be refused any more, only broken off.
+    Duration wait = reply.isBegun() ? limits.requestDeadline() : limits.queueTimeout();
+    reply.continueOnThread(() -> run(reply, () -> runWithPermit(step, wait)));
   }
 
   /** Called on the event loop; never waits. */
@@ -85,13 +87,14 @@ final class RequestHandler {
     }
   }
 
-  private void runWithPermit(Step step) throws S3Exception, IOException, InterruptedException {
+  private void runWithPermit(Step step, Duration wait)
+      throws S3Exception, IOException, InterruptedException {
     // Every request counts as queued until it has a permit, even if it does not have to wait.
     counters.queued.increment();
     try {
-      if (!permits.tryAcquire(limits.queueTimeout().toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!permits.tryAcquire(wait.toNanos(), TimeUnit.NANOSECONDS)) {
         counters.shedRequests.increment();
-        throw new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + whyBusy())
+        throw new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + whyBusy(wait))
             .retryAfter(Duration.ofSeconds(1));
       }
     } finally {
@@ -106,9 +109,9 @@ final class RequestHandler {
     }
   }
 
-  private String whyBusy() {
+  private String whyBusy(Duration wait) {
     return "%s requests are at work, none ended within %s ms"
-        .formatted(limits.maxRequests(), limits.queueTimeout().toMillis());
+        .formatted(limits.maxRequests(), wait.toMillis());
   }
 
   private void fail(S3Reply reply, S3Exception e) throws IOException {

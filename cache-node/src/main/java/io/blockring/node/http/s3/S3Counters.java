@@ -30,7 +30,7 @@ public final class S3Counters {
   /** Read so far, whatever became of them. */
   public final LongAdder requests = new LongAdder();
 
-  /** Requests at work at the moment. */
+  /** Requests at work at the moment, and hits that the event loop is sending. */
   public final LongAdder active = new LongAdder();
 
   /** Requests that wait for a permit at the moment. */
