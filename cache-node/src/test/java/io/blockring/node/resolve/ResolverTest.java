@@ -346,13 +346,10 @@ class ResolverTest {
   @ParameterizedTest
   @ValueSource(strings = {"time", "ring", "failed read", "purge", "write", "ended write", "event"})
   void a_member_stops_reusing_an_answer_at(String end) throws Exception {
-    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    LastAnswer answer = new LastAnswer(resolve(ttl(30), Intent.STAT, false), clock.get(), ttl(1));
     Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
-    Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
     KnownVersions member = new KnownVersions(_ -> {}, clock::get);
-    member.follow(ring);
-    member.reuse(mount, name, answer, ring);
+    Runnable reuse = answerFor(member, mount);
+    reuse.run();
     assertThat(member.current(mount, name)).isNotNull();
     assertThat(member.entries()).as("saved or sent").isEmpty();
 
@@ -373,20 +370,26 @@ class ResolverTest {
 
   @Test
   void a_member_does_not_reuse_an_answer_that_a_write_overtook() throws Exception {
-    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    LastAnswer answer = new LastAnswer(resolve(ttl(30), Intent.STAT, false), clock.get(), ttl(1));
     Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
-    Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
     KnownVersions member = new KnownVersions(_ -> {}, clock::get);
-    member.follow(ring);
+    Runnable reuse = answerFor(member, mount);
 
     member.mark("id", List.of(name));
-    member.reuse(mount, name, answer, ring);
+    reuse.run();
     assertThat(member.current(mount, name)).isNull();
 
     member.unmark("id", List.of(name));
-    member.reuse(mount, name, answer, ring);
+    reuse.run();
     assertThat(member.current(mount, name)).isNull();
+  }
+
+  /** Resolves the key now. The result hands that answer to another member, as often as it runs. */
+  private Runnable answerFor(KnownVersions member, Namespace.Mount mount) throws OriginException {
+    origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
+    LastAnswer answer = new LastAnswer(resolve(ttl(30), Intent.STAT, false), clock.get(), ttl(1));
+    Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
+    member.follow(ring);
+    return () -> member.reuse(mount, name, answer, ring);
   }
 
   @Test
