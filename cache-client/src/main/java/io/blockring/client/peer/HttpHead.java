@@ -30,6 +30,7 @@ public final class HttpHead {
   private static final long LOWEST_BITS = 0x0101010101010101L;
   private static final long HIGHEST_BITS = LOWEST_BITS << 7;
   private static final long LINE_FEEDS = LOWEST_BITS * '\n';
+  private static final long BLANKS = LOWEST_BITS * ' ';
 
   /** The bytes that names are of, in lower case; 0 for all others. */
   private static final byte[] NAME_BYTES = nameBytes();
@@ -39,6 +40,10 @@ public final class HttpHead {
   // Per field: where its name starts and ends, where its value starts and ends, the name's hash.
   private int[] offsets = new int[16 * OFFSETS];
   private int fields;
+
+  // One bit for each name, by its hash: names that stand here, and names that may stand twice.
+  private long seen;
+  private long repeated;
 
   private HttpHead(byte[] bytes, int startLineEnd) {
     this.bytes = bytes;
@@ -237,11 +242,24 @@ public final class HttpHead {
     offsets[at + 2] = valueStart;
     offsets[at + 3] = valueEnd;
     offsets[at + 4] = hash;
+    repeated |= seen & bit(hash);
+    seen |= bit(hash);
   }
 
-  /** The first field of this name from one on, or -1. Names have been hashed as strings are. */
+  private static long bit(int hash) {
+    return 1L << (hash * 0x9E37_79B9 >>> 26);
+  }
+
+  /**
+   * The next field of this name, or -1. Names have been hashed as strings are.
+   *
+   * @param from 0, or one behind a field of this name
+   */
   private int next(int from, String name) {
     int hash = name.hashCode();
+    if (((from == 0 ? seen : repeated) & bit(hash)) == 0) {
+      return -1;
+    }
     for (int field = from; field < fields; field++) {
       if (offsets[field * OFFSETS + 4] == hash && isNamed(field, name)) {
         return field;
@@ -266,12 +284,26 @@ public final class HttpHead {
   /** The index of the CR that ends this line; every byte before it is printable or a tab. */
   private static int lineEnd(byte[] bytes, int start, boolean isLatin1)
       throws MalformedHeadException {
-    int i = start;
+    int i = firstUnprintable(bytes, start);
     while (bytes[i] >= ' ' && bytes[i] != 0x7f || bytes[i] == '\t' || isLatin1 && bytes[i] < 0) {
       i++;
     }
     if (bytes[i] != '\r' || bytes[i + 1] != '\n') {
       throw new MalformedHeadException("byte " + (bytes[i] & 0xff) + " cannot stand in a head");
+    }
+    return i;
+  }
+
+  /** Skips printable ASCII, eight bytes at a time. May stop early near the array's end. */
+  private static int firstUnprintable(byte[] bytes, int from) {
+    int i = from;
+    for (; i + Long.BYTES <= bytes.length; i += Long.BYTES) {
+      // Bytes below a blank borrow their top bit; bytes from 0x7f on get it or have it.
+      long word = (long) LONGS.get(bytes, i);
+      long found = (word - BLANKS | word + LOWEST_BITS | word) & HIGHEST_BITS;
+      if (found != 0) {
+        return i + Long.numberOfTrailingZeros(found) / Byte.SIZE;
+      }
     }
     return i;
   }

@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,30 @@ class HttpHeadTest {
             "GET / HTTP/1.1\r\n" + "a: b\r\n".repeat(HttpHead.MAX_FIELDS + 1) + "\r\n");
     for (String text : bad) {
       assertThatThrownBy(() -> parse(text)).as(text).isInstanceOf(MalformedHeadException.class);
+    }
+  }
+
+  @Test
+  void judges_every_byte_alike_wherever_it_stands_in_a_value() {
+    for (char c = 0; c <= 0xff; c++) {
+      for (int before = 0; before < 2 * Long.BYTES; before++) {
+        String text = "GET / HTTP/1.1\r\na: " + "x".repeat(before) + c + "y\r\n\r\n";
+        assertThat(catchThrowable(() -> parse(text)) == null)
+            .as("byte %d behind %d others passes", (int) c, before)
+            .isEqualTo(c == '\t' || (c >= ' ' && c < 0x7f));
+      }
+    }
+  }
+
+  @Test
+  void tells_many_names_apart() throws Exception {
+    StringBuilder text = new StringBuilder("GET / HTTP/1.1\r\n");
+    for (int i = 0; i < 200; i++) {
+      text.append("name-").append(i % 150).append(": v\r\n");
+    }
+    HttpHead head = parse(text + "\r\n");
+    for (int i = 0; i < 200; i++) {
+      assertThat(head.count("name-" + i)).as("name-" + i).isEqualTo(i < 50 ? 2 : i < 150 ? 1 : 0);
     }
   }
 

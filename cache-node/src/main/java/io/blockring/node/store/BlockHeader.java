@@ -48,6 +48,11 @@ final class BlockHeader {
     return bytes.getInt(FIXED_BYTES + Integer.BYTES * cell);
   }
 
+  /** Puts the checksums of some cells into the target, big-endian. */
+  void copyCellCrcs(int first, int cells, ByteBuffer target) {
+    target.put(bytes.array(), FIXED_BYTES + Integer.BYTES * first, Integer.BYTES * cells);
+  }
+
   /**
    * Proves cells, which are consumed.
    *

@@ -156,10 +156,7 @@ final class StoredBlock implements BlockLease {
   public void checksums(int firstCell, int cells, ByteBuffer target) throws IOException {
     Objects.checkFromIndexSize(firstCell, cells, Blocks.cells(length()));
     requireOpen();
-    BlockHeader proof = Objects.requireNonNull(header(true), "it may wait");
-    for (int cell = firstCell; cell < firstCell + cells; cell++) {
-      target.putInt(proof.cellCrc(cell));
-    }
+    Objects.requireNonNull(header(true), "it may wait").copyCellCrcs(firstCell, cells, target);
   }
 
   @Override
