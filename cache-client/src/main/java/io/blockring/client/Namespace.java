@@ -69,11 +69,11 @@ public interface Namespace {
   }
 
   /**
-   * Like {@link #read}, for event loops: never waits, and delivers nothing unless the bytes are in
+   * Like {@link #read}, for event loops: never waits, and delivers only as far as the bytes are in
    * memory.
    */
   default void readAtOnce(
-      OpenObject object, long offset, int length, ByteSink sink, ReadScope scope) {}
+      OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {}
 
   /** Like {@link #open} for metadata; a node asks the bucket, however fresh its knowledge is. */
   default OpenObject openAnew(Mount mount, String key, ReadScope scope) throws ReadException {

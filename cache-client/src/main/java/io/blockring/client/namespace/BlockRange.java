@@ -24,6 +24,14 @@ public record BlockRange(Version version, int blockIndex, int offset, int length
     return new BlockRange(version, blockIndex, 0, version.blockLength(blockIndex));
   }
 
+  /** The part of an object's bytes that lies in the block of their first byte. */
+  public static BlockRange first(Version version, long offset, long length) {
+    int index = (int) (offset / version.blockBytes());
+    int inBlock = (int) (offset % version.blockBytes());
+    int count = (int) Math.min(length, version.blockLength(index) - inBlock);
+    return new BlockRange(version, index, inBlock, count);
+  }
+
   public BlockKey key() {
     return version.block(blockIndex);
   }

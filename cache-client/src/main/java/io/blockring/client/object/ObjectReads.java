@@ -135,11 +135,13 @@ public final class ObjectReads {
       return;
     }
     SequentialReads.Coming coming = sequences.begins(version, offset, length);
-    for (int block = coming.first(); block < coming.end() && fetches.tryAcquire(); block++) {
-      BlockRange first = new BlockRange(version, block, 0, 1);
-      ReadScope own =
-          new ReadScope(scope.traceId(), TrafficClass.READ_AHEAD, scope.deadlineNanos());
-      Thread.ofVirtual().name("fetch-ahead-" + scope.traceId()).start(() -> fetch(first, own));
+    for (int block = coming.first(); block < coming.end(); block++) {
+      if (!readPath.isResident(version.block(block)) && fetches.tryAcquire()) {
+        BlockRange first = new BlockRange(version, block, 0, 1);
+        ReadScope own =
+            new ReadScope(scope.traceId(), TrafficClass.READ_AHEAD, scope.deadlineNanos());
+        Thread.ofVirtual().name("fetch-ahead-" + scope.traceId()).start(() -> fetch(first, own));
+      }
     }
   }
 
@@ -186,12 +188,8 @@ public final class ObjectReads {
     }
     List<BlockRange> ranges = new ArrayList<>();
     long end = offset + length;
-    for (long at = offset; at < end; ) {
-      int index = (int) (at / version.blockBytes());
-      int inBlock = (int) (at % version.blockBytes());
-      int count = (int) Math.min(end - at, version.blockLength(index) - inBlock);
-      ranges.add(new BlockRange(version, index, inBlock, count));
-      at += count;
+    for (long at = offset; at < end; at += ranges.getLast().length()) {
+      ranges.add(BlockRange.first(version, at, end - at));
     }
     return ranges;
   }

@@ -50,6 +50,11 @@ final class SequentialReads {
     int last = (int) ((end - 1) / version.blockBytes());
     long place = place(version, offset);
     int before = indexOf(place);
+    long next = place(version, end);
+    int after = indexOf(next);
+    if (runs[before + PLACE] != place && runs[after + PLACE] == next) {
+      return Coming.NONE; // The rest of a read that was noted already must not end its run.
+    }
     long reads = 1;
     long bytes = length;
     int first = last + 1;
@@ -61,8 +66,6 @@ final class SequentialReads {
     }
     long ahead = reads < LEAST_READS ? 0 : Math.min(aheadBlocks, 2 * bytes / version.blockBytes());
     int stop = (int) Math.min(version.blockCount(), last + 1 + ahead);
-    long next = place(version, end);
-    int after = indexOf(next);
     runs[after + PLACE] = next;
     runs[after + READS] = reads;
     runs[after + BYTES] = bytes;

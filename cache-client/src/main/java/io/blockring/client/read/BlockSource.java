@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -26,5 +27,10 @@ public interface BlockSource {
    */
   default @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
     return null;
+  }
+
+  /** Whether the block is known to be on this host's disks. Never waits. */
+  default boolean isResident(BlockKey key) {
+    return false;
   }
 }

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.ReadException;
 import io.blockring.client.memory.ByteBudget;
+import io.blockring.client.namespace.BlockKey;
+import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Content;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
@@ -19,10 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -136,6 +141,29 @@ class ObjectReadsTest {
     }
     assertThat(isFetched.await(60, TimeUnit.SECONDS)).isTrue();
     assertThat(ahead).containsExactly(1);
+  }
+
+  @Test
+  void a_resident_block_is_not_fetched_ahead() throws Exception {
+    BlockingQueue<Integer> fetched = new LinkedBlockingQueue<>();
+    BlockSource readPath =
+        new BlockSource() {
+          @Override
+          public Answer read(BlockRange range, ByteSink sink, ReadScope s) {
+            fetched.add(range.blockIndex());
+            return new Answer.Absent("only counted");
+          }
+
+          @Override
+          public boolean isResident(BlockKey key) {
+            return key.index() < 10;
+          }
+        };
+    ObjectReads reads = new ObjectReads(readPath, budget, 1, 1);
+    for (int block = 0; block < 10; block++) {
+      reads.fetchAhead(version, (long) block * BLOCK, BLOCK, scope);
+    }
+    assertThat(fetched.poll(60, TimeUnit.SECONDS)).isEqualTo(10);
   }
 
   @Test

@@ -37,6 +37,14 @@ class SequentialReadsTest {
   }
 
   @Test
+  void the_rest_of_a_read_does_not_end_its_run() {
+    begins(0, BLOCK);
+    begins(BLOCK, BLOCK);
+    assertThat(begins(BLOCK + QUARTER, BLOCK - QUARTER)).isEmpty();
+    assertThat(begins(2 * BLOCK, BLOCK)).containsExactly(3, 4);
+  }
+
+  @Test
   void a_header_and_what_follows_it_are_no_run() {
     assertThat(begins(0, 8)).isEmpty();
     assertThat(begins(8, BLOCK)).isEmpty();

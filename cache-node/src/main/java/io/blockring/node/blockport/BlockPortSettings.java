@@ -11,8 +11,6 @@ import java.time.Duration;
  * @param eventLoops threads that serve all connections
  * @param sendBufferBytes SO_SNDBUF. Bounded because the kernel's own growth doubles the CPU per
  *     byte; at least bandwidth times round trip of one connection
- * @param chunkBytes sent for one connection before the loop serves its other connections, so that
- *     whole blocks do not starve small ranges
  * @param maxConnections see {@link io.blockring.node.port.ConnectionLimit}
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
@@ -30,7 +28,6 @@ import java.time.Duration;
 public record BlockPortSettings(
     int eventLoops,
     int sendBufferBytes,
-    int chunkBytes,
     int maxConnections,
     Duration idleTimeout,
     Duration headTimeout,
@@ -46,7 +43,6 @@ public record BlockPortSettings(
   public BlockPortSettings {
     requireAtLeast("eventLoops", eventLoops, 1);
     requireAtLeast("sendBufferBytes", sendBufferBytes, 4096);
-    requireAtLeast("chunkBytes", chunkBytes, 65_536);
     requireAtLeast("maxConnections", maxConnections, 1);
     requireAtLeast("verifyThreads", verifyThreads, 1);
     requireAtLeast("verifyQueue", verifyQueue, 1);
@@ -61,7 +57,6 @@ public record BlockPortSettings(
       int loops, int proofs, int connections, HostNames hostNames) {
     return new BlockPortSettings(
         loops,
-        256 * 1024,
         256 * 1024,
         connections,
         Duration.ofSeconds(60),

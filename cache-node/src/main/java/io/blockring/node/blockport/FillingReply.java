@@ -5,6 +5,7 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
+import io.blockring.node.port.BlockTransfer;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -166,7 +167,7 @@ final class FillingReply implements PortExchange.Body {
   private void sendPieces(int available) {
     int piece = nextPiece(available);
     int chunk = 0;
-    while (piece > 0 && chunk < port.settings().chunkBytes() && exchange.isWritable()) {
+    while (piece > 0 && chunk < BlockTransfer.SMALL_CHUNK_BYTES && exchange.isWritable()) {
       if (!sendPiece(piece)) {
         lags();
         return;

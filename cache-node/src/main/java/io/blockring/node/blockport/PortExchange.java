@@ -279,6 +279,10 @@ final class PortExchange {
     connection.write(message, isFlushed, end);
   }
 
+  long startedNanos() {
+    return startedNanos;
+  }
+
   Connection connection() {
     return connection;
   }

@@ -75,6 +75,7 @@ final class ResidentReply implements PortExchange.Body {
     } else if (request.isHead()) {
       send(true);
     } else if (isCopied) {
+      port.queue().smallRangeCame(exchange.startedNanos());
       send(false);
     } else if (lease.isInPageCache(range.offset(), range.length())) {
       loaded();
@@ -106,7 +107,8 @@ final class ResidentReply implements PortExchange.Body {
    */
   private void sendInOrder() {
     boolean isLarge =
-        range.length() > port.settings().chunkBytes() && range.length() >= range.blockLength() / 2;
+        range.length() > BlockTransfer.SMALL_CHUNK_BYTES
+            && range.length() >= range.blockLength() / 2;
     if (!isLarge
         || request.kind() == BlockWire.Kind.PEEK
         || !request.scope().trafficClass().isForReader()) {
@@ -218,7 +220,7 @@ final class ResidentReply implements PortExchange.Body {
       new BlockTransfer(
               exchange.connection(),
               lease,
-              port.settings().chunkBytes(),
+              () -> port.queue().chunkBytes(System.nanoTime()),
               isProvedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
               this::chunkSent,
               this::transferred)

@@ -3,6 +3,7 @@ package io.blockring.node.blockport;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.read.ReadScope;
+import io.blockring.node.port.BlockTransfer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -28,8 +29,12 @@ final class SendQueue {
 
   private static final int COPIES_PER_BLOCK = 16;
 
+  /** A small range is seldom alone: more are expected for this long. */
+  private static final long SMALL_RANGES_NANOS = 1_000_000_000;
+
   private final long timeoutNanos;
   private final LongAdder queued;
+  private volatile long smallRangeNanos = System.nanoTime() - SMALL_RANGES_NANOS;
   // Both guarded by this.
   private final Set<Ticket> sending = new HashSet<>();
   private final LinkedHashSet<Ticket> waiting = new LinkedHashSet<>();
@@ -46,6 +51,20 @@ final class SendQueue {
   SendQueue(Duration permitTimeout, LongAdder queued) {
     this.timeoutNanos = permitTimeout.toNanos();
     this.queued = queued;
+  }
+
+  void smallRangeCame(long nowNanos) {
+    // Seldom written, because all event loops read it.
+    if (nowNanos - smallRangeNanos > SMALL_RANGES_NANOS / 2) {
+      smallRangeNanos = nowNanos;
+    }
+  }
+
+  /** Small while others wait: small ranges for the event loop, or a crowd for permits. */
+  int chunkBytes(long nowNanos) {
+    return queued.sum() > 0 || nowNanos - smallRangeNanos < SMALL_RANGES_NANOS
+        ? BlockTransfer.SMALL_CHUNK_BYTES
+        : BlockTransfer.LARGE_CHUNK_BYTES;
   }
 
   /** A member has received all of a block, and probably keeps a local copy. */

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,17 +19,24 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Use it on the connection's event loop, and keep the lease open until the transfer has ended.
  *
+ * @param chunkBytes is asked before each sendfile; copies are always small chunks
  * @param onChunk gets the size of each chunk that the kernel has taken
  * @param onEnd gets false when the connection died or a chunk could not be sent
  */
 public record BlockTransfer(
     HttpConnection connection,
     BlockLease lease,
-    int chunkBytes,
+    IntSupplier chunkBytes,
     Mode mode,
     IntConsumer onChunk,
     Consumer<Boolean> onEnd) {
   private static final Logger LOG = LoggerFactory.getLogger(BlockTransfer.class);
+
+  /** Holds up the event loop's other connections for some tens of microseconds. */
+  public static final int SMALL_CHUNK_BYTES = 256 * 1024;
+
+  /** Costs less: each chunk takes a question to the kernel and ends in a short packet. */
+  public static final int LARGE_CHUNK_BYTES = 1024 * 1024;
 
   /** Which bytes may leave, and how. */
   public enum Mode {
@@ -51,13 +59,17 @@ public record BlockTransfer(
   }
 
   private void send(int offset, int length, boolean isProved, boolean isLoaded) {
-    int bytes = Math.min(chunkBytes, length);
+    int wanted = Math.min(chunkBytes.getAsInt(), length);
+    int bytes;
     Object chunk;
     try {
-      chunk =
-          isProved || isForSendfile(offset, bytes)
-              ? new BlockRegion(lease.channel(), lease.position() + offset, bytes)
-              : copy(offset, bytes);
+      if (isProved || isForSendfile(offset, wanted)) {
+        bytes = wanted;
+        chunk = new BlockRegion(lease.channel(), lease.position() + offset, bytes);
+      } else {
+        bytes = Math.min(wanted, SMALL_CHUNK_BYTES);
+        chunk = copy(offset, bytes);
+      }
     } catch (IOException | RuntimeException e) {
       LOG.warn("{} cannot be sent: {}", lease, e.toString());
       onEnd.accept(false);

@@ -5,8 +5,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.TierName;
 import io.blockring.node.store.BlockLease;
 import java.io.IOException;
-import java.util.function.ObjIntConsumer;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A reply that can take bytes straight from a resident block. */
 public interface LeaseSink extends ByteSink {
@@ -20,13 +19,21 @@ public interface LeaseSink extends ByteSink {
    */
   int transfer(BlockLease lease, BlockRange range, TierName tier) throws IOException;
 
-  /**
-   * On the event loop: sends the range as the whole reply if its bytes are in memory and right.
-   * Closes the lease in any case.
-   *
-   * @param tier is asked once, and only if the range is sent
-   * @param onSent gets that tier and the bytes that left from this lease, which may be too few
-   */
-  void sendAtOnce(
-      BlockLease lease, BlockRange range, Supplier<TierName> tier, ObjIntConsumer<TierName> onSent);
+  /** On the event loop: sends one block after the other, as long as their bytes are in memory. */
+  void sendAtOnce(Leases leases);
+
+  /** The blocks of one reply in their order. No method waits. */
+  interface Leases {
+    /** The next bytes of the reply, as far as they lie in one block. */
+    BlockRange range();
+
+    /** Leases the block of {@link #range}; null when it is not resident. The caller closes it. */
+    @Nullable BlockLease lease();
+
+    /** Call it once for each range that is sent. Returns the tier to report. */
+    TierName begin();
+
+    /** Moves on by the bytes that have left, which may be fewer than the range has. */
+    void sent(int bytes, TierName tier);
+  }
 }

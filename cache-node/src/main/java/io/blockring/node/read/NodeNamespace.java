@@ -6,7 +6,6 @@ import io.blockring.client.Namespace.Mount;
 import io.blockring.client.OpenObject;
 import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ControlClient.LastAnswer;
-import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.object.ObjectReads;
@@ -25,7 +24,6 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.membership.ClusterView;
 import io.blockring.node.port.LeaseSink;
 import io.blockring.node.resolve.KnownVersions;
-import io.blockring.node.store.BlockLease;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -128,37 +126,13 @@ public final class NodeNamespace implements Namespace {
     return key.isEmpty() ? null : versions.current(mount, new ObjectName(mount.id(), key));
   }
 
-  /** Delivers a range that lies within one resident block, and only to a {@link LeaseSink}. */
+  /** Delivers resident blocks, and only to a {@link LeaseSink}. */
   @Override
   public void readAtOnce(
-      OpenObject object, long offset, int length, ByteSink sink, ReadScope scope) {
+      OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {
     Version version = object.version();
-    if (version == null
-        || offset % version.blockBytes() + length > version.blockBytes()
-        || !(sink instanceof LeaseSink reply)) {
-      return;
-    }
-    long begun = System.nanoTime();
-    int index = (int) (offset / version.blockBytes());
-    BlockRange range =
-        new BlockRange(version, index, (int) (offset % version.blockBytes()), length);
-    BlockLease lease = blocks.lease(version, index);
-    if (lease != null && lease.length() != range.blockLength()) {
-      lease.close();
-    } else if (lease != null) {
-      reply.sendAtOnce(
-          lease,
-          range,
-          () -> {
-            reads.fetchAhead(version, offset, length, scope);
-            return blocks.tierOfResident(range.key());
-          },
-          (tier, bytes) -> {
-            counters.onDelivered(tier, scope.trafficClass(), bytes);
-            if (bytes == length) {
-              counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
-            }
-          });
+    if (version != null && sink instanceof LeaseSink reply) {
+      reply.sendAtOnce(new ResidentRead(blocks, reads, version, offset, length, scope));
     }
   }
 

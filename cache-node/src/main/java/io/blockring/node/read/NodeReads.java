@@ -1,6 +1,7 @@
 package io.blockring.node.read;
 
 import io.blockring.client.memory.MemoryTier;
+import io.blockring.client.namespace.BlockKey;
 import io.blockring.client.namespace.BlockRange;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.peer.BlockWire.Kind;
@@ -70,6 +71,11 @@ public final class NodeReads implements BlockSource {
     Version version = range.version();
     List<Tier> tiers = mounts.isBypassed(version) ? mounts.of(version).buckets() : path;
     return ReadPath.read(tiers, range, sink, scope);
+  }
+
+  @Override
+  public boolean isResident(BlockKey key) {
+    return store.contains(key);
   }
 
   /** A block that will be stored here arrives in its fill's buffer, and needs no second one. */

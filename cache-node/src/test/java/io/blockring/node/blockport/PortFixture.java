@@ -76,7 +76,6 @@ final class PortFixture implements AutoCloseable {
     return new BlockPortSettings(
         1,
         defaults.sendBufferBytes(),
-        defaults.chunkBytes(),
         connections,
         Duration.ofMillis(idleMillis),
         Duration.ofMillis(headMillis),

@@ -11,6 +11,7 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.node.port.BlockTransfer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,6 +90,22 @@ class SendQueueTest {
     }
     assertThat(readers.getFirst().bytes(FakeBlocks.BLOCK_BYTES + 1024))
         .endsWith(FakeBlocks.content(FILE, 0));
+  }
+
+  @Test
+  void chunks_are_small_while_a_crowd_waits_or_small_ranges_come() {
+    LongAdder queued = new LongAdder();
+    SendQueue queue = new SendQueue(Duration.ofHours(1), queued);
+    long now = System.nanoTime();
+    assertThat(queue.chunkBytes(now)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
+
+    queue.smallRangeCame(now);
+    assertThat(queue.chunkBytes(now + 1)).isEqualTo(BlockTransfer.SMALL_CHUNK_BYTES);
+
+    long later = now + TimeUnit.SECONDS.toNanos(2);
+    assertThat(queue.chunkBytes(later)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
+    queued.increment();
+    assertThat(queue.chunkBytes(later)).isEqualTo(BlockTransfer.SMALL_CHUNK_BYTES);
   }
 
   @Test

@@ -159,8 +159,8 @@ final class ObjectAnswers {
     reply.connection().trace().reads(object.name(), object.version(), offset, length);
     if (!reply.isOnEventLoop()) {
       sendRest(object, offset, length, reply);
-    } else if (length <= object.mount().blockBytes()) {
-      namespace.readAtOnce(object, offset, (int) length, reply, newScope(reply));
+    } else {
+      namespace.readAtOnce(object, offset, length, reply, newScope(reply));
     }
   }
 

@@ -66,7 +66,8 @@ final class RequestHandler {
     run(reply, () -> reply.end(refusal));
   }
 
-  private void run(S3Reply reply, Step step) {
+  /** Runs a step on this thread. A failure becomes an error document, or a reset. */
+  void run(S3Reply reply, Step step) {
     try {
       try {
         step.run();

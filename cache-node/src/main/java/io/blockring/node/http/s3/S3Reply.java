@@ -23,8 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * memory: sources write into it and the kernel reads from it, nothing is copied in between. A full
  * segment, or the last, goes to the socket.
  *
- * <p>On the event loop nothing waits, and a response comes from at most one block. A handler that
- * would have to wait there returns without an answer, and is called again on a thread.
+ * <p>On the event loop nothing waits. A handler that would have to wait there returns without an
+ * answer, and is called again on a thread.
  */
 final class S3Reply implements LeaseSink {
   static final int SEGMENT_BYTES = 128 * 1024;
@@ -48,9 +46,6 @@ final class S3Reply implements LeaseSink {
 
   /** The largest copy on the event loop. It takes no permit, so every connection may hold one. */
   private static final int AT_ONCE_COPY_BYTES = 64 * 1024;
-
-  /** Each chunk costs a question to the kernel and a turn of the event loop. */
-  private static final int CHUNK_BYTES = 1024 * 1024;
 
   /** Up to this size, one write of a proved copy is cheaper than a head and a sendfile. */
   private static final int COPY_BYTES = 16 * 1024;
@@ -341,7 +336,7 @@ final class S3Reply implements LeaseSink {
 
   /** On the event loop. Each chunk is counted when it has left, so a slow reader shows progress. */
   private void writeChunks(ByteBuffer source, TierName tier, Consumer<Boolean> end) {
-    int bytes = Math.min(CHUNK_BYTES, source.remaining());
+    int bytes = Math.min(BlockTransfer.LARGE_CHUNK_BYTES, source.remaining());
     connection.write(
         Unpooled.wrappedBuffer(source.slice(source.position(), bytes)),
         true,
@@ -359,7 +354,7 @@ final class S3Reply implements LeaseSink {
   }
 
   private boolean isForSendfile(BlockLease lease, BlockRange range) {
-    return range.length() > COPY_BYTES
+    return length > COPY_BYTES
         && !connection.isEncrypted()
         && lease.isProved(range.offset(), range.length());
   }
@@ -381,7 +376,7 @@ final class S3Reply implements LeaseSink {
     return new BlockTransfer(
         connection,
         lease,
-        CHUNK_BYTES,
+        () -> BlockTransfer.LARGE_CHUNK_BYTES,
         BlockTransfer.Mode.PROVED_FILE,
         bytes -> sent(bytes, tier),
         end);
@@ -418,36 +413,29 @@ final class S3Reply implements LeaseSink {
   }
 
   @Override
-  public void sendAtOnce(
-      BlockLease lease,
-      BlockRange range,
-      Supplier<TierName> tier,
-      ObjIntConsumer<TierName> onSent) {
-    if (isForSendfile(lease, range)) {
-      TierName source = tier.get();
-      connection.writeHead(header("x-cache", source.label()).head());
-      handler.counters.active.increment();
-      Consumer<Boolean> end =
-          isWhole -> {
-            lease.close();
-            handler.counters.active.decrement();
-            onSent.accept(source, (int) committed);
-            transferredOnLoop(isWhole);
-          };
-      transferOf(lease, source, end).sendProved(range.offset(), range.length());
+  public void sendAtOnce(Leases leases) {
+    BlockRange range = leases.range();
+    BlockLease lease = leases.lease();
+    if (lease != null && isForSendfile(lease, range)) {
+      transferOnLoop(lease, leases);
       return;
     }
-    if (range.length() > AT_ONCE_COPY_BYTES) {
-      lease.close();
-      return;
-    }
-    ByteBuf copy = connection.channel().alloc().directBuffer(range.length());
     try (lease) {
+      if (lease != null && range.length() == length && length <= AT_ONCE_COPY_BYTES) {
+        copyOnLoop(lease, leases);
+      }
+    }
+  }
+
+  private void copyOnLoop(BlockLease lease, Leases leases) {
+    BlockRange range = leases.range();
+    ByteBuf copy = connection.channel().alloc().directBuffer(range.length());
+    try {
       if (lease.readAtOnce(range.offset(), copy.nioBuffer(0, range.length()), true)) {
-        TierName source = tier.get();
-        header("x-cache", source.label());
-        sent(range.length(), source);
-        onSent.accept(source, range.length());
+        TierName tier = leases.begin();
+        header("x-cache", tier.label());
+        sent(range.length(), tier);
+        leases.sent(range.length(), tier);
         write(copy.writerIndex(range.length()).retain(), null);
       }
     } catch (IOException e) {
@@ -457,10 +445,43 @@ final class S3Reply implements LeaseSink {
     }
   }
 
-  /** A block that lost its proof halfway is a miss: a thread fetches the rest. */
-  private void transferredOnLoop(boolean isWhole) {
-    if (isWhole || rest == null || !connection.channel().isActive()) {
-      endOnLoop(isWhole);
+  private void transferOnLoop(BlockLease lease, Leases leases) {
+    BlockRange range = leases.range();
+    TierName tier = leases.begin();
+    if (!isBegun) {
+      connection.writeHead(header("x-cache", tier.label()).head());
+    }
+    long before = committed;
+    handler.counters.active.increment();
+    Consumer<Boolean> end =
+        isWhole -> {
+          lease.close();
+          handler.counters.active.decrement();
+          leases.sent((int) (committed - before), tier);
+          if (isWhole && committed < length) {
+            connection.later(() -> handler.run(this, () -> sendNextBlock(leases)), 0);
+          } else {
+            leaveLoop();
+          }
+        };
+    transferOf(lease, tier, end).sendProved(range.offset(), range.length());
+  }
+
+  private void sendNextBlock(Leases leases) {
+    BlockLease lease = leases.lease();
+    if (lease != null && isForSendfile(lease, leases.range())) {
+      transferOnLoop(lease, leases);
+      return;
+    }
+    try (lease) {
+      leaveLoop();
+    }
+  }
+
+  /** A thread sends the rest, from the first block that is missing or has lost its proof. */
+  private void leaveLoop() {
+    if (committed == length || rest == null || !connection.channel().isActive()) {
+      endOnLoop(committed == length);
     } else {
       handler.continueOnThread(this, rest);
     }

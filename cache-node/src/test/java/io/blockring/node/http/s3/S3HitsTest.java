@@ -2,10 +2,14 @@ package io.blockring.node.http.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.HotSpotDiagnosticMXBean.ThreadDumpFormat;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.RunningNode;
 import io.blockring.node.store.disk.DiskFile;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -60,10 +64,14 @@ class S3HitsTest {
   void warmUp() throws Exception {
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
       for (int at = 0; at < CONTENT.length; at += BLOCK) {
-        while (!http.get("/m/k", range(at, BLOCK)).header("x-cache").equals(TierName.SSD.label())) {
-          Thread.sleep(20);
-        }
+        awaitResident(http, at);
       }
+    }
+  }
+
+  private static void awaitResident(RawHttp http, int offset) throws Exception {
+    while (!http.get("/m/k", range(offset, BLOCK)).header("x-cache").equals(TierName.SSD.label())) {
+      Thread.sleep(20);
     }
   }
 
@@ -144,13 +152,10 @@ class S3HitsTest {
     }
   }
 
-  /** Sockets hold less than half a block. Half a block is also the largest page of the cache. */
+  /** Half a block is the largest page of the cache. */
   @Test
   void a_block_that_rots_while_it_is_sent_is_finished_from_the_bucket() throws IOException {
-    Socket socket = new Socket();
-    socket.setReceiveBufferSize(64 << 10);
-    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.address.s3Port()));
-    try (RawHttp http = new RawHttp(socket)) {
+    try (RawHttp http = slowReader()) {
       http.get("/m/k", range(0, BLOCK));
       http.send("GET", "/m/k", range(0, BLOCK));
       RawHttp.Response head = http.receiveHead();
@@ -160,6 +165,48 @@ class S3HitsTest {
       assertRight(new RawHttp.Response(206, head.headers(), http.readFully(BLOCK)), 0, BLOCK);
       assertRight(http.get("/m/k", range(7, 9)), 7, 9);
     }
+  }
+
+  @Test
+  void a_read_goes_on_from_the_bucket_behind_its_last_resident_block() throws Exception {
+    rot(0);
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      awaitResident(http, 0);
+
+      assertRight(http.get("/m/k", range(9, CONTENT.length - 9)), 9, CONTENT.length - 9);
+      assertRight(http.get("/m/k", range(7, 9)), 7, 9);
+    }
+  }
+
+  /** A hit needs a thread for as long as one of its blocks lacks a proof, so the test retries. */
+  @Test
+  void a_hit_of_several_blocks_takes_no_thread() throws IOException {
+    assertThat(hasThreadInSecondBlock("/m/k?response-content-type=text/x")).isTrue();
+    for (int tries = 1; hasThreadInSecondBlock("/m/k"); tries++) {
+      assertThat(tries).as("hits that took a thread").isLessThan(50);
+    }
+  }
+
+  private static boolean hasThreadInSecondBlock(String target) throws IOException {
+    String trace = ReadScope.newTraceId();
+    Path threads = folder.resolve(trace);
+    try (RawHttp http = slowReader()) {
+      http.send("GET", target, range(0, 2 * BLOCK), "x-blockring-trace: " + trace);
+      http.receiveHead();
+      http.readFully(BLOCK + 1);
+      ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+          .dumpThreads(threads.toString(), ThreadDumpFormat.TEXT_PLAIN);
+      http.readFully(BLOCK - 1);
+    }
+    return Files.readString(threads).contains("s3-" + trace);
+  }
+
+  /** The sockets to this reader hold less than half a block. */
+  private static RawHttp slowReader() throws IOException {
+    Socket socket = new Socket();
+    socket.setReceiveBufferSize(64 << 10);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.address.s3Port()));
+    return new RawHttp(socket);
   }
 
   /** Zeroes every slot from this byte on. */

@@ -1,0 +1,80 @@
+package io.blockring.node.read;
+
+import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.namespace.Version;
+import io.blockring.client.object.ObjectReads;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
+import io.blockring.node.port.LeaseSink;
+import io.blockring.node.store.BlockLease;
+import org.jspecify.annotations.Nullable;
+
+/** Walks through the blocks of one read for an event loop, and counts what the loop sends. */
+final class ResidentRead implements LeaseSink.Leases {
+  private final NodeBlocks blocks;
+  private final ObjectReads reads;
+  private final Version version;
+  private final long start;
+  private final long end;
+  private final ReadScope scope;
+  private final long begunNanos = System.nanoTime();
+  private long position;
+  private BlockRange range;
+  private TierName deepest = TierName.MEMORY;
+
+  /**
+   * @param length at least 1
+   */
+  ResidentRead(
+      NodeBlocks blocks,
+      ObjectReads reads,
+      Version version,
+      long offset,
+      long length,
+      ReadScope scope) {
+    this.blocks = blocks;
+    this.reads = reads;
+    this.version = version;
+    this.start = offset;
+    this.end = offset + length;
+    this.scope = scope;
+    this.position = offset;
+    this.range = BlockRange.first(version, offset, length);
+  }
+
+  @Override
+  public BlockRange range() {
+    return range;
+  }
+
+  @Override
+  public @Nullable BlockLease lease() {
+    BlockLease lease = blocks.lease(version, range.blockIndex());
+    if (lease != null && lease.length() != range.blockLength()) {
+      lease.close();
+      return null;
+    }
+    return lease;
+  }
+
+  @Override
+  public TierName begin() {
+    if (position == start) {
+      reads.fetchAhead(version, start, end - start, scope);
+    }
+    TierName tier = blocks.tierOfResident(range.key());
+    deepest = deepest.deeper(tier);
+    return tier;
+  }
+
+  @Override
+  public void sent(int bytes, TierName tier) {
+    position += bytes;
+    blocks.counters().onDelivered(tier, scope.trafficClass(), bytes);
+    if (position < end) {
+      range = BlockRange.first(version, position, end - position);
+    } else {
+      blocks.counters().onRead(deepest, scope.trafficClass(), System.nanoTime() - begunNanos);
+    }
+  }
+}
