@@ -45,24 +45,35 @@ final class Downloads {
     servers.add(FILE);
     String path = "/" + ServingNode.MOUNT + "/" + FILE.path();
     get("node, first read", node.node().ports().s3(), path, node.pids());
-    // A disk that lags stores only a part of the first read, and the compilers need some reads too.
+    // A disk that lags stores only a part of the first read.
+    besideNginx("own disk", node.node().ports().s3(), path, node.pids(), nginx, turns);
+  }
+
+  /** Reads a resident object and nginx's file in turns, after some reads for the compilers. */
+  private static void besideNginx(
+      String name, int port, String path, List<Long> pids, Nginx nginx, int turns)
+      throws IOException {
     for (int i = 0; i < WARM_UP_READS; i++) {
-      get("node, warm-up", node.node().ports().s3(), path, node.pids());
+      get(name + ", warm-up", port, path, pids);
+      get("nginx, warm-up", nginx.port(), "/" + FILE.path(), nginx.pids());
     }
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < 3 * turns; i++) {
       ratios.add(
-          get("node", node.node().ports().s3(), path, node.pids()).cpuPerGb
+          get(name, port, path, pids).cpuPerGb
               / get("nginx tuned", nginx.port(), "/" + FILE.path(), nginx.pids()).cpuPerGb);
     }
     Goal.atMost(
-        "1 GiB over S3, server CPU per GB, of tuned nginx", new Spread(ratios).median(), 1.2);
+        "1 GiB over S3, " + name + ", CPU per GB of all nodes, of tuned nginx",
+        new Spread(ratios).median(),
+        1.2);
   }
 
-  /** Three nodes have an object, and one of them is asked for it twice. */
-  static void fromPeers(Path folder) throws Exception {
+  /** Three nodes have an object, and one of them is asked for it again and again. */
+  static void fromPeers(Path folder, Servers servers, Nginx nginx, int turns) throws Exception {
     GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1, 1, 1), bucket, 3)) {
+      servers.pin(pidsOf(fleet));
       List<Double> first = new ArrayList<>();
       for (SampleFile file : FIRST_READS) {
         fleet.cachectl("warmup", pathOf(file), "--wait").orFail();
@@ -72,6 +83,9 @@ final class Downloads {
         get("3 nodes, second read", fleet, file);
       }
       Goal.atMost("3 nodes, first read, CPU seconds per GB of all nodes", ofLast(first), 1.0);
+      servers.add(FILE);
+      String last = pathOf(FIRST_READS.getLast());
+      besideNginx("local copies", fleet.node(1).ports().s3(), last, pidsOf(fleet), nginx, turns);
     }
   }
 
@@ -104,7 +118,7 @@ final class Downloads {
     GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
     bucket.put(FILE);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1), bucket, 1)) {
-      servers.pin(List.of(fleet.node(1).pid()));
+      servers.pin(pidsOf(fleet));
       List<Double> ratios = new ArrayList<>();
       for (SampleFile file : FIRST_READS) {
         settle();
@@ -145,8 +159,11 @@ final class Downloads {
   }
 
   private static Cost get(String name, Fleet fleet, SampleFile file) throws IOException {
-    List<Long> pids = fleet.up().stream().map(LocalNode::pid).toList();
-    return get(name, fleet.node(1).ports().s3(), pathOf(file), pids);
+    return get(name, fleet.node(1).ports().s3(), pathOf(file), pidsOf(fleet));
+  }
+
+  private static List<Long> pidsOf(Fleet fleet) {
+    return fleet.up().stream().map(LocalNode::pid).toList();
   }
 
   /** Checks the length only: the server is what is measured. */

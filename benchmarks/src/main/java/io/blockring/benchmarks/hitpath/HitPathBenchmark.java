@@ -63,7 +63,8 @@ public final class HitPathBenchmark {
           .with("members", benchmark::members)
           .with("signed", _ -> benchmark.signed())
           .with("young", _ -> benchmark.young())
-          .with("peers", Downloads::fromPeers)
+          .with(
+              "peers", own -> Downloads.fromPeers(own, servers, benchmark.tuned, effort.windows()))
           .with("cold", own -> Downloads.cold(own, servers))
           .with("mix", _ -> benchmark.rangesBesideStreams())
           .with("client", _ -> benchmark.javaClient())
