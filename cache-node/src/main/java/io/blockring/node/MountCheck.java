@@ -3,18 +3,29 @@ package io.blockring.node;
 import io.blockring.client.origin.OriginSettings;
 import io.blockring.node.config.MountOrigin;
 import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.StartException;
 import io.blockring.node.operate.OriginProbe;
+import io.blockring.node.security.NodeSecurity;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.util.function.Consumer;
 
-/** {@code serve --check}: tries the mounts of a node's settings, and opens no port and no disk. */
+/**
+ * {@code serve --check}: tries the security files and the mounts of a node's settings. It opens no
+ * port and no disk.
+ */
 final class MountCheck {
   private MountCheck() {}
 
   /** Reports a line for each step. Each bucket has {@code timeouts.read} to answer. */
   static boolean passes(NodeSettings settings, Consumer<String> report) {
     boolean passes = true;
+    try {
+      NodeSecurity.open(settings.security(), settings.advertisedHost());
+    } catch (StartException e) {
+      report.accept(String.valueOf(e.getMessage()));
+      passes = false;
+    }
     for (var mount : settings.mounts().entrySet()) {
       for (MountOrigin place : mount.getValue().places()) {
         String subject = "/%s (%s): ".formatted(mount.getKey(), place.url());

@@ -39,7 +39,7 @@ public final class Node {
 
         cachectl serve --mounts.models.origin.url=s3://acme-models
 
-      --check starts nothing: it checks the settings, and lists and reads each mount's bucket.
+      --check starts nothing: it checks the settings, keys and certificates, and reads each bucket.
       docs/reference/settings.md describes every setting, with its default and its variable.
       """;
 

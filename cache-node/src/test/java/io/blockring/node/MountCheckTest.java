@@ -26,4 +26,13 @@ class MountCheckTest {
         .anyMatch(line -> line.matches("/good .*read works: 5 of 5 bytes.*"))
         .anyMatch(line -> line.matches("/bad .*list fails.*"));
   }
+
+  @Test
+  void a_keys_file_that_would_stop_the_start_fails_the_check(@TempDir Path folder)
+      throws Exception {
+    List<String> flags = List.of("--security.keysFile=" + folder.resolve("absent"));
+    List<String> lines = new ArrayList<>();
+    assertThat(MountCheck.passes(Settings.read(flags, Map.of()), lines::add)).isFalse();
+    assertThat(lines).singleElement().asString().startsWith("security.keysFile: ");
+  }
 }

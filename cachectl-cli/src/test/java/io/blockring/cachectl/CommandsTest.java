@@ -194,8 +194,8 @@ class CommandsTest {
     assertThat(cli.run("mounts").out())
         .isEqualTo(
             """
-            MOUNT    LOCATION                ENDPOINT                  BLOCK  FRESHNESS  BYPASS
-            /models  s3://acme-models/prod/  https://s3.example.com  4.0 MiB  ttl: 30s   off
+            MOUNT    LOCATION                ENDPOINT                  BLOCK  FRESHNESS  WRITES     BYPASS
+            /models  s3://acme-models/prod/  https://s3.example.com  4.0 MiB  ttl: 30s   passed on  off
             """);
   }
 

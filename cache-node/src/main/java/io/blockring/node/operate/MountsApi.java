@@ -62,7 +62,9 @@ public final class MountsApi {
       message
           .setLocation(settings.truth().url())
           .setEndpoint(settings.truth().endpoint())
-          .setFreshness(settings.freshness().toString());
+          .setFreshness(settings.freshness().toString())
+          .setWritable(settings.writable())
+          .setCacheOnWrite(settings.cacheOnWrite());
     }
     return message.build();
   }

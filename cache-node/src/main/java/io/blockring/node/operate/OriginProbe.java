@@ -110,7 +110,8 @@ public final class OriginProbe {
     ObjectMetadata object = origin.head(entry.name(), deadlineNanos);
     Identity identity = object.identity();
     if (identity == null) {
-      return "'%s' has no identity now: it can be read, and is not kept".formatted(entry.name());
+      return "'%s' can be read. It has no ETag, so it is not cached while it is new (docs/operate/buckets.md)"
+          .formatted(entry.name());
     }
     int length = (int) Math.min(RANGE_BYTES, object.size());
     ByteBuffer bytes = ByteBuffer.allocate(length);

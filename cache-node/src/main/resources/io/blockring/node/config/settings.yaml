@@ -418,5 +418,5 @@ keys:
     # Bearer token for the admin port, at least 20 characters.
     token: ""
 
-    # Folders that a reader may read, as /MOUNT or /MOUNT/FOLDER. Empty: everything.
+    # Folders that this key may read, and write if it is a writer's, as /MOUNT or /MOUNT/FOLDER. Empty: everything.
     paths: []

@@ -30,6 +30,7 @@ final class SettingsReference {
       |---|---|---|
       | `limits:` `{bytesInFlight: 64MiB}` | `--limits.bytesInFlight=64MiB` | `BLOCKRING_LIMITS_BYTES_IN_FLIGHT=64MiB` |
       | `mounts:` `{models: {replicas: 2}}` | `--mounts.models.replicas=2` | `BLOCKRING_MOUNTS_MODELS_REPLICAS=2` |
+      | `security:` `{hostNames: [a, b]}` | `--security.hostNames=a,b` | `BLOCKRING_SECURITY_HOST_NAMES=a,b` |
       | `store:` `{disks: [{path: /ssd}]}` | `--store.disks.0.path=/ssd` | `BLOCKRING_STORE_DISKS_0_PATH=/ssd` |
 
       A node with a mistake in its settings does not start. It names all mistakes at once, each with its place.

@@ -34,17 +34,19 @@ class KeysFileTest {
   void reads_the_example_of_the_page() throws IOException {
     String page = Files.readString(Path.of("../docs/operate/security.md"));
     int start = page.indexOf("```yaml keys") + "```yaml keys".length();
-    ApiKeys keys = ApiKeys.read(file(page.substring(start, page.indexOf("```", start))));
+    String example = page.substring(start, page.indexOf("```", start));
+    assertThat(refused(example)).as("the secrets as printed").contains("at least 16 are needed");
+    ApiKeys keys = ApiKeys.read(file(example.replace("SECRET_", "a-secret-that-is-long-enough-")));
 
     ApiKey trainer = Objects.requireNonNull(keys.ofAccessKeyId("TRAINER"));
     assertThat(trainer.name()).isEqualTo("trainer");
     assertThat(trainer.mayChange()).isFalse();
     assertThat(trainer.mayRead("/models/sd/unet.safetensors")).isTrue();
     assertThat(trainer.mayRead("/models/sdxl/unet.safetensors")).isFalse();
-    ApiKey oncall = Objects.requireNonNull(keys.ofToken("replace-me-with-openssl-rand-base64-32"));
+    ApiKey oncall = Objects.requireNonNull(keys.ofToken("a-secret-that-is-long-enough-3"));
     assertThat(oncall.mayChange()).isTrue();
     assertThat(oncall.mayRead("/anything/at/all")).isTrue();
-    assertThat(keys.ofToken("replace-me-with-openssl-rand-base64-33")).isNull();
+    assertThat(keys.ofToken("a-secret-that-is-long-enough-4")).isNull();
     assertThat(keys.ofToken("")).isNull();
     assertThat(keys.ofAccessKeyId("")).isNull();
   }

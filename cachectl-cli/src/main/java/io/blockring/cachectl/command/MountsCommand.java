@@ -35,7 +35,15 @@ record MountsCommand(Invocation invocation) implements Callable<Integer> {
         .add("ENDPOINT", one -> one.text("endpoint").isEmpty() ? "-" : one.text("endpoint"))
         .add(">BLOCK", one -> Human.bytes(one.number("blockBytes")))
         .add("FRESHNESS", one -> one.text("freshness"))
+        .add("WRITES", MountsCommand::writes)
         .add("BYPASS", one -> bypass(one.number("bypassUntilEpochMillis")));
+  }
+
+  private static String writes(Json mount) throws CommandFailure {
+    if (!mount.has("writable")) {
+      return "-"; // An older node does not say.
+    }
+    return mount.flag("cacheOnWrite") ? "cached" : mount.flag("writable") ? "passed on" : "refused";
   }
 
   private static String bypass(long untilEpochMillis) {

@@ -134,7 +134,9 @@ final class S3Service {
   private ApiKey anyone(S3Request request) throws S3Exception {
     String refusal = hostNames.refusal(request.header("host"));
     if (refusal != null) {
-      throw new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + refusal);
+      throw new S3Exception(
+          S3Code.ACCESS_DENIED,
+          "Access Denied: " + refusal + ". Addresses such as BUCKET.DOMAIN need s3.domain instead");
     }
     return ApiKey.ANYONE;
   }

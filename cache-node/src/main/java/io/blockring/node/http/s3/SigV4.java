@@ -265,7 +265,8 @@ record SigV4(InstantSource clock) {
       return new S3Exception(
           S3Code.INVALID_REQUEST,
           "The authorization mechanism you have provided is not supported. Please use "
-              + ALGORITHM);
+              + ALGORITHM
+              + ". In boto3 and the AWS CLI, set signature_version to s3v4");
     }
 
     private static Claim ofHeader(S3Request request, String authorization) throws S3Exception {
