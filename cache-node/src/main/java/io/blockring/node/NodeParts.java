@@ -110,7 +110,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -228,7 +227,7 @@ final class NodeParts implements AutoCloseable {
         clusterState,
         declared,
         plan,
-        largestBlock(withDeclared, plan::fits),
+        largestBlock(withDeclared),
         store,
         control,
         cluster);
@@ -661,8 +660,7 @@ final class NodeParts implements AutoCloseable {
         settings.memory(),
         // Of this host, or of the container: the JVM knows of cgroups of both versions.
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize(),
-        Runtime.getRuntime().maxMemory(),
-        largestBlock(settings, _ -> true));
+        Runtime.getRuntime().maxMemory());
   }
 
   private void warnOfOpenDoors() {
@@ -712,12 +710,10 @@ final class NodeParts implements AutoCloseable {
         4 * buffers, Duration.ofSeconds(5), settings.timeouts().read(), FOLLOWER_LAG);
   }
 
-  /** Of all mounts whose blocks fit the memory that this node was given. */
-  private static int largestBlock(NodeSettings settings, LongPredicate fits) {
+  private static int largestBlock(NodeSettings settings) {
     return (int)
         settings.mounts().values().stream()
             .mapToLong(mount -> mount.blockBytes().bytes())
-            .filter(fits)
             .max()
             .orElse(Blocks.DEFAULT_BLOCK_BYTES);
   }

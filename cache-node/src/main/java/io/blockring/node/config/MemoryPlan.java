@@ -16,37 +16,33 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
 
   private static final long MIB = 1L << 20;
   private static final long MOST_SHARE = 256 * MIB;
-  private static final int LEAST_BLOCKS = 4;
+
+  /** Four of the largest blocks. */
+  private static final long LEAST_IN_FLIGHT = 16 * MIB;
 
   /**
    * Divides.
    *
    * @param hostBytes what the host, or the container, has
    * @param heapBytes the JVM's maximum
-   * @param largestBlock of any mount
    * @throws StartException when it does not fit; the message has the arithmetic
    */
   public static MemoryPlan divide(
-      LimitSettings limits,
-      NodeSettings.Memory memory,
-      long hostBytes,
-      long heapBytes,
-      int largestBlock)
+      LimitSettings limits, NodeSettings.Memory memory, long hostBytes, long heapBytes)
       throws StartException {
     // A quarter is left to the page cache, where a node's blocks are served from.
     long most = Math.min(hostBytes / 4 * 3, heapBytes + JVM_BYTES + 2 * MOST_SHARE);
     long limit = limits.memory().bytes(hostBytes, most);
     long left = limit - heapBytes - JVM_BYTES;
-    long leastInFlight = Math.max(16 * MIB, (long) LEAST_BLOCKS * largestBlock);
     // Half of what is left each, or all that the other leaves when that one is given.
     long half = left - memory.size().bytes(limit, left / 2);
     long inFlight =
-        limits.bytesInFlight().bytes(limit, Math.clamp(half, leastInFlight, MOST_SHARE));
+        limits.bytesInFlight().bytes(limit, Math.clamp(half, LEAST_IN_FLIGHT, MOST_SHARE));
     long kept = memory.size().bytes(limit, Math.clamp(left - inFlight, 0, MOST_SHARE));
-    if (inFlight < leastInFlight) {
+    if (inFlight < LEAST_IN_FLIGHT) {
       throw new StartException(
-          "limits.bytesInFlight %s is below %s: %d blocks of the largest mount, and at least 16MiB"
-              .formatted(new ByteSize(inFlight), new ByteSize(leastInFlight), LEAST_BLOCKS));
+          "limits.bytesInFlight %s is below %s"
+              .formatted(new ByteSize(inFlight), new ByteSize(LEAST_IN_FLIGHT)));
     }
     if (inFlight + kept > left) {
       throw new StartException(
@@ -66,11 +62,6 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
   /** All that a node with this heap may take. */
   public long totalBytes(long heapBytes) {
     return heapBytes + JVM_BYTES + keptBytes + inFlightBytes;
-  }
-
-  /** Whether blocks of this size can be in flight. */
-  public boolean fits(long blockBytes) {
-    return inFlightBytes >= LEAST_BLOCKS * blockBytes;
   }
 
   private static String mib(long bytes) {

@@ -2,6 +2,7 @@ package io.blockring.node.config;
 
 import static io.blockring.node.config.Settings.check;
 
+import io.blockring.client.namespace.Blocks;
 import io.blockring.client.namespace.MountId;
 import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.units.ByteSize;
@@ -76,12 +77,14 @@ public record MountSettings(
   }
 
   private static final long MIN_BLOCK = 256L << 10;
-  private static final long MAX_BLOCK = 16L << 20;
+
+  /** What a slot of the store holds. */
+  private static final long MAX_BLOCK = Blocks.DEFAULT_BLOCK_BYTES;
 
   public MountSettings {
     long bytes = blockBytes.bytes();
     boolean isBlock = bytes >= MIN_BLOCK && bytes <= MAX_BLOCK && Long.bitCount(bytes) == 1;
-    check(isBlock, "blockBytes", blockBytes, "a power of two between 256KiB and 16MiB");
+    check(isBlock, "blockBytes", blockBytes, "a power of two between 256KiB and 4MiB");
     check(identity != IdentityMode.NONE, "identity", "none", "auto, version-id or etag");
     check(replicas >= 1 && replicas <= 3, "replicas", replicas, "between 1 and 3");
     if (!importSchedule.isEmpty()) {

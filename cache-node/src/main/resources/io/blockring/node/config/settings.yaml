@@ -328,7 +328,7 @@ mounts:
       readerReserve: 25         # 0 to 90
 
     # Size of a block, a power of two.
-    blockBytes: 4MiB            # 256KiB to 16MiB
+    blockBytes: 4MiB            # 256KiB to 4MiB
 
     # Which blocks lie compressed on the disks: none; lz4, all that shrink by an eighth; auto, those whose first 64KiB
     # do. A block that shrinks to less than half takes less space; reading it costs decoding instead of sendfile.

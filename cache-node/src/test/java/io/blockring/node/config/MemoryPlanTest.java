@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 
 class MemoryPlanTest {
   private static final long MIB = 1 << 20;
-  private static final int BLOCK = 4 << 20;
 
   @Test
   void a_large_host_gives_what_is_useful_and_no_more() throws StartException {
@@ -67,7 +66,6 @@ class MemoryPlanTest {
         limits,
         new NodeSettings.Memory(Amount.parse(size), new ByteSize(256 << 10)),
         hostMib * MIB,
-        heapMib * MIB,
-        BLOCK);
+        heapMib * MIB);
   }
 }

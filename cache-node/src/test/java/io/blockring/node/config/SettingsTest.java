@@ -185,7 +185,7 @@ class SettingsTest {
             memory: {size: 3 XB}
             mounts:
               m: {origin: {url: ftp://x}, blockBytes: 3MiB, replicas: 4, importSchedule: 0 25 * * *}
-              n: {freshness: always}
+              n: {freshness: always, blockBytes: 8MiB}
               o: {origin: {region: eu}, source: {url: s3://dd, maxConcurrentRequests: 0}}
               p: {origin: {url: s3://bb}, source: {url: "s3://bb/"}}
               q: {origin: s3://bb}
@@ -207,6 +207,7 @@ class SettingsTest {
         .anySatisfy(p -> assertThat(p).contains(":5: mounts.m.blockBytes: 3MiB is not a power"))
         .anySatisfy(p -> assertThat(p).contains(":5: mounts.m.replicas: 4 is not between 1 and 3"))
         .anySatisfy(p -> assertThat(p).contains("m.importSchedule: schedule '0 25 * * *' is not"))
+        .anySatisfy(p -> assertThat(p).contains(":6: mounts.n.blockBytes: 8MiB", "and 4MiB"))
         .anySatisfy(p -> assertThat(p).contains(":6: mounts.n.origin.url: is not set, nor"))
         .anySatisfy(p -> assertThat(p).contains(":7: mounts.o.origin.url: is not set, but other"))
         .anySatisfy(p -> assertThat(p).contains("o.source.maxConcurrentRequests: 0 is not between"))
@@ -220,7 +221,7 @@ class SettingsTest {
         .anySatisfy(p -> assertThat(p).contains(":12: store.disks.2.budget: is not set"))
         .anySatisfy(p -> assertThat(p).contains("argument 'extra'"))
         .anySatisfy(p -> assertThat(p).contains("flag --ports.host: ports.host: 0.0.0.0 is not"))
-        .hasSize(22)
+        .hasSize(23)
         .isSortedAccordingTo(Comparator.comparingInt(SettingsTest::line));
   }
 
