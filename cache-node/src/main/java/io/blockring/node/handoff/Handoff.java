@@ -202,6 +202,10 @@ public final class Handoff implements AutoCloseable {
     }
   }
 
+  boolean hasMount(long mount) {
+    return mounts.of(mount) != null;
+  }
+
   /** How many members keep a block of a mount. */
   int replicasOf(long mount) {
     return mounts.replicasOf(mount);

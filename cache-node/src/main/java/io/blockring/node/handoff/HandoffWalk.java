@@ -231,12 +231,15 @@ final class HandoffWalk {
   private long settle(Batch batch) throws ControlException {
     BlockOfferReply answer = handoff.offer(batch.target, batch.blocks);
     long moved = 0;
+    boolean isAnySettled = false;
     for (int i = 0; i < batch.blocks.size(); i++) {
       OfferedBlock block = batch.blocks.get(i);
-      settle(block, answer.getOutcomesList().get(i), answer.getReason());
-      moved += answer.getOutcomesList().get(i) == Outcome.MOVED ? block.getLength() : 0;
+      Outcome outcome = answer.getOutcomesList().get(i);
+      settle(block, outcome, answer.getReason());
+      moved += outcome == Outcome.MOVED ? block.getLength() : 0;
+      isAnySettled |= isThere(outcome) || isOfRemovedMount(block, outcome);
     }
-    if (answer.getOutcomesList().stream().noneMatch(HandoffWalk::isThere)) {
+    if (!isAnySettled) {
       // It has no time, no buffers or another ring; at the next walk it may.
       failing.add(batch.target.id());
     }
@@ -245,6 +248,11 @@ final class HandoffWalk {
 
   static boolean isThere(Outcome outcome) {
     return outcome == Outcome.HAD || outcome == Outcome.MOVED;
+  }
+
+  /** Neither side has the block's mount, so nobody will miss the block. */
+  private boolean isOfRemovedMount(OfferedBlock block, Outcome outcome) {
+    return outcome == Outcome.REFUSED && !handoff.hasMount(block.getMount());
   }
 
   private void settle(OfferedBlock block, Outcome outcome, String reason) {
@@ -260,7 +268,7 @@ final class HandoffWalk {
         unconfirmed.remove(key(block));
         handoff.keepAsCopy(block, epoch);
       }
-    } else if (handoff.isHere(block)) {
+    } else if (handoff.isHere(block) && !isOfRemovedMount(block, outcome)) {
       left(block, outcome != Outcome.REFUSED, reason);
     } else {
       unconfirmed.remove(key(block));

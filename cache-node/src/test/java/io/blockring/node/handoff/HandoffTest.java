@@ -265,6 +265,21 @@ class HandoffTest {
   }
 
   @Test
+  void blocks_of_a_removed_mount_are_not_left_behind() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode staying = start(HandoffNode.Plan.of("b", 10));
+    MountId removed = MountId.of("s3://b/removed", "", HandoffNode.BLOCK_BYTES, "etag");
+    Block orphan = Block.of(removed, 1);
+    orphan.putInto(leaving);
+
+    leaving.cluster.setDraining("a", true, 0);
+    eventually(() -> isSafeToStop(leaving));
+
+    assertThat(leaving.handoff.progress().getLeftBlocks()).isZero();
+    assertThat(orphan.isAt(staying)).isFalse();
+  }
+
+  @Test
   void what_a_dead_receiver_did_not_take_is_given_to_the_next_candidate() throws Exception {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     HandoffNode dying = start(HandoffNode.Plan.of("b", 10));
