@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Use it on the connection's event loop, and keep the lease open until the transfer has ended.
  *
- * @param chunkBytes is asked before each sendfile; copies are always small chunks
+ * @param chunkBytes is asked before each chunk; a copy is at most a small chunk
  * @param onChunk gets the size of each chunk that the kernel has taken
  * @param onEnd gets false when the connection died or a chunk could not be sent
  */

@@ -9,6 +9,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.FileRegion;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -130,6 +131,16 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
       }
     } finally {
       bytes.release();
+    }
+  }
+
+  /** A client that ends its output has left. It must not take a short reply for a whole one. */
+  @Override
+  public final void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent && isReplying) {
+      reset();
+    } else {
+      closeIf(event instanceof ChannelInputShutdownEvent);
     }
   }
 

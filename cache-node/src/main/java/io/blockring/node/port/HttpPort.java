@@ -63,6 +63,7 @@ public final class HttpPort<C extends HttpConnection> {
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.ALLOCATOR, allocator)
             .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(ChannelOption.SO_SNDBUF, sendBufferBytes)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,

@@ -6,6 +6,7 @@ import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.port.BlockTransfer;
+import io.blockring.node.port.BlockTransfer.Mode;
 import io.blockring.node.port.LeaseSink;
 import io.blockring.node.port.RequestBody;
 import io.blockring.node.store.BlockLease;
@@ -76,8 +77,8 @@ final class S3Reply implements LeaseSink {
   private boolean isBegun;
   private boolean isReset;
 
-  /** A transfer has sent the last byte, so a reader that leaves now has lost nothing. */
-  private boolean isTransferred;
+  /** The kernel has the last byte, so a reader that leaves now has lost nothing. */
+  private volatile boolean isSent;
 
   private int status;
 
@@ -368,18 +369,15 @@ final class S3Reply implements LeaseSink {
     sendAndWait(
         range.length(),
         tier,
-        end -> transferOf(lease, tier, end).send(range.offset(), range.length()));
+        end -> transferOf(lease, tier, Mode.PROVED_FILE, end).send(range.offset(), range.length()));
     return (int) (committed - before);
   }
 
-  private BlockTransfer transferOf(BlockLease lease, TierName tier, Consumer<Boolean> end) {
+  private BlockTransfer transferOf(
+      BlockLease lease, TierName tier, Mode mode, Consumer<Boolean> end) {
+    int chunkBytes = mode == Mode.PROVED ? AT_ONCE_COPY_BYTES : BlockTransfer.LARGE_CHUNK_BYTES;
     return new BlockTransfer(
-        connection,
-        lease,
-        () -> BlockTransfer.LARGE_CHUNK_BYTES,
-        BlockTransfer.Mode.PROVED_FILE,
-        bytes -> sent(bytes, tier),
-        end);
+        connection, lease, () -> chunkBytes, mode, bytes -> sent(bytes, tier), end);
   }
 
   /**
@@ -399,11 +397,13 @@ final class S3Reply implements LeaseSink {
           if (head != null) {
             connection.writeHead(head);
           }
-          send.accept(ended::complete);
+          send.accept(
+              isWhole -> {
+                isSent = isWhole && areLast;
+                ended.complete(isWhole);
+              });
         });
-    boolean isSent = ended.join();
-    isTransferred = isSent && areLast;
-    return isSent;
+    return ended.join();
   }
 
   private void sent(int bytes, TierName tier) {
@@ -417,7 +417,7 @@ final class S3Reply implements LeaseSink {
     BlockRange range = leases.range();
     BlockLease lease = leases.lease();
     if (lease != null && isForSendfile(lease, range)) {
-      transferOnLoop(lease, leases);
+      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendProved(range.offset(), range.length());
       return;
     }
     try (lease) {
@@ -445,8 +445,8 @@ final class S3Reply implements LeaseSink {
     }
   }
 
-  private void transferOnLoop(BlockLease lease, Leases leases) {
-    BlockRange range = leases.range();
+  /** Returns the transfer of the next block, for the caller to start. */
+  private BlockTransfer transferOnLoop(BlockLease lease, Leases leases, Mode mode) {
     TierName tier = leases.begin();
     if (!isBegun) {
       connection.writeHead(header("x-cache", tier.label()).head());
@@ -464,17 +464,23 @@ final class S3Reply implements LeaseSink {
             leaveLoop();
           }
         };
-    transferOf(lease, tier, end).sendProved(range.offset(), range.length());
+    return transferOf(lease, tier, mode, end);
   }
 
+  /** The store keeps no proof of a short last block, so the event loop copies that block. */
   private void sendNextBlock(Leases leases) {
+    BlockRange range = leases.range();
     BlockLease lease = leases.lease();
-    if (lease != null && isForSendfile(lease, leases.range())) {
-      transferOnLoop(lease, leases);
-      return;
-    }
-    try (lease) {
-      leaveLoop();
+    boolean isShortEnd =
+        committed + range.length() == length && range.length() < BlockTransfer.LARGE_CHUNK_BYTES;
+    if (lease != null && isForSendfile(lease, range)) {
+      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendProved(range.offset(), range.length());
+    } else if (lease != null && isShortEnd) {
+      transferOnLoop(lease, leases, Mode.PROVED).send(range.offset(), range.length());
+    } else {
+      try (lease) {
+        leaveLoop();
+      }
     }
   }
 
@@ -502,13 +508,13 @@ final class S3Reply implements LeaseSink {
 
   /** Waits until the kernel has every byte. */
   void finish() throws IOException {
-    for (int i = 1; i < WINDOW && !isOnEventLoop() && !isTransferred; i++) {
+    for (int i = 1; i < WINDOW && !isOnEventLoop() && !isSent; i++) {
       awaitReader();
     }
   }
 
   /**
-   * @param lent is given back when the write has completed
+   * @param lent is given back when the write has completed; null for a piece that is the whole body
    */
   private void write(ByteBuf piece, @Nullable ByteBuffer lent) throws IOException {
     if (isOnEventLoop()) {
@@ -518,16 +524,18 @@ final class S3Reply implements LeaseSink {
     }
     awaitReader();
     ByteBuf head = isBegun ? null : head();
+    boolean isEnd = lent == null || committed == length;
     connection.onLoop(
         () -> {
           if (head != null) {
             connection.writeHead(head);
           }
-          connection.write(piece, true, isWritten -> written(isWritten, lent));
+          connection.write(piece, true, isWritten -> written(isWritten, isEnd, lent));
         });
   }
 
-  private void written(boolean isWritten, @Nullable ByteBuffer lent) {
+  private void written(boolean isWritten, boolean isEnd, @Nullable ByteBuffer lent) {
+    isSent = isWritten && isEnd;
     if (!isWritten) {
       isReaderGone = true;
     }
@@ -560,6 +568,9 @@ final class S3Reply implements LeaseSink {
 
   /** Called on the event loop. */
   void readerLeft(boolean hasStalled) {
+    if (isSent) {
+      return;
+    }
     if (hasStalled) {
       isStalled = true;
     }

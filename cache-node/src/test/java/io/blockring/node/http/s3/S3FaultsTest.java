@@ -193,6 +193,33 @@ class S3FaultsTest {
   }
 
   @Test
+  void a_reader_that_leaves_after_its_last_byte_is_no_loss() throws Exception {
+    namespace.put("models", "k", 1_000);
+    for (int i = 0; i < 200; i++) {
+      try (RawHttp http = new RawHttp(port)) {
+        assertThat(http.get("/models/k").body()).hasSize(1_000);
+      }
+    }
+    until("the requests have ended", () -> endpoint.counters().active.sum() == 0);
+    assertThat(endpoint.counters().disconnects.sum()).isZero();
+  }
+
+  @Test
+  void a_reader_that_closes_its_sending_side_gets_a_reset_and_no_clean_end() throws Exception {
+    namespace.put("models", "k", 1_000_000);
+    CountDownLatch reached = new CountDownLatch(1);
+    namespace.script(new Fault.ReadWaits(1_000, reached, new CountDownLatch(1)));
+    try (RawHttp http = new RawHttp(port)) {
+      http.send("GET", "/models/k");
+      assertThat(reached.await(60, TimeUnit.SECONDS)).isTrue();
+      http.socket.shutdownOutput();
+
+      assertThatThrownBy(() -> http.socket.getInputStream().readAllBytes())
+          .isInstanceOf(SocketException.class);
+    }
+  }
+
+  @Test
   void a_stalled_reader_holds_few_segments_and_is_reset_at_its_deadline() throws IOException {
     restart(limits(8, 8, Duration.ofSeconds(30), Duration.ofMillis(300)));
     long size = 64L * 1024 * 1024;

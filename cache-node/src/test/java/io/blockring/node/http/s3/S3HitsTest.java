@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 class S3HitsTest {
   private static final int BLOCK = 4 << 20;
-  private static final byte[] CONTENT = new byte[2 * BLOCK + 70_000];
+  private static final byte[] CONTENT = new byte[2 * BLOCK + 1_000_000];
 
   @TempDir static Path folder;
   private static RunningNode node;
@@ -96,6 +97,7 @@ class S3HitsTest {
       {BLOCK - 10, 20},
       {BLOCK - 9_000, BLOCK + 20_000},
       {2 * BLOCK, 70_000},
+      {BLOCK + 5, BLOCK + 70_000},
       {5, BLOCK - 5}
     };
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
@@ -179,24 +181,26 @@ class S3HitsTest {
   }
 
   /** A hit needs a thread for as long as one of its blocks lacks a proof, so the test retries. */
-  @Test
-  void a_hit_of_several_blocks_takes_no_thread() throws IOException {
-    assertThat(hasThreadInSecondBlock("/m/k?response-content-type=text/x")).isTrue();
-    for (int tries = 1; hasThreadInSecondBlock("/m/k"); tries++) {
-      assertThat(tries).as("hits that took a thread").isLessThan(50);
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void a_hit_of_several_blocks_takes_no_thread(int block) throws IOException {
+    assertThat(hasThreadIn(1, "/m/k?response-content-type=text/x")).isTrue();
+    Instant deadline = Instant.now().plusSeconds(90);
+    while (hasThreadIn(block, "/m/k")) {
+      assertThat(Instant.now()).as("every hit took a thread").isBefore(deadline);
     }
   }
 
-  private static boolean hasThreadInSecondBlock(String target) throws IOException {
+  private static boolean hasThreadIn(int block, String target) throws IOException {
     String trace = ReadScope.newTraceId();
-    Path threads = folder.resolve(trace);
+    Path threads = folder.resolve("threads-" + trace);
     try (RawHttp http = slowReader()) {
-      http.send("GET", target, range(0, 2 * BLOCK), "x-blockring-trace: " + trace);
+      http.send("GET", target, "x-blockring-trace: " + trace);
       http.receiveHead();
-      http.readFully(BLOCK + 1);
+      http.readFully(block * BLOCK + 1);
       ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
           .dumpThreads(threads.toString(), ThreadDumpFormat.TEXT_PLAIN);
-      http.readFully(BLOCK - 1);
+      http.readFully(CONTENT.length - block * BLOCK - 1);
     }
     return Files.readString(threads).contains("s3-" + trace);
   }
