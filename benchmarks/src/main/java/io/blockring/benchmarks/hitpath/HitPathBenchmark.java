@@ -201,6 +201,7 @@ public final class HitPathBenchmark {
     long started = System.nanoTime();
     node.node().start(List.of(System.getProperty("blockring.launcher"), "serve"));
     node.node().awaitReady(Duration.ofMinutes(1));
+    System.out.printf("ready %.1f s after the start%n", (System.nanoTime() - started) / 1e9);
     servers.pin(node.pids());
     Side side = overS3();
     List<Load> load = List.of(new Load(ranges, READERS));

@@ -90,6 +90,18 @@ public final class ObjectReads {
     }
   }
 
+  /** Whether a block is missing that {@link #stream} would ask for beside the range's first one. */
+  public boolean needsReadAhead(Version version, long offset, long length) {
+    int first = (int) (offset / version.blockBytes());
+    long last = Math.min((offset + length - 1) / version.blockBytes(), (long) first + aheadBlocks);
+    for (int block = first + 1; block <= last; block++) {
+      if (!readPath.isResident(version.block(block))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Null when the process is too busy to do more than it is asked. */
   private @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
     TrafficClass trafficClass =

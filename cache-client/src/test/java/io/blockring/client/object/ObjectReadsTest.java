@@ -144,7 +144,7 @@ class ObjectReadsTest {
   }
 
   @Test
-  void a_resident_block_is_not_fetched_ahead() throws Exception {
+  void resident_blocks_need_no_read_ahead() throws Exception {
     BlockingQueue<Integer> fetched = new LinkedBlockingQueue<>();
     BlockSource readPath =
         new BlockSource() {
@@ -164,6 +164,9 @@ class ObjectReadsTest {
       reads.fetchAhead(version, (long) block * BLOCK, BLOCK, scope);
     }
     assertThat(fetched.poll(60, TimeUnit.SECONDS)).isEqualTo(10);
+    assertThat(reads.needsReadAhead(version, 8 * BLOCK, 4 * BLOCK)).isFalse();
+    assertThat(reads.needsReadAhead(version, 9 * BLOCK, BLOCK)).isFalse();
+    assertThat(reads.needsReadAhead(version, 9 * BLOCK, BLOCK + 1)).isTrue();
   }
 
   @Test

@@ -15,8 +15,8 @@ import java.time.Duration;
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
  * @param stallTimeout a reader that takes no byte for this long is reset
- * @param permitTimeout a reader that takes no chunk for this long loses its {@link SendQueue}
- *     permit
+ * @param permitTimeout a reader that takes less than 256 KiB in this time loses its {@link
+ *     SendQueue} permit
  * @param plainReplyTime the longest a plain reader may take for one reply; a verified one has its
  *     own deadline
  * @param defaultDeadline for requests that name none

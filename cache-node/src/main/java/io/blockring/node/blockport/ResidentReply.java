@@ -220,7 +220,7 @@ final class ResidentReply implements PortExchange.Body {
       new BlockTransfer(
               exchange.connection(),
               lease,
-              () -> port.queue().chunkBytes(System.nanoTime()),
+              this::nextChunkBytes,
               isProvedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
               this::chunkSent,
               this::transferred)
@@ -283,14 +283,19 @@ final class ResidentReply implements PortExchange.Body {
     }
   }
 
+  private int nextChunkBytes() {
+    int bytes = port.queue().chunkBytes(System.nanoTime());
+    if (ticket != null) {
+      ticket.sends(bytes);
+    }
+    return bytes;
+  }
+
   private void chunkSent(int chunk) {
     sent += chunk;
     exchange.sent(tier, chunk);
-    if (ticket != null) {
-      ticket.moved();
-      if (sent == range.blockLength() && request.member() != null) {
-        port.queue().copied(range.key(), request.member());
-      }
+    if (ticket != null && sent == range.blockLength() && request.member() != null) {
+      port.queue().copied(range.key(), request.member());
     }
   }
 

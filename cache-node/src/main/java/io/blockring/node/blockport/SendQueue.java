@@ -115,7 +115,7 @@ final class SendQueue {
     private final Runnable send;
     private @Nullable Future<?> timer;
     private boolean isWaiting = true;
-    private long movedNanos;
+    private long dueNanos;
 
     Ticket(Connection connection, Runnable send) {
       this.connection = connection;
@@ -137,9 +137,9 @@ final class SendQueue {
       return isWaiting;
     }
 
-    /** The reader has taken a chunk. */
-    void moved() {
-      movedNanos = System.nanoTime();
+    /** A chunk begins to leave. The reader has one permit timeout for each small chunk in it. */
+    void sends(int chunkBytes) {
+      dueNanos = System.nanoTime() + timeoutNanos * (chunkBytes / BlockTransfer.SMALL_CHUNK_BYTES);
     }
 
     void close() {
@@ -155,7 +155,7 @@ final class SendQueue {
     private void start() {
       if (isWaiting) {
         stopWaiting();
-        moved();
+        sends(BlockTransfer.SMALL_CHUNK_BYTES);
         releaseIfStalled();
         send.run();
       }
@@ -170,9 +170,9 @@ final class SendQueue {
 
     /** A stalled reply does not use the link. It goes on without a permit. */
     private void releaseIfStalled() {
-      long left = movedNanos + timeoutNanos - System.nanoTime();
+      long left = dueNanos - System.nanoTime();
       if (left > 0) {
-        timer = connection.later(this::releaseIfStalled, left);
+        timer = connection.later(this::releaseIfStalled, Math.min(left, timeoutNanos));
       } else {
         release(this);
       }

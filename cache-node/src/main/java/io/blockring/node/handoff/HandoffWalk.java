@@ -250,7 +250,7 @@ final class HandoffWalk {
     return outcome == Outcome.HAD || outcome == Outcome.MOVED;
   }
 
-  /** Neither side has the block's mount, so nobody will miss the block. */
+  /** This node no longer has the block's mount, and the owner does not want the block. */
   private boolean isOfRemovedMount(OfferedBlock block, Outcome outcome) {
     return outcome == Outcome.REFUSED && !handoff.hasMount(block.getMount());
   }

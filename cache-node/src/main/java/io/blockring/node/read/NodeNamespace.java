@@ -126,12 +126,14 @@ public final class NodeNamespace implements Namespace {
     return key.isEmpty() ? null : versions.current(mount, new ObjectName(mount.id(), key));
   }
 
-  /** Delivers resident blocks, and only to a {@link LeaseSink}. */
+  /** Delivers resident blocks to a {@link LeaseSink}, unless read-ahead should start at once. */
   @Override
   public void readAtOnce(
       OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {
     Version version = object.version();
-    if (version != null && sink instanceof LeaseSink reply) {
+    if (version != null
+        && sink instanceof LeaseSink reply
+        && !reads.needsReadAhead(version, offset, length)) {
       reply.sendAtOnce(new ResidentRead(blocks, reads, version, offset, length, scope));
     }
   }

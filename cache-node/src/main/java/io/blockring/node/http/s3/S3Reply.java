@@ -475,7 +475,7 @@ final class S3Reply implements LeaseSink {
         committed + range.length() == length && range.length() < BlockTransfer.LARGE_CHUNK_BYTES;
     if (lease != null && isForSendfile(lease, range)) {
       transferOnLoop(lease, leases, Mode.PROVED_FILE).sendProved(range.offset(), range.length());
-    } else if (lease != null && isShortEnd) {
+    } else if (lease != null && isShortEnd && lease.isInPageCache(range.offset(), range.length())) {
       transferOnLoop(lease, leases, Mode.PROVED).send(range.offset(), range.length());
     } else {
       try (lease) {

@@ -98,8 +98,6 @@ final class Kernel {
           "syscall",
           FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT),
           ERRNO,
-          // Every hit makes this call. It never waits for a device, so it may use the heap.
-          Linker.Option.critical(true),
           Linker.Option.firstVariadicArg(1));
 
   /** Bytes of a page of this machine's page cache. */
@@ -203,13 +201,16 @@ final class Kernel {
 
   /** How many pages of a range are in the page cache. */
   static long cachedPages(int fd, long position, long length) {
-    long[] counts = new long[5];
-    MemorySegment state = MemorySegment.ofArray(new long[1]);
-    try {
-      MemorySegment range = MemorySegment.ofArray(new long[] {position, length});
-      MemorySegment target = MemorySegment.ofArray(counts);
-      long result = (long) CACHESTAT_CALL.invokeExact(state, CACHESTAT, fd, range, target, 0);
-      return result == 0 ? counts[0] : -errno(state);
+    try (Arena arena = Arena.ofConfined()) {
+      // In one piece, since every hit comes by here: two longs of the range, five of the counts.
+      MemorySegment all = arena.allocate(56 + STATE.byteSize(), 8);
+      MemorySegment range = all.asSlice(0, 16);
+      MemorySegment counts = all.asSlice(16, 40);
+      MemorySegment state = all.asSlice(56);
+      range.set(JAVA_LONG, 0, position);
+      range.set(JAVA_LONG, 8, length);
+      long result = (long) CACHESTAT_CALL.invokeExact(state, CACHESTAT, fd, range, counts, 0);
+      return result == 0 ? counts.get(JAVA_LONG, 0) : -errno(state);
     } catch (Throwable e) {
       throw unexpected(e);
     }

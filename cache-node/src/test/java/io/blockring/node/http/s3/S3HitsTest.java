@@ -169,11 +169,15 @@ class S3HitsTest {
     }
   }
 
-  @Test
-  void a_read_goes_on_from_the_bucket_behind_its_last_resident_block() throws Exception {
+  /** The store has not yet noticed that the later blocks are rotten. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void a_hit_goes_on_from_the_bucket_behind_its_last_good_block(int goodBlocks) throws Exception {
     rot(0);
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
-      awaitResident(http, 0);
+      for (int block = 0; block < goodBlocks; block++) {
+        awaitResident(http, block * BLOCK);
+      }
 
       assertRight(http.get("/m/k", range(9, CONTENT.length - 9)), 9, CONTENT.length - 9);
       assertRight(http.get("/m/k", range(7, 9)), 7, 9);
