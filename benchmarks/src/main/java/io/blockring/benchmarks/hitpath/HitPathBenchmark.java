@@ -162,11 +162,7 @@ public final class HitPathBenchmark {
         String path = "/" + Fleet.MOUNT + "/" + Servers.OBJECT;
         sides.add(
             new Side(member.name(), pids, HttpReader.file(Wire.plain(member.ports().s3()), path)));
-        try (RangeReader reader = sides.getLast().readers().open(blocks)) {
-          for (int block = 0; block < blocks.count(); block++) {
-            reader.read(block);
-          }
-        }
+        readAllBlocks(sides.getLast());
       }
       fleet.awaitStill("blockring_store_blocks");
       for (int turn = 0; turn < 8; turn++) { // The two nodes' compilers need both processors.
@@ -185,6 +181,14 @@ public final class HitPathBenchmark {
     }
   }
 
+  private void readAllBlocks(Side side) throws IOException {
+    try (RangeReader reader = side.readers().open(blocks)) {
+      for (int block = 0; block < blocks.count(); block++) {
+        reader.read(block);
+      }
+    }
+  }
+
   private void signed() throws Exception {
     ServingNode keyed = servers.keyedNode();
     List<Side> sides =
@@ -197,6 +201,8 @@ public final class HitPathBenchmark {
 
   /** Restarts the node as a user starts it, and reads from it without a pause once it is ready. */
   private void young() throws Exception {
+    // A restart leaves the blocks in the page cache. The host may have reclaimed them while idle.
+    readAllBlocks(overS3());
     node.node().terminate(Duration.ofMinutes(1));
     long started = System.nanoTime();
     node.node().start(List.of(System.getProperty("blockring.launcher"), "serve"));
