@@ -205,10 +205,14 @@ class FillsTest {
     await(() -> budget.bytesInFlight() == 6L * BLOCK);
     assertThat(read(0, 0, BLOCK)).isEqualTo(slice(0, BLOCK));
     gate.countDown();
-    for (Filling filling : waiting) {
-      await(() -> filling.outcome() instanceof Answer.Complete);
-      filling.close();
-    }
+    // Any one of the seven may be the fill that waits for another's buffer.
+    await(
+        () -> {
+          List<Filling> ended = waiting.stream().filter(one -> one.outcome() != null).toList();
+          ended.forEach(Filling::close);
+          return ended.size() == waiting.size();
+        });
+    assertThat(waiting).allMatch(filling -> filling.outcome() instanceof Answer.Complete);
   }
 
   /**
