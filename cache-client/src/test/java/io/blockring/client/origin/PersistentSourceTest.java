@@ -8,10 +8,12 @@ import io.blockring.client.namespace.MountId;
 import io.blockring.client.namespace.ObjectName;
 import io.blockring.client.namespace.Version;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,6 +53,31 @@ class PersistentSourceTest {
       assertThat(answer).isInstanceOf(Answer.OriginTrouble.class);
     }
     assertThat(asked.get()).isBetween(100, 112);
+  }
+
+  @Test
+  void goes_on_while_attempts_bring_bytes() throws Exception {
+    assertThat(readInPiecesOf(10)).isInstanceOf(Answer.Complete.class);
+    assertThat(asked).hasValue(10);
+  }
+
+  @Test
+  void gives_up_after_five_attempts_without_a_byte() throws Exception {
+    assertThat(readInPiecesOf(0)).isInstanceOf(Answer.OriginTrouble.class);
+    assertThat(asked).hasValue(5);
+  }
+
+  /** Reads the 100 bytes from an origin whose every body breaks off after so many. */
+  private Answer readInPiecesOf(int bytes) throws IOException {
+    BlockSource origin =
+        (range, sink, scope) -> {
+          asked.incrementAndGet();
+          sink.commit(bytes, TierName.ORIGIN);
+          return new Answer.OriginTrouble(
+              OriginException.Kind.UNAVAILABLE, "broke off", Duration.ZERO);
+        };
+    return new PersistentSource(origin, retries)
+        .read(BlockRange.whole(VERSION, 0), new Nowhere(), ReadScope.forReader(60_000));
   }
 
   private static final class Nowhere implements ByteSink {

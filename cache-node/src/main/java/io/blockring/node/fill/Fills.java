@@ -277,17 +277,13 @@ public final class Fills {
 
   /**
    * Goes on with a body whose first bytes are a version's block 0: what a cold open has in hand.
-   * Takes the body over.
+   * Takes the body over. If the body breaks off, the rest comes as in any other fill.
    *
    * @param tier where it comes from
    */
   public void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope) {
     BlockRange block = BlockRange.whole(version, 0);
-    BlockSource open =
-        (range, sink, fillScope) ->
-            range.offset() == 0
-                ? OriginSource.pour(body, range.length(), sink, tier)
-                : new Answer.Failed("an open body cannot be read from the middle");
+    BlockSource open = (range, sink, _) -> pourOpenBody(body, range, sink, tier);
     Fill fill = new Fill(block, 0, scope.trafficClass(), List.of(), limits.lag());
     if (store.contains(block.key()) || running.putIfAbsent(block.key(), fill) != null) {
       body.close();
@@ -298,6 +294,20 @@ public final class Fills {
       unread.put(block.key(), tier);
     }
     start(fill, open, body, scope);
+  }
+
+  /**
+   * The bucket's trouble would end the fill, so a body that breaks off is only a failure. The next
+   * tier brings the rest, and may need the body's place in the bucket's budget.
+   */
+  private static Answer pourOpenBody(
+      Origin.Body body, BlockRange range, ByteSink sink, TierName tier) throws IOException {
+    try (body) {
+      Answer answer = OriginSource.pour(body, range.length(), sink, tier);
+      return answer instanceof Answer.OriginTrouble trouble
+          ? new Answer.Failed(trouble.reason())
+          : answer;
+    }
   }
 
   /** How many fills of others than readers may run at once, so that readers find a buffer. */

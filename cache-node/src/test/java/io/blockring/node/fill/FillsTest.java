@@ -91,6 +91,22 @@ class FillsTest {
   }
 
   @Test
+  void a_follower_gets_the_rest_when_the_body_of_an_open_breaks_off() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    origin.breaks.set(1);
+    fills.adopt(
+        version, origin.getFirst("k", BLOCK, scope.deadlineNanos()), TierName.ORIGIN, scope);
+    try (Filling follower = fills.fill(BlockRange.whole(version, 0), scope, Kind.READ)) {
+      gate.countDown();
+      await(() -> follower.outcome() != null);
+      assertThat(follower.outcome()).isInstanceOf(Answer.Complete.class);
+    }
+    assertThat(read(0, 0, BLOCK)).isEqualTo(slice(0, BLOCK));
+    assertThat(origin.bytes).hasValue(BLOCK);
+  }
+
+  @Test
   void gives_a_follower_bytes_before_the_block_is_whole() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     origin.gate = gate;
