@@ -18,7 +18,9 @@ class BrokenBucketIT {
     Toxic resets = Toxic.reset(Duration.ofMillis(20)).ofConnections(0.3);
     Outcome outcome =
         play(stage, "BucketResets", "bucket: TCP reset of 30 % of connections", resets);
-    assertThat(outcome.coldErrors()).as("errors of fills").isEmpty();
+    // An open is asked three times, and the dice may reset all three connections.
+    assertThat(outcome.coldErrors().keySet()).isSubsetOf("Java client: UNAVAILABLE");
+    assertThat(outcome.coldErrorsPerHundred()).isLessThanOrEqualTo(3);
   }
 
   @Test

@@ -52,9 +52,10 @@ record Outcome(
     return errors(Sample::isLate);
   }
 
-  /** Reads that may have needed the bucket. */
-  long coldReads() {
-    return samples.stream().filter(Sample::isLate).count();
+  /** Errors for each hundred reads that may have needed the bucket; a begun hundred counts. */
+  double coldErrorsPerHundred() {
+    long errors = coldErrors().values().stream().mapToLong(Long::longValue).sum();
+    return (double) errors / Math.ceilDiv(samples.stream().filter(Sample::isLate).count(), 100);
   }
 
   /** Bytes the bucket sent, of those that one cache needs. */

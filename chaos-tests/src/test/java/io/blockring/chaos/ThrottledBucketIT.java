@@ -30,10 +30,7 @@ class ThrottledBucketIT {
       assertThat(outcome.coldErrors().keySet())
           .as("errors of fills")
           .isSubsetOf("Java client: THROTTLED", "S3: 503 SlowDown");
-      long errors = outcome.coldErrors().values().stream().mapToLong(Long::longValue).sum();
-      assertThat(errors)
-          .as("errors of cold reads, at most 3 of 100")
-          .isLessThanOrEqualTo(Math.ceilDiv(outcome.coldReads() * 3, 100));
+      assertThat(outcome.coldErrorsPerHundred()).isLessThanOrEqualTo(3);
       assertThat(outcome.bytesRatio()).as("bytes from the bucket").isLessThan(1.25);
       assertThat(outcome.requestsRatio()).as("requests to the bucket").isLessThan(2);
       assertThat(outcome.longestWait()).isLessThan(Duration.ofSeconds(30));

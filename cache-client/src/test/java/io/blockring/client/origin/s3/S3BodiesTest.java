@@ -195,6 +195,18 @@ class S3BodiesTest extends ScriptedBucketTests {
   }
 
   @Test
+  void an_open_is_asked_again_when_two_connections_end_without_an_answer() throws Exception {
+    origin.close();
+    origin = open(PATIENT.withMaxAttempts(3), IdentityMode.AUTO);
+    bucket.then((_, _) -> false).then((_, _) -> false).then(range(0, 5000));
+
+    try (Origin.Body body = origin.getFirst("key", 5000, in(60_000))) {
+      assertThat(readDirect(body)).isEqualTo(slice(0, 5000));
+    }
+    assertThat(counters.retries.sum()).isEqualTo(2);
+  }
+
+  @Test
   void a_server_that_says_nothing_is_asked_again_on_a_new_connection() throws Exception {
     origin.close();
     origin =
