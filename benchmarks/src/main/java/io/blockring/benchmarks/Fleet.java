@@ -119,6 +119,11 @@ public final class Fleet implements AutoCloseable {
     return up;
   }
 
+  /** The process ids of the nodes that are up. */
+  public List<Long> pids() {
+    return up.stream().map(LocalNode::pid).toList();
+  }
+
   /** A client of its own, as a process that reads would have. */
   public CacheClient connect() throws IOException {
     return connect(

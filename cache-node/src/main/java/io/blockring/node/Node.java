@@ -75,7 +75,7 @@ public final class Node {
       boolean isCheck = given.remove("--check");
       NodeSettings settings = Settings.read(given, System.getenv());
       if (isCheck) {
-        System.exit(MountCheck.passes(settings, System.out::println) ? STOPPED : CANNOT_START);
+        System.exit(StartCheck.passes(settings, System.out::println) ? STOPPED : CANNOT_START);
       }
       boundSharedPools(settings.limits());
       // Netty would follow every 128th buffer, and compile each hit for two kinds of buffers.

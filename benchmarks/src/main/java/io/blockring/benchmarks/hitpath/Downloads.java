@@ -6,7 +6,6 @@ import io.blockring.benchmarks.Spread;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.GeneratedBucket;
-import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -73,7 +72,7 @@ final class Downloads {
   static void fromPeers(Path folder, Servers servers, Nginx nginx, int turns) throws Exception {
     GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1, 1, 1), bucket, 3)) {
-      servers.pin(pidsOf(fleet));
+      servers.pin(fleet.pids());
       List<Double> first = new ArrayList<>();
       for (SampleFile file : FIRST_READS) {
         fleet.cachectl("warmup", pathOf(file), "--wait").orFail();
@@ -85,7 +84,7 @@ final class Downloads {
       Goal.atMost("3 nodes, first read, CPU seconds per GB of all nodes", ofLast(first), 1.0);
       servers.add(FILE);
       String last = pathOf(FIRST_READS.getLast());
-      besideNginx("local copies", fleet.node(1).ports().s3(), last, pidsOf(fleet), nginx, turns);
+      besideNginx("local copies", fleet.node(1).ports().s3(), last, fleet.pids(), nginx, turns);
     }
   }
 
@@ -118,7 +117,7 @@ final class Downloads {
     GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
     bucket.put(FILE);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1), bucket, 1)) {
-      servers.pin(pidsOf(fleet));
+      servers.pin(fleet.pids());
       List<Double> ratios = new ArrayList<>();
       for (SampleFile file : FIRST_READS) {
         settle();
@@ -159,11 +158,7 @@ final class Downloads {
   }
 
   private static Cost get(String name, Fleet fleet, SampleFile file) throws IOException {
-    return get(name, fleet.node(1).ports().s3(), pathOf(file), pidsOf(fleet));
-  }
-
-  private static List<Long> pidsOf(Fleet fleet) {
-    return fleet.up().stream().map(LocalNode::pid).toList();
+    return get(name, fleet.node(1).ports().s3(), pathOf(file), fleet.pids());
   }
 
   /** Checks the length only: the server is what is measured. */

@@ -156,7 +156,7 @@ public final class HitPathBenchmark {
   private void members(Path folder) throws Exception {
     ClusterPlan plan = servers.plan(1, 1).withMount(Fleet.MOUNT, servers.mount());
     try (Fleet fleet = Fleet.open(folder, List.of(), plan)) {
-      List<Long> pids = fleet.up().stream().map(LocalNode::pid).toList();
+      List<Long> pids = fleet.pids();
       List<Side> sides = new ArrayList<>();
       for (LocalNode member : fleet.up()) {
         String path = "/" + Fleet.MOUNT + "/" + Servers.OBJECT;

@@ -51,6 +51,9 @@ final class S3Reply implements LeaseSink {
   /** Up to this size, one write of a proved copy is cheaper than a head and a sendfile. */
   private static final int COPY_BYTES = 16 * 1024;
 
+  /** A shorter block is packed with others, and the store keeps no proof of it. */
+  private static final int SMALL_BLOCK_BYTES = 1024 * 1024;
+
   /** The policy keeps an HTML file in a bucket from reading other files through a browser. */
   private static final String FIXED_HEADERS =
       "\r\nServer: Blockring\r\nContent-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff";
@@ -471,8 +474,7 @@ final class S3Reply implements LeaseSink {
   private void sendNextBlock(Leases leases) {
     BlockRange range = leases.range();
     BlockLease lease = leases.lease();
-    boolean isShortEnd =
-        committed + range.length() == length && range.length() < BlockTransfer.LARGE_CHUNK_BYTES;
+    boolean isShortEnd = committed + range.length() == length && range.length() < SMALL_BLOCK_BYTES;
     if (lease != null && isForSendfile(lease, range)) {
       transferOnLoop(lease, leases, Mode.PROVED_FILE).sendProved(range.offset(), range.length());
     } else if (lease != null && isShortEnd && lease.isInPageCache(range.offset(), range.length())) {

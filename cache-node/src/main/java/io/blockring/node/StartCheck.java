@@ -14,8 +14,8 @@ import java.util.function.Consumer;
  * {@code serve --check}: tries the security files and the mounts of a node's settings. It opens no
  * port and no disk.
  */
-final class MountCheck {
-  private MountCheck() {}
+final class StartCheck {
+  private StartCheck() {}
 
   /** Reports a line for each step. Each bucket has {@code timeouts.read} to answer. */
   static boolean passes(NodeSettings settings, Consumer<String> report) {

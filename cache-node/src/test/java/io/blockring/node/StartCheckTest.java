@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class MountCheckTest {
+class StartCheckTest {
   @Test
   void one_unreadable_mount_fails_the_check_and_all_are_reported(@TempDir Path files)
       throws Exception {
@@ -19,8 +19,8 @@ class MountCheckTest {
     String good = "--mounts.good.origin.url=file://" + files;
     String bad = "--mounts.bad.origin.url=file://" + files.resolve("absent");
     List<String> lines = new ArrayList<>();
-    assertThat(MountCheck.passes(Settings.read(List.of(good), Map.of()), _ -> {})).isTrue();
-    assertThat(MountCheck.passes(Settings.read(List.of(good, bad), Map.of()), lines::add))
+    assertThat(StartCheck.passes(Settings.read(List.of(good), Map.of()), _ -> {})).isTrue();
+    assertThat(StartCheck.passes(Settings.read(List.of(good, bad), Map.of()), lines::add))
         .isFalse();
     assertThat(lines)
         .anyMatch(line -> line.matches("/good .*read works: 5 of 5 bytes.*"))
@@ -32,7 +32,7 @@ class MountCheckTest {
       throws Exception {
     List<String> flags = List.of("--security.keysFile=" + folder.resolve("absent"));
     List<String> lines = new ArrayList<>();
-    assertThat(MountCheck.passes(Settings.read(flags, Map.of()), lines::add)).isFalse();
+    assertThat(StartCheck.passes(Settings.read(flags, Map.of()), lines::add)).isFalse();
     assertThat(lines).singleElement().asString().startsWith("security.keysFile: ");
   }
 }
