@@ -69,7 +69,11 @@ class FlippedBitsIT {
   private static void flip(LocalNode node, RandomGenerator choices) throws IOException {
     List<Path> files;
     try (var all = Files.walk(node.directory().resolve("blocks"))) {
-      files = all.filter(Files::isRegularFile).sorted().toList();
+      // A damaged format file would make the disk start empty, with no block left to prove.
+      files =
+          all.filter(file -> file.getFileName().toString().startsWith("segment-"))
+              .sorted()
+              .toList();
     }
     for (Path file : files) {
       try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
