@@ -45,7 +45,9 @@ class BrokenBucketIT {
     Toxiproxy toxiproxy = Scenario.toxiproxyOf(stage, name, injected);
     try (Scenario scenario = Scenario.on(stage, name, injected)) {
       Outcome outcome =
-          scenario.play(new Fault(() -> toxiproxy.poison(Links.BUCKET, toxic), toxiproxy::heal));
+          scenario.play(
+              scenario::readWarmIntoOwners,
+              new Fault(() -> toxiproxy.poison(Links.BUCKET, toxic), toxiproxy::heal));
       assertThat(outcome.hitErrors()).as("errors of hits").isEmpty();
       assertThat(outcome.bytesRatio()).as("bytes from the bucket").isLessThan(1.5);
       assertThat(outcome.longestWait()).isLessThan(PROGRESS);

@@ -30,22 +30,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LocalCopiesIT {
   private static final int BLOCK = 1 << 20;
   private static final int BLOCKS = 12;
+  private static final String SKIPPED = "blockring_local_copies_skipped_total";
   private static final Duration WITHIN = Duration.ofSeconds(60);
 
   @ParameterizedTest
   @CsvSource({"4194304, evict", "393216, purge"})
   void the_second_read_is_local_until_the_file_is_removed(
       int requestBytes, String removal, Stage stage) throws Exception {
-    SampleFile file = SampleFile.ofBytes("LocalCopies/" + removal, BLOCKS * BLOCK, requestBytes);
+    SampleFile file = copyByReading(stage, "LocalCopies/" + removal, requestBytes);
     String path = "/" + Stage.MOUNT + "/" + file.path();
-    stage.bucket().putAll("", List.of(file), _ -> {});
     LocalNode node = stage.node(1);
     AdminClient admin =
         new AdminClient(List.of(new Address(node.host().bound(), node.ports().admin())), WITHIN);
-
-    read(node, file, requestBytes);
-    awaitStored(stage);
-    assertThat(read(node, file, BLOCK)).containsExactly(TierName.SSD);
 
     Json stat = admin.ask(Request.get("stat").with("path", path));
     assertThat(stat.objects("nodes").getFirst().number("blocks"))
@@ -57,6 +53,25 @@ class LocalCopiesIT {
         .as("blocks that node-1 removed")
         .isEqualTo(BLOCKS);
     stage.bucket().delete(file.path());
+  }
+
+  /**
+   * Returns a new file whose second read through node-1 was local. A block that was filled past a
+   * late owner gets no copy, so a second file is tried if node-1 has counted a skipped copy.
+   */
+  private static SampleFile copyByReading(Stage stage, String name, int requestBytes)
+      throws Exception {
+    for (int attempt = 1; ; attempt++) {
+      SampleFile file = SampleFile.ofBytes(name + attempt, BLOCKS * BLOCK, requestBytes);
+      stage.bucket().putAll("", List.of(file), _ -> {});
+      double skipped = stage.metric(1, SKIPPED);
+      read(stage.node(1), file, requestBytes);
+      awaitStored(stage);
+      if (attempt == 2 || stage.metric(1, SKIPPED) == skipped) {
+        assertThat(read(stage.node(1), file, BLOCK)).containsExactly(TierName.SSD);
+        return file;
+      }
+    }
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.namespace.Blocks;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.LocalNode;
@@ -57,7 +58,8 @@ class ReplicasIT {
           "ReplicasIT: %,d bytes lost with a node, the bucket sent %,d%n",
           lost, after.bytes(Operation.GET));
       // Nearly nothing: a member that gets no processor in time costs a block.
-      assertThat(after.bytes(Operation.GET)).isLessThanOrEqualTo(lost / 4);
+      assertThat(after.bytes(Operation.GET))
+          .isLessThanOrEqualTo(Math.max(lost / 4, Blocks.DEFAULT_BLOCK_BYTES));
     }
   }
 

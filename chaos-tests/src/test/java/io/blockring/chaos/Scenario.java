@@ -114,13 +114,24 @@ final class Scenario implements AutoCloseable {
     return seed.choices(-2);
   }
 
+  /** Reads the warm files until all blocks are at their owners: a late owner misses a fill. */
+  void readWarmIntoOwners() throws Exception {
+    long deadline = System.nanoTime() + RECOVERED.toNanos();
+    long atOwners;
+    do {
+      assertThat(deadline - System.nanoTime()).as("time left to fill the owners").isPositive();
+      Storm.read(readers.subList(0, 1), STORM_THREADS, 1, warm);
+      atOwners = Residency.ofNodes(stage, warm).stream().mapToLong(one -> one.own().size()).sum();
+    } while (atOwners < blocks(warm));
+  }
+
   /** Plays it; the outcome is in the table when this returns. */
   Outcome play(Fault fault) throws Exception {
     return play(() -> {}, fault);
   }
 
   /** Like {@link #play(Fault)}, with a step that runs on the warm cluster while nobody reads. */
-  Outcome play(Runnable whileIdle, Fault fault) throws Exception {
+  Outcome play(Fault.Step whileIdle, Fault fault) throws Exception {
     OriginTraffic before = stage.settledTraffic();
     Storm.read(readers, STORM_THREADS, 1, warm);
     whileIdle.run();
@@ -169,13 +180,12 @@ final class Scenario implements AutoCloseable {
   }
 
   private Outcome.Needed needed() {
-    long bytes = 0;
-    long blocks = 0;
-    for (SampleFile file : Stream.of(warm, cold).flatMap(List::stream).toList()) {
-      bytes += file.size();
-      blocks += (file.size() + BLOCK_BYTES - 1) / BLOCK_BYTES;
-    }
-    return new Outcome.Needed(bytes, blocks);
+    List<SampleFile> all = Stream.of(warm, cold).flatMap(List::stream).toList();
+    return new Outcome.Needed(all.stream().mapToLong(SampleFile::size).sum(), blocks(all));
+  }
+
+  private static long blocks(List<SampleFile> files) {
+    return files.stream().mapToLong(file -> Math.ceilDiv(file.size(), BLOCK_BYTES)).sum();
   }
 
   /** A few of several blocks, many of less than one, in no order. */

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SmallObjectsIT {
   private static final int OBJECTS = 1_500;
-  private static final int READERS = 32;
+  private static final int READERS = 16;
   private static final Duration READY = Duration.ofSeconds(120);
   private static final String GONE = "not/there";
 

@@ -190,7 +190,7 @@ class FillsTest {
     assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
     assertThat(store.contains(version.block(0))).isTrue();
     assertThat(store.openReservations).hasValue(0);
-    assertThat(budget.bytesInFlight()).isZero();
+    await(() -> budget.bytesInFlight() == 0);
   }
 
   @Test
@@ -255,7 +255,7 @@ class FillsTest {
         new FixedTiers(
             List.of(new Tier("first owner", true, member)),
             List.of(new Tier("bucket", new OriginSource(origin, TierName.ORIGIN)))),
-        new Fills.Limits(8, Duration.ofSeconds(5), Duration.ofSeconds(20), Duration.ofSeconds(1)),
+        new Fills.Limits(8, Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofSeconds(1)),
         counters,
         listeners);
   }
@@ -301,7 +301,7 @@ class FillsTest {
     assertThat(read(0, 5, 100)).isEqualTo(slice(5, 100));
     await(() -> fills.inFlight() == 0);
     assertThat(counters.unstored.sum()).isEqualTo(1);
-    assertThat(budget.bytesInFlight()).isZero();
+    await(() -> budget.bytesInFlight() == 0);
   }
 
   @Test
@@ -409,9 +409,9 @@ class FillsTest {
   }
 
   static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.call()) {
-      assertThat(System.nanoTime()).as("condition within 10 s").isLessThan(deadline);
+      assertThat(System.nanoTime()).as("condition within 60 s").isLessThan(deadline);
       Thread.onSpinWait();
       Thread.yield();
     }

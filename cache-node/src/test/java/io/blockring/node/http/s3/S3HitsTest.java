@@ -2,14 +2,11 @@ package io.blockring.node.http.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
-import com.sun.management.HotSpotDiagnosticMXBean.ThreadDumpFormat;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.RunningNode;
 import io.blockring.node.store.disk.DiskFile;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -19,6 +16,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Random;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -185,28 +184,28 @@ class S3HitsTest {
   }
 
   /** A hit needs a thread for as long as one of its blocks lacks a proof, so the test retries. */
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void a_hit_of_several_blocks_takes_no_thread(int block) throws IOException {
-    assertThat(hasThreadIn(1, "/m/k?response-content-type=text/x")).isTrue();
+  @Test
+  void a_hit_of_several_blocks_takes_no_thread() throws IOException {
+    assertThat(takesThread("/m/k?response-content-type=text/x")).isTrue();
     Instant deadline = Instant.now().plusSeconds(90);
-    while (hasThreadIn(block, "/m/k")) {
+    while (takesThread("/m/k")) {
       assertThat(Instant.now()).as("every hit took a thread").isBefore(deadline);
     }
   }
 
-  private static boolean hasThreadIn(int block, String target) throws IOException {
+  /** A thread dump would be simpler, but can crash the JVM (JDK-8364343). */
+  private static boolean takesThread(String target) throws IOException {
     String trace = ReadScope.newTraceId();
-    Path threads = folder.resolve("threads-" + trace);
-    try (RawHttp http = slowReader()) {
-      http.send("GET", target, "x-blockring-trace: " + trace);
-      http.receiveHead();
-      http.readFully(block * BLOCK + 1);
-      ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
-          .dumpThreads(threads.toString(), ThreadDumpFormat.TEXT_PLAIN);
-      http.readFully(CONTENT.length - block * BLOCK - 1);
+    Path starts = folder.resolve("threads.jfr");
+    try (Recording recording = new Recording();
+        RawHttp http = new RawHttp(node.address.s3Port())) {
+      recording.enable("jdk.VirtualThreadStart");
+      recording.start();
+      assertThat(http.get(target, "x-blockring-trace: " + trace).body()).isEqualTo(CONTENT);
+      recording.dump(starts);
     }
-    return Files.readString(threads).contains("s3-" + trace);
+    return RecordingFile.readAllEvents(starts).stream()
+        .anyMatch(start -> start.getThread().getJavaName().equals("s3-" + trace));
   }
 
   /** The sockets to this reader hold less than half a block. */
