@@ -405,7 +405,12 @@ final class WarmupPass {
       }
     } else {
       progress.found(0, version.size() - listed.size());
-      blocks(listed, version);
+      try {
+        blocks(listed, version);
+      } catch (ReadException | RuntimeException e) {
+        // The total now has this size, which may differ from the listed one.
+        end(listed, version.size(), new End(outcome(e), String.valueOf(e.getMessage())));
+      }
     }
   }
 

@@ -360,6 +360,29 @@ class WarmupRunTest {
   }
 
   @Test
+  void an_object_that_shrinks_after_its_listing_fails_with_its_new_size() {
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) {
+            cluster.put("/models/sd/b", BLOCK);
+          }
+
+          @Override
+          void onStat(String path) {
+            cluster.put(path, 10);
+          }
+
+          @Override
+          void onResidency(Version version) throws ReadException {
+            throw new ReadException(Kind.UNAVAILABLE, "node-2 is away");
+          }
+        };
+
+    assertThat(warm("/models/sd/b").getBytes()).isEqualTo(amount(10, 0, 0, 10));
+  }
+
+  @Test
   void a_listing_that_breaks_off_is_incomplete_and_what_was_listed_is_fetched() {
     cluster.pageSize = 2;
     cluster.faults =
