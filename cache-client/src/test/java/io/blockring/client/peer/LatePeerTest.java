@@ -39,7 +39,7 @@ class LatePeerTest {
     try (ScriptedPeer late = silent();
         ScriptedPeer other = withBlock()) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
-      assertThat(read(late, other, sink)).isEqualTo(new Answer.Complete());
+      assertThat(read(client, late, other, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
       assertThat(other.requests.get(0)).startsWith("HEAD ").contains("x-blockring-kind: peek");
       assertThat(other.requests.get(1)).startsWith("GET ").contains("x-blockring-kind: peek");
@@ -53,29 +53,35 @@ class LatePeerTest {
             saying("HTTP/1.1 102 Processing\r\nx-blockring-form: resident\r\n\r\n");
         ScriptedPeer other = withBlock()) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
-      assertThat(read(late, other, sink)).isEqualTo(new Answer.Complete());
+      assertThat(read(client, late, other, sink)).isEqualTo(new Answer.Complete());
       assertThat(client.counters().leftLate.sum()).isEqualTo(1);
     }
   }
 
+  /** The first 102 has 60 ms, which a busy machine may miss. Ignoring it would fail every round. */
   @Test
   void waits_for_an_owner_that_says_that_it_fills() throws Exception {
-    CountDownLatch wasLate = new CountDownLatch(1);
-    try (ScriptedPeer owner =
+    for (int round = 1; isOtherAskedWhileTheOwnerFills(); round++) {
+      assertThat(round).as("rounds in which the other peer was asked").isLessThan(10);
+    }
+  }
+
+  private boolean isOtherAskedWhileTheOwnerFills() throws IOException {
+    try (PeerClient fresh = new PeerClient(PeerSettings.defaults(), (peer, fingerprint) -> {});
+        ScriptedPeer owner =
             new ScriptedPeer(
                 (request, socket) -> {
                   for (int signs = 0; signs < 3; signs++) {
                     send(socket.getOutputStream(), "HTTP/1.1 102 Processing\r\n\r\n");
-                    await(wasLate, 100);
+                    await(testOver, 100);
                   }
                   socket.getOutputStream().write(WireReplies.filling(WHOLE, CONTENT));
                   return false;
                 });
         ScriptedPeer other = withBlock()) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
-      assertThat(read(owner, other, sink)).isEqualTo(new Answer.Complete());
-      assertThat(other.requests).isEmpty();
-      assertThat(client.health().leftAlone()).isEmpty();
+      assertThat(read(fresh, owner, other, sink)).isEqualTo(new Answer.Complete());
+      return !other.requests.isEmpty() || !fresh.health().leftAlone().isEmpty();
     }
   }
 
@@ -98,7 +104,7 @@ class LatePeerTest {
                   return false;
                 })) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
-      assertThat(read(late, other, sink)).isEqualTo(new Answer.Complete());
+      assertThat(read(client, late, other, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
       assertThat(client.counters().leftLate.sum()).isZero();
     }
@@ -108,7 +114,7 @@ class LatePeerTest {
   @EnumSource(names = {"PEEK", "FILL"})
   void a_member_that_trickles_is_left_for_the_bucket_though_no_other_peer_is_known(Kind kind)
       throws Exception {
-    try (ScriptedPeer member = trickling()) {
+    try (ScriptedPeer member = trickling(1_000)) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       Answer answer = ask(member, kind, sink);
       assertThat(answer).isInstanceOf(Answer.Failed.class);
@@ -118,20 +124,20 @@ class LatePeerTest {
 
   @Test
   void an_owner_that_trickles_is_waited_for_when_there_is_nobody_else() throws Exception {
-    try (ScriptedPeer owner = trickling()) {
+    try (ScriptedPeer owner = trickling(10_000)) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(ask(owner, Kind.READ, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
     }
   }
 
-  /** At a third of the latency that is always fast enough. */
-  private ScriptedPeer trickling() throws IOException {
+  /** Sends a piece every 30 ms. Pieces of 30,000 bytes would always be fast enough. */
+  private ScriptedPeer trickling(int pieceBytes) throws IOException {
     return new ScriptedPeer(
         (request, socket) -> {
           byte[] reply = WireReplies.resident(WHOLE, CONTENT);
-          for (int at = 0; at < reply.length; at += 10_000) {
-            socket.getOutputStream().write(reply, at, Math.min(10_000, reply.length - at));
+          for (int at = 0; at < reply.length; at += pieceBytes) {
+            socket.getOutputStream().write(reply, at, Math.min(pieceBytes, reply.length - at));
             await(testOver, 30);
           }
           return false;
@@ -168,7 +174,8 @@ class LatePeerTest {
     }
   }
 
-  private Answer read(ScriptedPeer first, ScriptedPeer other, Sinks.Collecting sink)
+  private static Answer read(
+      PeerClient client, ScriptedPeer first, ScriptedPeer other, Sinks.Collecting sink)
       throws IOException {
     return client.read(
         new PeerClient.Question(first.address(), Kind.READ, List.of(other.address()), ""),

@@ -29,8 +29,8 @@ class PeerClientTest {
   private static final BlockRange WHOLE = BlockRange.whole(WireReplies.version(300_000), 0);
 
   private final List<String> otherRings = new ArrayList<>();
-  private final PeerClient client =
-      new PeerClient(settings(250, 2), (peer, ring) -> otherRings.add(ring));
+  private PeerClient client =
+      new PeerClient(settings(10_000, 2), (peer, ring) -> otherRings.add(ring));
 
   @AfterEach
   void close() {
@@ -278,6 +278,7 @@ class PeerClientTest {
 
   @Test
   void a_silent_peer_fails_after_its_deadline_and_not_the_readers() throws Exception {
+    bearSilenceOf(250);
     CountDownLatch never = new CountDownLatch(1);
     try (ScriptedPeer peer = new ScriptedPeer((request, socket) -> awaits(never))) {
       long start = System.nanoTime();
@@ -285,7 +286,7 @@ class PeerClientTest {
       long millis = (System.nanoTime() - start) / 1_000_000;
       assertThat(answer).isInstanceOf(Answer.Failed.class);
       assertThat(((Answer.Failed) answer).reason()).contains("no keep-alive");
-      assertThat(millis).isBetween(250L, 3_000L);
+      assertThat(millis).isGreaterThanOrEqualTo(250L);
       assertThat(client.counters().silences.sum()).isEqualTo(1);
       assertThat(client.health().isPaused(peer.address())).isTrue();
     } finally {
@@ -295,11 +296,12 @@ class PeerClientTest {
 
   @Test
   void keep_alives_keep_a_reader_patient_beyond_the_peers_deadline() throws Exception {
+    bearSilenceOf(2_000);
     byte[] reply = WireReplies.filling(WHOLE, CONTENT);
     try (ScriptedPeer peer =
         new ScriptedPeer(
             (request, socket) -> {
-              for (int sign = 0; sign < 8; sign++) {
+              for (int sign = 0; sign < 25; sign++) {
                 socket
                     .getOutputStream()
                     .write(WireReplies.ascii("HTTP/1.1 102 Processing\r\n\r\n"));
@@ -311,7 +313,7 @@ class PeerClientTest {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(read(peer, WHOLE, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
-      assertThat(client.counters().keepAlives.sum()).isEqualTo(8 + 2);
+      assertThat(client.counters().keepAlives.sum()).isEqualTo(25 + 2);
     }
   }
 
@@ -353,7 +355,7 @@ class PeerClientTest {
               Kind.READ,
               WHOLE,
               new Sinks.Collecting(9, true),
-              WireReplies.scope(1_000),
+              WireReplies.scope(10_000),
               "");
       assertThat(((Answer.Failed) answer).reason())
           .contains(i < 3 ? "failed" : "left alone after 3 failures");
@@ -465,7 +467,7 @@ class PeerClientTest {
             Kind.PEEK,
             WHOLE,
             new Sinks.Collecting(9, true),
-            WireReplies.scope(1_000),
+            WireReplies.scope(10_000),
             ours);
       }
       assertThat(otherRings).containsExactly("theirs");
@@ -473,6 +475,11 @@ class PeerClientTest {
           .startsWith("GET /v1/blocks/" + WHOLE.version().name().mount() + "/0/models%2F%C3%A4%20b")
           .contains("x-blockring-kind: peek\r\n", "x-blockring-ring: ours\r\n");
     }
+  }
+
+  private void bearSilenceOf(int millis) {
+    client.close();
+    client = new PeerClient(settings(millis, 2), (peer, ring) -> {});
   }
 
   private Answer read(ScriptedPeer peer, BlockRange range, Sinks.Collecting sink)

@@ -223,7 +223,7 @@ class FileSystemTest {
 
   @Test
   void a_cluster_that_hangs_is_an_error_at_the_deadline() throws Exception {
-    restart(Duration.ofMillis(300), process -> false);
+    restart(Duration.ofSeconds(2), process -> false);
     cluster.put("f", 10_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);

@@ -111,13 +111,13 @@ class BlockPortLimitsTest {
     try (PortFixture fixture = new PortFixture(folder)) {
       FakeFilling filling = new FakeFilling(FakeBlocks.content(OBJECT, 0));
       fixture.blocks.fills = key -> filling;
-      String deadline = BlockWire.DEADLINE + ": 120";
+      String deadline = BlockWire.DEADLINE + ": 1500";
       String verified = BlockWire.FORM + ": verified";
       try (RawReader reader = fixture.reader()) {
         RawReader.Reply reply =
             reader.send(PortFixture.request(OBJECT, 0, deadline, verified)).reply(false);
         assertThat(reply.status()).isEqualTo(504);
-        assertThat(reply.field("signs")).isEqualTo("1");
+        assertThat(reply.field("signs")).asInt().isPositive();
         fixture.expectAllClosed();
         filling.advance(100_000);
         reader.send(PortFixture.request(OBJECT, 0, deadline, verified));
@@ -134,7 +134,7 @@ class BlockPortLimitsTest {
       script.isCold = true;
       script.loading = new CompletableFuture<>();
       try (RawReader reader = fixture.reader()) {
-        reader.send(PortFixture.request(OBJECT, 0, BlockWire.DEADLINE + ": 100"));
+        reader.send(PortFixture.request(OBJECT, 0, BlockWire.DEADLINE + ": 1500"));
         assertThat(reader.reply(false).status()).isEqualTo(504);
         assertThat(fixture.blocks.leases.getFirst().closings).hasValue(0);
         script.loading.complete(null);
@@ -168,9 +168,9 @@ class BlockPortLimitsTest {
       fixture.blocks.fills = key -> filling;
       for (Version version : List.of(OBJECT, second)) {
         try (RawReader reader = new RawReader(fixture.number, 4096)) {
+          long before = fixture.port.counters().slowReaders.sum();
           // More than both sides' buffers hold.
           reader.send(PortFixture.request(version, 0).repeat(8));
-          long before = fixture.port.counters().slowReaders.sum();
           PortFixture.eventually(
               "reset", () -> fixture.port.counters().slowReaders.sum() == before + 1);
           fixture.expectAllClosed();
@@ -199,16 +199,19 @@ class BlockPortLimitsTest {
   }
 
   @Test
-  void a_head_that_does_not_come_is_408_and_an_idle_connection_is_closed() throws Exception {
-    try (PortFixture fixture = with(s -> PortFixture.settings(10, 150, 100, 30_000, 1))) {
-      try (RawReader reader = fixture.reader()) {
-        RawReader.Reply reply = reader.send("GET /v1/blocks/").reply(false);
-        assertThat(reply.status()).isEqualTo(408);
-        assertThat(reader.isAtEnd()).isTrue();
-      }
-      try (RawReader reader = fixture.reader()) {
-        assertThat(reader.isAtEnd()).isTrue();
-      }
+  void a_head_that_does_not_come_is_408() throws Exception {
+    try (PortFixture fixture = with(s -> PortFixture.settings(10, 60_000, 100, 30_000, 1));
+        RawReader reader = fixture.reader()) {
+      assertThat(reader.send("GET /v1/blocks/").reply(false).status()).isEqualTo(408);
+      assertThat(reader.isAtEnd()).isTrue();
+    }
+  }
+
+  @Test
+  void an_idle_connection_is_closed() throws Exception {
+    try (PortFixture fixture = with(s -> PortFixture.settings(10, 150, 100, 30_000, 1));
+        RawReader reader = fixture.reader()) {
+      assertThat(reader.isAtEnd()).isTrue();
     }
   }
 

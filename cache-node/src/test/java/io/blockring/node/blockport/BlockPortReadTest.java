@@ -132,12 +132,14 @@ class BlockPortReadTest {
     BlockRange range = BlockRange.whole(LARGE, 0);
     fixture.blocks.store(LARGE, 0);
     try (PeerClient node =
-        PeerClient.ofMember("a", PeerSettings.defaults(), shown, (peer, ring) -> {})) {
+        PeerClient.ofMember(
+            "a", PeerSettings.of(Duration.ofMinutes(1)), shown, (peer, ring) -> {})) {
       ReadScope scope = ReadScope.forReader(60_000);
       node.read(fixture.address(), Kind.READ, range, new Collected(1 << 20), scope, "");
       read(Kind.READ, range, new Collected(1 << 20));
       PortFixture.eventually(
           "both sent", () -> fixture.port.counters().bytes.sum() == 2L * range.length());
+      PortFixture.eventually("one counted", () -> fixture.blocks.delivered.get() >= range.length());
       assertThat(fixture.blocks.delivered).hasValue(range.length());
     }
   }
@@ -188,18 +190,18 @@ class BlockPortReadTest {
   @Test
   void a_slow_fill_with_keep_alives_outlives_the_peers_deadline() throws Exception {
     client.close();
-    client = client(500 * slowness());
+    client = client(2_000);
     FakeFilling filling = new FakeFilling(FakeBlocks.content(LARGE, 0));
     fixture.blocks.fills = key -> filling;
     BlockRange range = BlockRange.whole(LARGE, 0);
     Collected collected = new Collected(1 << 20);
     CompletableFuture<Answer> answer = readLater(range, collected);
     // Twice longer than the silence that the reader bears: before the head, and between frames.
-    PortFixture.eventually("five 102s", () -> fixture.port.counters().keepAlives.sum() >= 5);
+    PortFixture.eventually("twelve 102s", () -> fixture.port.counters().keepAlives.sum() >= 12);
     filling.advance(100_000);
     // A full frame at once, what is there of the next with the next sign.
     PortFixture.eventually("two frames", () -> client.counters().bytes.sum() == 100_000);
-    PortFixture.eventually("five empty frames", () -> client.counters().keepAlives.sum() >= 10);
+    PortFixture.eventually("twelve empty frames", () -> client.counters().keepAlives.sum() >= 24);
     filling.complete();
     assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Complete());
     collected.expect(range, range.length(), TierName.ORIGIN);
@@ -259,7 +261,10 @@ class BlockPortReadTest {
       filling.advance(4_096 + 3 * 65_536 + 17);
       filling.end(end);
       assertThat(answer.get(60, TimeUnit.SECONDS)).isInstanceOf(end.getClass());
-      collected.expect(range, 3 * 65_536 - (5_000 - 4_096), TierName.ORIGIN);
+      int ofFullFrames = 3 * 65_536 - (5_000 - 4_096);
+      // A keep-alive that falls before the end takes the 17 bytes along.
+      assertThat(collected.committed.size()).isIn(ofFullFrames, ofFullFrames + 17);
+      collected.expect(range, collected.committed.size(), TierName.ORIGIN);
     }
     PortFixture.eventually("three broken off", () -> fixture.port.counters().brokenOff.sum() == 3);
     assertThat(client.health().failures(fixture.address())).isZero();

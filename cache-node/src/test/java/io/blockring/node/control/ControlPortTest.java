@@ -36,6 +36,7 @@ import io.blockring.node.fill.FixedTiers;
 import io.blockring.node.handoff.Handoff;
 import io.blockring.node.handoff.Takeover;
 import io.blockring.node.membership.Cluster;
+import io.blockring.node.membership.Eventually;
 import io.blockring.node.membership.MemberAddress;
 import io.blockring.node.membership.StateAlone;
 import io.blockring.node.operate.VersionHandover;
@@ -87,8 +88,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.roaringbitmap.RoaringBitmap;
 
 class ControlPortTest {
-  private static final ControlServer.Limits LIMITS =
-      new ControlServer.Limits(4, 8, Duration.ofSeconds(2));
   private static final Duration DEADLINE = Duration.ofSeconds(60);
   private static final Namespace.Mount MOUNT = FakeMember.MOUNT;
 
@@ -100,6 +99,7 @@ class ControlPortTest {
   private final FakeOrigin origin = new FakeOrigin();
   private final FakeStore store = new FakeStore();
   private final ControlClient client = new ControlClient();
+  private Duration handshakeTimeout = DEADLINE;
   private Cluster cluster;
   private ControlServer server;
   private ControlAddress address;
@@ -171,7 +171,7 @@ class ControlPortTest {
         "127.0.0.1",
         port,
         admission,
-        LIMITS,
+        new ControlServer.Limits(4, 8, handshakeTimeout),
         new ControlCalls(
             "test",
             cluster,
@@ -228,7 +228,7 @@ class ControlPortTest {
         assertThatThrownBy(() -> member.topology(address, DEADLINE))
             .as("a port without a token")
             .hasMessageContaining("has not proved that it is a member");
-        assertThat(closed.runningCalls()).isZero();
+        Eventually.within(DEADLINE, () -> closed.runningCalls() == 0, closed::runningCalls);
       }
     }
   }
@@ -308,7 +308,9 @@ class ControlPortTest {
 
   @Test
   void a_connection_that_never_says_a_word_is_closed() throws Exception {
-    try (Socket silent = new Socket("127.0.0.1", address.port())) {
+    handshakeTimeout = Duration.ofMillis(200);
+    try (ControlServer impatient = newServer(0);
+        Socket silent = new Socket("127.0.0.1", impatient.start())) {
       silent.setSoTimeout(20_000);
       assertThat(silent.getInputStream().readAllBytes()).as("all until the end").isNotNull();
     }

@@ -148,7 +148,7 @@ class FollowersTest {
     assertThat(answer.get()).isInstanceOf(Answer.Complete.class);
     assertThat(stuck.bytes()).isEqualTo(slice(0, BLOCK));
     assertThat(origin.bytes).hasValue(BLOCK);
-    assertThat(budget.bytesInFlight()).isZero();
+    FillsTest.await(() -> budget.bytesInFlight() == 0);
   }
 
   @Test

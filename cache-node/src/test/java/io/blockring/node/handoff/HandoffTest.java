@@ -362,7 +362,7 @@ class HandoffTest {
     first.cluster.setWeight("b", 3);
     awaitAllAtTheirOwners(blocks);
     awaitNothingHeld();
-    assertThat(first.handoff.progress().getPhase()).isEqualTo(Phase.IDLE);
+    eventually(() -> isIdle(first));
   }
 
   @Test
@@ -413,8 +413,13 @@ class HandoffTest {
       }
     }
     assertThat(missing).isPositive();
-    assertThat(nodes.stream().mapToLong(node -> node.handoff.counters().takenBytes.sum()).sum())
-        .isEqualTo(missing);
+    long expected = missing;
+    eventually(() -> takenBytes() >= expected);
+    assertThat(takenBytes()).isEqualTo(expected);
+  }
+
+  private long takenBytes() {
+    return nodes.stream().mapToLong(node -> node.handoff.counters().takenBytes.sum()).sum();
   }
 
   @Test

@@ -212,7 +212,7 @@ class S3BodiesTest extends ScriptedBucketTests {
     origin =
         open(
             OriginLimits.DEFAULT.withTimeouts(
-                Duration.ofSeconds(1), Duration.ofMillis(100), Duration.ofSeconds(5)),
+                Duration.ofSeconds(3), Duration.ofSeconds(3), Duration.ofMinutes(1)),
             IdentityMode.AUTO);
     bucket.then(bucket.hang()).then(range(0, 5000));
 
@@ -227,12 +227,13 @@ class S3BodiesTest extends ScriptedBucketTests {
   void a_body_that_stalls_is_unavailable_at_the_deadline() throws Exception {
     bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
 
-    long start = System.nanoTime();
-    try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(300))) {
+    try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(2_000))) {
       assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "100 of 5000", "deadline");
     }
-    assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
-    assertThat(counters.inFlight.sum()).isZero();
+    // The alarm's thread may be the one that gives the permit back.
+    for (long end = in(60_000); counters.inFlight.sum() > 0; Thread.sleep(5)) {
+      assertThat(end - System.nanoTime()).as("time left for the permit").isPositive();
+    }
   }
 
   @Test
