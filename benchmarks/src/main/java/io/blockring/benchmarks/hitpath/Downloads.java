@@ -115,7 +115,6 @@ final class Downloads {
   /** One node in front of a bucket, with and without a limit on each of the bucket's streams. */
   static void cold(Path folder, Servers servers) throws Exception {
     GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
-    bucket.put(FILE);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1), bucket, 1)) {
       servers.pin(fleet.pids());
       List<Double> ratios = new ArrayList<>();
@@ -128,12 +127,14 @@ final class Downloads {
       }
       Goal.atLeast("cold 1 GiB, times one stream of the bucket", ofLast(ratios), 1);
       bucket.limitStreams(STREAM_BYTES_PER_SECOND);
-      settle();
-      Cost limited = get("cold, streams of 90 MB/s", fleet, FILE);
-      Goal.atLeast(
-          "cold 1 GiB, times one stream of 90 MB/s",
-          limited.gigabytesPerSecond * 1e9 / STREAM_BYTES_PER_SECOND,
-          3);
+      List<Double> streams = new ArrayList<>();
+      for (SampleFile file : FIRST_READS.subList(0, 3)) {
+        fleet.cachectl("evict", pathOf(file)).orFail();
+        settle();
+        Cost limited = get("cold, streams of 90 MB/s", fleet, file);
+        streams.add(limited.gigabytesPerSecond * 1e9 / STREAM_BYTES_PER_SECOND);
+      }
+      Goal.atLeast("cold 1 GiB, times one stream of 90 MB/s", ofLast(streams), 3);
     }
   }
 
