@@ -258,7 +258,7 @@ final class WarmupPass {
       attempt.run();
     } catch (ReadException | RuntimeException e) {
       for (ListPage.Entry one : objects) {
-        end(one, one.size(), new End(outcome(e), String.valueOf(e.getMessage())));
+        end(one, one.size(), End.of(e));
       }
     }
   }
@@ -278,6 +278,10 @@ final class WarmupPass {
    */
   private record End(Outcome outcome, String reason) {
     private static final End RESIDENT = new End(Outcome.RESIDENT, "");
+
+    static End of(Exception e) {
+      return new End(WarmupPass.outcome(e), String.valueOf(e.getMessage()));
+    }
 
     static End of(String owner, FillResult block) {
       return switch (block.getOutcome()) {
@@ -409,7 +413,7 @@ final class WarmupPass {
         blocks(listed, version);
       } catch (ReadException | RuntimeException e) {
         // The total now has this size, which may differ from the listed one.
-        end(listed, version.size(), new End(outcome(e), String.valueOf(e.getMessage())));
+        end(listed, version.size(), End.of(e));
       }
     }
   }
