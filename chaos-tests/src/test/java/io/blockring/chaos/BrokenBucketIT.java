@@ -20,7 +20,7 @@ class BrokenBucketIT {
         play(stage, "BucketResets", "bucket: TCP reset of 30 % of connections", resets);
     // An open is asked three times, and the dice may reset all three connections.
     assertThat(outcome.coldErrors().keySet()).isSubsetOf("Java client: UNAVAILABLE");
-    assertThat(outcome.coldErrorsPerHundred()).isLessThanOrEqualTo(3);
+    outcome.assertFewColdErrors();
   }
 
   @Test

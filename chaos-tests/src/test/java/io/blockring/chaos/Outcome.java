@@ -1,5 +1,7 @@
 package io.blockring.chaos;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.blockring.chaos.Load.Sample;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
@@ -52,10 +54,12 @@ record Outcome(
     return errors(Sample::isLate);
   }
 
-  /** Errors for each hundred reads that may have needed the bucket; a begun hundred counts. */
-  double coldErrorsPerHundred() {
-    long errors = coldErrors().values().stream().mapToLong(Long::longValue).sum();
-    return (double) errors / Math.ceilDiv(samples.stream().filter(Sample::isLate).count(), 100);
+  /** Asserts that at most 3 of 100 reads that may have needed the bucket failed, rounded up. */
+  void assertFewColdErrors() {
+    assertThat(coldErrors().values().stream().mapToLong(Long::longValue).sum())
+        .as("errors of cold reads, at most 3 of 100")
+        .isLessThanOrEqualTo(
+            Math.ceilDiv(samples.stream().filter(Sample::isLate).count() * 3, 100));
   }
 
   /** Bytes the bucket sent, of those that one cache needs. */

@@ -117,12 +117,11 @@ final class Scenario implements AutoCloseable {
   /** Reads the warm files until all blocks are at their owners: a late owner misses a fill. */
   void readWarmIntoOwners() throws Exception {
     long deadline = System.nanoTime() + RECOVERED.toNanos();
-    long atOwners;
-    do {
+    while (Residency.ofNodes(stage, warm).stream().mapToLong(one -> one.own().size()).sum()
+        < blocks(warm)) {
       assertThat(deadline - System.nanoTime()).as("time left to fill the owners").isPositive();
       Storm.read(readers.subList(0, 1), STORM_THREADS, 1, warm);
-      atOwners = Residency.ofNodes(stage, warm).stream().mapToLong(one -> one.own().size()).sum();
-    } while (atOwners < blocks(warm));
+    }
   }
 
   /** Plays it; the outcome is in the table when this returns. */

@@ -30,7 +30,7 @@ class ThrottledBucketIT {
       assertThat(outcome.coldErrors().keySet())
           .as("errors of fills")
           .isSubsetOf("Java client: THROTTLED", "S3: 503 SlowDown");
-      assertThat(outcome.coldErrorsPerHundred()).isLessThanOrEqualTo(3);
+      outcome.assertFewColdErrors();
       assertThat(outcome.bytesRatio()).as("bytes from the bucket").isLessThan(1.25);
       assertThat(outcome.requestsRatio()).as("requests to the bucket").isLessThan(2);
       assertThat(outcome.longestWait()).isLessThan(Duration.ofSeconds(30));
