@@ -20,6 +20,8 @@
   <modules>
     <module>ring</module>
     <module>cache-client</module>
+    <module>origins</module>
+    <module>block-store</module>
     <module>warmup</module>
     <module>mirror</module>
     <module>admin-ui</module>
@@ -121,6 +123,8 @@
 
       <dependency><groupId>io.blockring</groupId><artifactId>ring</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.blockring</groupId><artifactId>origins</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.blockring</groupId><artifactId>block-store</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.blockring</groupId><artifactId>cache-mount</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.blockring</groupId><artifactId>warmup</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.blockring</groupId><artifactId>mirror</artifactId><version>${project.version}</version></dependency>

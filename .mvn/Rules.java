@@ -61,7 +61,8 @@ final class Rules {
                   "io.blockring.mount.csi",
                   // It makes an array of the services there.
                   "io.blockring.node.Listeners"),
-          "io.vertx", List.of("io.blockring.node.http.admin", "io.blockring.node.http.HttpServers"),
+          "io.vertx",
+              List.of("io.blockring.node.http.admin", "io.blockring.node.admin.http.HttpServers"),
           "io.netty",
               List.of(
                   "io.blockring.node.blockport",
@@ -70,13 +71,13 @@ final class Rules {
                   "io.blockring.client.cluster.TokenNegotiator",
                   // See ADR 0032.
                   "io.blockring.node.port",
-                  "io.blockring.node.http.HttpServers",
+                  "io.blockring.node.admin.http.HttpServers",
                   // See ADR 0039.
                   "io.blockring.node.http.s3",
                   // gRPC needs Netty's channel for a Unix socket. See ADR 0043.
                   "io.blockring.mount.csi.CsiPlugin",
                   // gRPC takes Netty's settings of TLS, and no others that say version and session.
-                  "io.blockring.node.control.ControlServer"),
+                  "io.blockring.node.serve.control.ControlServer"),
           "io.micrometer", List.of("io.blockring.node.metrics"),
           "net.jpountz", List.of("io.blockring.client.compression"),
           "org.bouncycastle", List.of("io.blockring.client.credentials.CertificateAuthority"),

@@ -9,9 +9,11 @@
   </parent>
   <artifactId>cache-node</artifactId>
   <name>Blockring: cache-node</name>
-  <description>The daemon: membership and cluster state, SSD block store, fills, ports.</description>
+  <description>The daemon: membership and cluster state, fills, ports.</description>
 
   <dependencies>
+    <dependency><groupId>io.blockring</groupId><artifactId>origins</artifactId></dependency>
+    <dependency><groupId>io.blockring</groupId><artifactId>block-store</artifactId></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>warmup</artifactId></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>mirror</artifactId></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>admin-ui</artifactId></dependency>
@@ -24,9 +26,6 @@
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion></exclusions></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion></exclusions></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><scope>test</scope></dependency>

@@ -7,7 +7,7 @@ FROM eclipse-temurin:25.0.3_9-jdk-noble AS build
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 ./mvnw -B -ntp -pl cache-node,cachectl-cli,cache-mount,demo -am package -Dmaven.test.skip=true -Dexec.skip=true
-RUN --mount=type=cache,target=/root/.m2 docker/release.sh --no-deb "$(uname -m)"
+RUN --mount=type=cache,target=/root/.m2 packaging/release.sh --no-deb "$(uname -m)"
 
 # ---- release: the tarball. `--build-context release=target/release` takes one that exists, and skips the build.
 FROM scratch AS release

@@ -12,7 +12,7 @@
   <description>Source region to mirror regions: metadata, copies, fallback, replication.</description>
 
   <dependencies>
-    <dependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId></dependency>
+    <dependency><groupId>io.blockring</groupId><artifactId>origins</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>
 

@@ -1,8 +1,8 @@
 package io.blockring.benchmarks;
 
+import io.blockring.client.CacheClient;
+import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.object.CacheClient;
-import io.blockring.client.object.CacheClientSettings;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;

@@ -1,13 +1,13 @@
 package io.blockring.mount;
 
+import io.blockring.client.CacheClient;
+import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.credentials.ContextException;
 import io.blockring.client.credentials.ContextFile;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.object.CacheClient;
-import io.blockring.client.object.CacheClientSettings;
 import io.blockring.client.peer.PeerSettings;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.blockring.mount;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.object.CacheClient;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.CacheClient;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;

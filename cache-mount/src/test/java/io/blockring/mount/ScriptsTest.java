@@ -50,7 +50,7 @@ class ScriptsTest {
   void fstab_options_become_options_of_the_command() throws Exception {
     program("cachectl", "");
     String helper =
-        "" + Files.copy(Path.of("../docker/bin/mount.fuse.blockring"), folder.resolve("helper"));
+        "" + Files.copy(Path.of("../packaging/bin/mount.fuse.blockring"), folder.resolve("helper"));
     String options = "rw,_netdev,x-systemd.after=a,allow_other,node=a,node=b:1,gid=7,mode=0440";
     assertThat(run("sh", helper, "blockring:/models", "/mnt", "-n", "-o", options)).isZero();
     assertThat(run("sh", helper, "blockring:/models", "/mnt", "-o", "noexec")).isEqualTo(1);

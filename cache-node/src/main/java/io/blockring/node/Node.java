@@ -1,12 +1,12 @@
 package io.blockring.node;
 
+import io.blockring.node.admin.api.StatusApi;
 import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.StartException;
-import io.blockring.node.operate.StatusApi;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

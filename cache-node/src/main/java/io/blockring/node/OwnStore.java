@@ -1,14 +1,14 @@
 package io.blockring.node;
 
-import io.blockring.client.namespace.MountId;
+import io.blockring.client.names.MountId;
 import io.blockring.node.config.Amount;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
-import io.blockring.node.store.MountKeeping;
-import io.blockring.node.store.SsdBlockStore;
-import io.blockring.node.store.StoreSettings;
+import io.blockring.store.MountKeeping;
+import io.blockring.store.SsdBlockStore;
+import io.blockring.store.StoreSettings;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

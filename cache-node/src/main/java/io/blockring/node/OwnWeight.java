@@ -1,8 +1,8 @@
 package io.blockring.node;
 
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.store.BlockStore;
-import io.blockring.node.store.StoreStatistics;
+import io.blockring.store.BlockStore;
+import io.blockring.store.StoreStatistics;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

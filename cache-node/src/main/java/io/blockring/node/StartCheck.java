@@ -1,11 +1,12 @@
 package io.blockring.node;
 
-import io.blockring.client.origin.OriginSettings;
+import io.blockring.node.admin.api.OriginProbe;
 import io.blockring.node.config.MountOrigin;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
-import io.blockring.node.operate.OriginProbe;
-import io.blockring.node.security.NodeSecurity;
+import io.blockring.node.config.security.NodeSecurity;
+import io.blockring.node.volumes.MountBindings;
+import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.util.function.Consumer;

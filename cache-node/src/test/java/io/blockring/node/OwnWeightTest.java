@@ -2,10 +2,10 @@ package io.blockring.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.node.store.StoreStatistics.DiskState;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
+import io.blockring.store.StoreStatistics.DiskState;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.blockring.node;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.config.Settings;
-import io.blockring.node.membership.MemberAddress;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;

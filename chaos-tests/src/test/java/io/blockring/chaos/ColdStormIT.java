@@ -3,7 +3,7 @@ package io.blockring.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.blockring.client.namespace.Blocks;
+import io.blockring.client.names.Blocks;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.OriginRequest;
 import io.blockring.demo.OriginRequest.Operation;

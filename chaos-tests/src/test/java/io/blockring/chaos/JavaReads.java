@@ -1,10 +1,10 @@
 package io.blockring.chaos;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
+import io.blockring.client.CacheClient;
+import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.object.CacheClient;
-import io.blockring.client.object.CacheClientSettings;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;

@@ -107,6 +107,6 @@ final class NodeArchive {
     Path launcher = home.resolve("launcher");
     Files.writeString(launcher, LAUNCHER.formatted(String.join("' '", java)));
     Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
-    Programs.run("../docker/bin/train", launcher.toString(), home.toString(), "cache-node");
+    Programs.run("../packaging/bin/train", launcher.toString(), home.toString(), "cache-node");
   }
 }

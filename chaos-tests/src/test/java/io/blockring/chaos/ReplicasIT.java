@@ -2,7 +2,7 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.namespace.Blocks;
+import io.blockring.client.names.Blocks;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.LocalNode;

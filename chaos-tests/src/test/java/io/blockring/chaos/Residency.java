@@ -3,11 +3,11 @@ package io.blockring.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.client.OpenObject;
+import io.blockring.client.CacheClient;
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.namespace.Blocks;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.object.CacheClient;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;

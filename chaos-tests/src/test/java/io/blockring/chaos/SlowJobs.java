@@ -1,8 +1,8 @@
 package io.blockring.chaos;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.object.CacheClient;
+import io.blockring.client.CacheClient;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;

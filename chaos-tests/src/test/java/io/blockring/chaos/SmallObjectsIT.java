@@ -3,9 +3,9 @@ package io.blockring.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.object.CacheClient;
+import io.blockring.client.CacheClient;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
+import io.blockring.client.CacheClient;
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.object.CacheClient;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;

@@ -1,11 +1,11 @@
 package io.blockring.demo;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
+import io.blockring.client.CacheClient;
+import io.blockring.client.CacheClientSettings;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.object.CacheClient;
-import io.blockring.client.object.CacheClientSettings;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.blockring.demo;
 
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
-import io.blockring.client.origin.Origin;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
+import io.blockring.origin.Origin;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package io.blockring.demo;
 
-import io.blockring.client.Origins;
-import io.blockring.client.origin.Origin;
-import io.blockring.client.origin.OriginSettings;
 import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.providers.Origins;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

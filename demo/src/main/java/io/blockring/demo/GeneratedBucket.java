@@ -1,7 +1,7 @@
 package io.blockring.demo;
 
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.rate.TokenBucket;
+import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.names.KeyOrder;
 import io.blockring.demo.OriginRequest.Operation;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

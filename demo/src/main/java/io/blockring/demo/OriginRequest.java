@@ -1,6 +1,6 @@
 package io.blockring.demo;
 
-import io.blockring.node.resolve.BucketHealth;
+import io.blockring.node.volumes.BucketHealth;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.blockring.demo;
 
-import io.blockring.client.rate.TokenBucket;
+import io.blockring.client.flow.TokenBucket;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -49,8 +49,8 @@ class DockerFilesTest {
             "USER 10001:10001",
             "STOPSIGNAL SIGTERM",
             "ENTRYPOINT [\"/opt/blockring/bin/cachectl\"]");
-    assertThat(DOCKER.resolve("bin/cachectl")).isExecutable();
-    assertThat(DOCKER.resolve("bin/healthcheck")).isExecutable();
+    assertThat(REPOSITORY.resolve("packaging/bin/cachectl")).isExecutable();
+    assertThat(REPOSITORY.resolve("packaging/bin/healthcheck")).isExecutable();
   }
 
   @Test
@@ -59,7 +59,8 @@ class DockerFilesTest {
         Pattern.compile("<blockring.jvm.flags>(.*)</blockring.jvm.flags>")
             .matcher(Files.readString(REPOSITORY.resolve("pom.xml")));
     assertThat(flags.find()).isTrue();
-    assertThat(Files.readString(DOCKER.resolve("bin/cachectl"))).contains(flags.group(1));
+    assertThat(Files.readString(REPOSITORY.resolve("packaging/bin/cachectl")))
+        .contains(flags.group(1));
   }
 
   @Test

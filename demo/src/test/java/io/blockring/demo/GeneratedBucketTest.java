@@ -3,7 +3,7 @@ package io.blockring.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.node.resolve.BucketHealth;
+import io.blockring.node.volumes.BucketHealth;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
-/** The chart without a cluster. docker/helm/cluster-test.sh runs the chart on Kubernetes. */
+/** The chart without a cluster. packaging/helm/cluster-test.sh runs the chart on Kubernetes. */
 class HelmChartIT {
-  private static final Path CHART = Path.of("../docker/helm");
+  private static final Path CHART = Path.of("../packaging/helm");
   private static final String FOLDER = "servers/blockring.cache.svc";
   private static final String EXAMPLE =
       " . -n cache --kube-version 1.34.0 -f examples/values.yaml ";

@@ -18,7 +18,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node accepts what {@code cachectl init} writes. docker/install-test.sh starts such nodes. */
+/**
+ * A node accepts what {@code cachectl init} writes. packaging/install-test.sh starts such nodes.
+ */
 class InitTest {
   @TempDir Path work;
   private final ByteArrayOutputStream printed = new ByteArrayOutputStream();

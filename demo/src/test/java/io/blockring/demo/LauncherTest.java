@@ -12,14 +12,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** docker/bin/cachectl in an installation whose {@code java} only prints its arguments. */
+/** packaging/bin/cachectl in an installation whose {@code java} only prints its arguments. */
 class LauncherTest {
   private Path home;
 
   @BeforeEach
   void install(@TempDir Path directory) throws IOException {
     home = directory.toRealPath().resolve("with a space");
-    write("bin/cachectl", Files.readString(Path.of("../docker/bin/cachectl")));
+    write("bin/cachectl", Files.readString(Path.of("../packaging/bin/cachectl")));
     write("runtime/bin/java", "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
     write("runtime/release", "JAVA_VERSION=\"25.0.1\"\n");
     for (String file : List.of("cache-node.jar", "cache-node.aot", "lib/ring.jar")) {

@@ -1,10 +1,10 @@
 package io.blockring.mirror;
 
-import io.blockring.client.origin.Copies;
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
+import io.blockring.origin.Copies;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;

@@ -1,15 +1,15 @@
 package io.blockring.mirror;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.Copies;
-import io.blockring.client.origin.ObjectMetadata;
-import io.blockring.client.rate.TokenBucket;
+import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.origin.Copies;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;

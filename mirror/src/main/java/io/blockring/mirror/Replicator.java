@@ -1,10 +1,10 @@
 package io.blockring.mirror;
 
-import io.blockring.client.ReadException;
-import io.blockring.client.origin.Copies;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.rate.TokenBucket;
+import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.origin.Copies;
 import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.MirrorStatus.Copied;
 import io.blockring.wire.v1.MirrorStatus.Lag;

@@ -1,13 +1,13 @@
 package io.blockring.mirror;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.Origin;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.origin.Origin;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

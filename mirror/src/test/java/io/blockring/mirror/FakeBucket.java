@@ -1,13 +1,13 @@
 package io.blockring.mirror;
 
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.origin.Copies;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
-import io.blockring.client.origin.Origin;
-import io.blockring.client.origin.RetryBudget;
+import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.Copies;
+import io.blockring.origin.Origin;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;

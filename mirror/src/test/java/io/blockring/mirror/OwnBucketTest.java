@@ -2,12 +2,13 @@ package io.blockring.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.flow.Breaker;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException.Kind;

@@ -1,7 +1,7 @@
 package io.blockring.warmup;
 
-import io.blockring.client.ReadException;
-import io.blockring.client.origin.Backoff;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.wire.v1.WarmSet;

@@ -1,6 +1,6 @@
 package io.blockring.warmup;
 
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Version;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

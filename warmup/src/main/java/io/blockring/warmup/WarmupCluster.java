@@ -1,9 +1,9 @@
 package io.blockring.warmup;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;

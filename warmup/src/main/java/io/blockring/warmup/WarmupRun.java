@@ -1,6 +1,6 @@
 package io.blockring.warmup;
 
-import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
 import io.blockring.warmup.WarmupCounts.Outcome;

@@ -1,15 +1,15 @@
 package io.blockring.warmup;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.ReadException.Kind;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.FillResult.Outcome;

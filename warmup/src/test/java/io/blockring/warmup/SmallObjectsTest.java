@@ -2,11 +2,11 @@ package io.blockring.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.warmup.FakeCluster.Faults;
 import io.blockring.wire.v1.FillResult;

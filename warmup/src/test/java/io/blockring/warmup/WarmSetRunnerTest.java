@@ -2,8 +2,8 @@ package io.blockring.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.ReadException;
 import io.blockring.warmup.FakeCluster.Faults;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;

@@ -2,10 +2,10 @@ package io.blockring.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.ReadException;
-import io.blockring.client.ReadException.Kind;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.units.Durations;
 import io.blockring.warmup.FakeCluster.Faults;

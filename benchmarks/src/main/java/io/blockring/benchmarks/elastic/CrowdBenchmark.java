@@ -2,10 +2,10 @@ package io.blockring.benchmarks.elastic;
 
 import io.blockring.benchmarks.Fleet;
 import io.blockring.benchmarks.Goal;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.object.CacheClient;
+import io.blockring.client.CacheClient;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.LocalNode;

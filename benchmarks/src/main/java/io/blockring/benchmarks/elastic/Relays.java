@@ -1,6 +1,6 @@
 package io.blockring.benchmarks.elastic;
 
-import io.blockring.client.rate.TokenBucket;
+import io.blockring.client.flow.TokenBucket;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.LoopbackServer;
 import io.blockring.demo.NodePorts;

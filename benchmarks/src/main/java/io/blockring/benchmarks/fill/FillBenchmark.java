@@ -2,9 +2,9 @@ package io.blockring.benchmarks.fill;
 
 import io.blockring.benchmarks.Fleet;
 import io.blockring.benchmarks.Goal;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.object.CacheClient;
+import io.blockring.client.CacheClient;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.BufferSink;
 import io.blockring.demo.ClusterPlan;

@@ -1,6 +1,6 @@
 package io.blockring.benchmarks.hitpath;
 
-import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import java.nio.ByteBuffer;
 import java.util.concurrent.FutureTask;

@@ -1,7 +1,7 @@
 package io.blockring.benchmarks.hitpath;
 
-import io.blockring.client.ReadException;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.read.ReadException;
 import io.blockring.demo.Certificates;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;

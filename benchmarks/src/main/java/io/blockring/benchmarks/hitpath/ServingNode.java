@@ -1,15 +1,15 @@
 package io.blockring.benchmarks.hitpath;
 
 import io.blockring.benchmarks.Fleet;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
+import io.blockring.client.CacheClient;
+import io.blockring.client.CacheClientSettings;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.object.CacheClient;
-import io.blockring.client.object.CacheClientSettings;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.WireText;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.Await;

@@ -1,18 +1,18 @@
 package io.blockring.benchmarks.listing;
 
 import io.blockring.benchmarks.Goal;
-import io.blockring.client.Origins;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.Origin;
-import io.blockring.client.origin.OriginCounters;
-import io.blockring.client.origin.OriginCredentials;
-import io.blockring.client.origin.OriginSettings;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.MountPlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginCredentials;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.providers.Origins;
 import io.blockring.warmup.listing.ListingImport;
 import io.blockring.warmup.listing.ListingIndex;
 import io.blockring.wire.v1.Import;

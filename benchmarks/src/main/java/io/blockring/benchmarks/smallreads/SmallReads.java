@@ -1,7 +1,7 @@
 package io.blockring.benchmarks.smallreads;
 
 import io.blockring.benchmarks.Spread;
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;

@@ -1,7 +1,7 @@
 package io.blockring.client.cluster;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.namespace.MountId;
+import io.blockring.client.names.MountId;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Routes;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;

@@ -1,12 +1,12 @@
 package io.blockring.client.cluster;
 
 import com.google.protobuf.ByteString;
-import io.blockring.client.Namespace;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.AdmitRequest;
@@ -190,7 +190,7 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
-   * One page of a mount's names, see {@link io.blockring.client.origin.Origin#list}.
+   * One page of a mount's names, see {@link io.blockring.origin.Origin#list}.
    *
    * @throws OriginException the bucket's answer to the node
    */

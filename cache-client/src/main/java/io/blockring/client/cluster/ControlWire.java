@@ -1,15 +1,15 @@
 package io.blockring.client.cluster;
 
 import com.google.protobuf.ByteString;
-import io.blockring.client.Namespace;
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ListReply;

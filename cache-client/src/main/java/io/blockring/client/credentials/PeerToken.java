@@ -2,7 +2,7 @@ package io.blockring.client.credentials;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockring.client.namespace.Digest;
+import io.blockring.client.names.Digest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

@@ -1,7 +1,7 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;

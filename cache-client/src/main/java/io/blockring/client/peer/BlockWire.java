@@ -1,7 +1,7 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Blocks;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
 
 /**
  * The words and the arithmetic of the block port, shared by both sides. The whole wire is described

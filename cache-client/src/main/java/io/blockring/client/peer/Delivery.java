@@ -1,6 +1,6 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.TierName;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;

@@ -1,7 +1,7 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Blocks;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.nio.ByteBuffer;

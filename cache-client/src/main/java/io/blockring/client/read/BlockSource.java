@@ -1,7 +1,7 @@
 package io.blockring.client.read;
 
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.blockring.client.read;
 
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import java.util.List;
 import java.util.StringJoiner;

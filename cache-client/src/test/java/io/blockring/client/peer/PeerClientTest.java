@@ -3,7 +3,7 @@ package io.blockring.client.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.OriginException;

@@ -2,7 +2,7 @@ package io.blockring.client.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Routes;
 import java.util.HashMap;
 import java.util.List;

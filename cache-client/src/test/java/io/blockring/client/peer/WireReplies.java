@@ -1,11 +1,11 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Blocks;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import java.io.ByteArrayOutputStream;

@@ -1,10 +1,10 @@
 package io.blockring.client.read;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.blockring.client.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.blockring.mount.local;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

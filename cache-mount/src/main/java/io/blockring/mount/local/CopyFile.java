@@ -1,7 +1,7 @@
 package io.blockring.mount.local;
 
-import io.blockring.client.namespace.Blocks;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.TierName;
 import java.io.IOException;

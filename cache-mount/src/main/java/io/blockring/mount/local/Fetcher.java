@@ -1,8 +1,8 @@
 package io.blockring.mount.local;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.blockring.mount.local;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.Blocks;
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import java.io.IOException;

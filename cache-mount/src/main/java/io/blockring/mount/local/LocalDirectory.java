@@ -1,7 +1,7 @@
 package io.blockring.mount.local;
 
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
 import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;

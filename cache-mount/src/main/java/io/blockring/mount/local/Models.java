@@ -2,12 +2,12 @@ package io.blockring.mount.local;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.blockring.mount.local;
 
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.Namespace;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Answers;
 import io.blockring.mount.kernel.Attributes;

@@ -2,7 +2,7 @@ package io.blockring.mount.serve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockring.client.Namespace;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Page;

@@ -1,7 +1,7 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.serve.KernelSession.PendingRequest;

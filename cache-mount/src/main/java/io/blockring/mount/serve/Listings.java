@@ -1,8 +1,8 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.ReadException;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.tree.Page;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Digest;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.Passthrough;
 import io.blockring.mount.local.FileCopies;

@@ -1,9 +1,9 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.ReadException;
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.tree.Children;

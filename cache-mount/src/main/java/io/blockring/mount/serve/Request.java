@@ -1,6 +1,6 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadException;
 import io.blockring.mount.kernel.Errno;
 import java.time.Duration;
 import java.util.concurrent.Callable;

@@ -1,6 +1,6 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
 import io.blockring.mount.tree.Page;
 import java.util.ArrayDeque;
 import java.util.Deque;

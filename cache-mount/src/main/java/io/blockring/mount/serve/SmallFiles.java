@@ -1,11 +1,11 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;

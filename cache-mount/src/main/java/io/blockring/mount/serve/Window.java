@@ -1,10 +1,10 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
-import io.blockring.client.memory.ByteBudget;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.mount.kernel.Errno;

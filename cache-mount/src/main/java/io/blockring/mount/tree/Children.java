@@ -1,6 +1,6 @@
 package io.blockring.mount.tree;
 
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

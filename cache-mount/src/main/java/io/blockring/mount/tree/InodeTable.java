@@ -2,10 +2,10 @@ package io.blockring.mount.tree;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package io.blockring.mount.tree;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.MountId;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

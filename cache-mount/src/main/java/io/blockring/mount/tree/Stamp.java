@@ -1,11 +1,11 @@
 package io.blockring.mount.tree;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,7 +2,7 @@ package io.blockring.mount.serve;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;

@@ -4,9 +4,9 @@ import static io.blockring.mount.serve.FakeCluster.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.ReadException;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Passthrough;
 import io.blockring.mount.local.FileCopies;

@@ -4,7 +4,7 @@ import static io.blockring.mount.tree.InodeTable.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.namespace.Identity;
+import io.blockring.client.names.Identity;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;

@@ -2,7 +2,7 @@ package io.blockring.mount.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

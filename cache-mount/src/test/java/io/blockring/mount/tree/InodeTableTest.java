@@ -2,10 +2,10 @@ package io.blockring.mount.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.mount.tree.Children.Child;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.blockring.node.config;
 
-import io.blockring.client.origin.OriginLocation;
+import io.blockring.origin.OriginLocation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.blockring.node.config;
 
-import io.blockring.client.origin.OriginCredentials;
+import io.blockring.origin.OriginCredentials;
 import java.nio.file.Path;
 
 /** How requests to a bucket are signed. Without any key: by the AWS SDK's default chain. */

@@ -1,8 +1,8 @@
 package io.blockring.node.config;
 
-import io.blockring.client.origin.OriginLimits;
-import io.blockring.client.origin.OriginLocation;
-import io.blockring.client.origin.OriginSettings;
+import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginSettings;
 import java.time.Duration;
 
 /**

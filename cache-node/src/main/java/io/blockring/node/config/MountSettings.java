@@ -2,13 +2,13 @@ package io.blockring.node.config;
 
 import static io.blockring.node.config.Settings.check;
 
-import io.blockring.client.namespace.Blocks;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.origin.IdentityMode;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.MountId;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
-import io.blockring.node.store.MountKeeping.Compression;
-import io.blockring.node.store.MountKeeping.Priority;
+import io.blockring.origin.IdentityMode;
+import io.blockring.store.MountKeeping.Compression;
+import io.blockring.store.MountKeeping.Priority;
 import io.blockring.warmup.CronSchedule;
 import java.time.Duration;
 import java.util.List;

@@ -4,9 +4,9 @@ import static io.blockring.node.config.Settings.check;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.namespace.MountId;
+import io.blockring.client.names.MountId;
 import io.blockring.client.units.ByteSize;
-import io.blockring.node.port.ConnectionLimit;
+import io.blockring.node.serve.http.ConnectionLimit;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.read.Answer;
@@ -11,8 +11,9 @@ import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
-import io.blockring.node.fill.FillTiers;
-import io.blockring.node.store.BlockStore;
+import io.blockring.node.read.fill.FillTiers;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -1,18 +1,18 @@
 package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.blockring.client.memory.ByteBudget;
-import io.blockring.client.memory.MemoryTier;
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.MountId;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.MountId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.fill.Fills;
-import io.blockring.node.store.BlockStore;
+import io.blockring.node.read.fill.Fills;
+import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Set;

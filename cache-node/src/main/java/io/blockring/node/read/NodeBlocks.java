@@ -1,18 +1,18 @@
 package io.blockring.node.read;
 
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.blockport.BlockService;
-import io.blockring.node.blockport.Filling;
-import io.blockring.node.fill.Fills;
-import io.blockring.node.store.BlockLease;
-import io.blockring.node.store.BlockStore;
+import io.blockring.node.read.fill.Filling;
+import io.blockring.node.read.fill.Fills;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.store.BlockLease;
+import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Semaphore;

@@ -1,6 +1,6 @@
 package io.blockring.node.read;
 
-import io.blockring.client.ReadException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierCounts;
 import io.blockring.client.read.TierName;

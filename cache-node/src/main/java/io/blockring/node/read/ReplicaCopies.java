@@ -1,13 +1,14 @@
 package io.blockring.node.read;
 
-import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.volumes.MountTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;

@@ -1,12 +1,11 @@
 package io.blockring.node.read;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Version;
-import io.blockring.client.object.ObjectReads;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.node.port.LeaseSink;
-import io.blockring.node.store.BlockLease;
+import io.blockring.store.BlockLease;
 import org.jspecify.annotations.Nullable;
 
 /** Walks through the blocks of one read for an event loop, and counts what the loop sends. */

@@ -1,16 +1,15 @@
 package io.blockring.node.read;
 
-import io.blockring.client.namespace.BlockKey;
-import io.blockring.client.namespace.BlockRange;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.node.port.LeaseSink;
-import io.blockring.node.store.BlockLease;
-import io.blockring.node.store.BlockStore;
+import io.blockring.store.BlockLease;
+import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Function;

@@ -1,17 +1,17 @@
 package io.blockring.node.write;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.OpenObject;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.memory.ByteBudget;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.membership.ClusterView;
-import io.blockring.node.membership.Member;
-import io.blockring.node.store.BlockStore;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.store.BlockStore;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.OfferedBlock;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
 import io.blockring.client.credentials.SecretFile;
-import io.blockring.client.namespace.ObjectName;
+import io.blockring.client.names.ObjectName;
 import io.blockring.node.config.StartException;
 import java.io.IOException;
 import java.io.InterruptedIOException;

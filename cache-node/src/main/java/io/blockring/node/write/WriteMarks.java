@@ -2,10 +2,10 @@ package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.node.membership.ClusterView;
-import io.blockring.node.membership.Member;
-import io.blockring.node.resolve.KnownVersions;
+import io.blockring.client.names.ObjectName;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.KnownVersions;
 import io.blockring.wire.v1.WriteMark;
 import java.io.IOException;
 import java.time.Duration;

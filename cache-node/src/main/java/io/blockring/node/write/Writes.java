@@ -1,10 +1,11 @@
 package io.blockring.node.write;
 
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
-import io.blockring.node.read.MountTable;
-import io.blockring.node.resolve.KnownVersions;
+import io.blockring.node.metadata.KnownVersions;
+import io.blockring.node.volumes.BucketMount;
+import io.blockring.node.volumes.MountTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

@@ -3,7 +3,7 @@ package io.blockring.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.blockring.node.declare.Declarable;
+import io.blockring.node.cluster.state.Declarable;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

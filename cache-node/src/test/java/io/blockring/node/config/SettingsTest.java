@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.blockring.client.origin.IdentityMode;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.config.BlockStoreSettings.Disk;
 import io.blockring.node.config.MountSettings.Freshness;
+import io.blockring.origin.IdentityMode;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.WireText;
-import io.blockring.node.http.admin.ReferencePage;
+import io.blockring.node.admin.http.ReferencePage;
 import io.blockring.wire.v1.Version;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -2,18 +2,19 @@ package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.Namespace;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
-import io.blockring.node.fill.FakeOrigin;
-import io.blockring.node.fill.FakeStore;
-import io.blockring.node.resolve.Resolver;
+import io.blockring.node.metadata.Resolver;
+import io.blockring.node.read.fill.FakeOrigin;
+import io.blockring.node.read.fill.FakeStore;
+import io.blockring.node.volumes.MountTable;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

@@ -2,17 +2,18 @@ package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.Namespace;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Routes;
-import io.blockring.node.fill.FakeOrigin;
-import io.blockring.node.membership.Eventually;
-import io.blockring.node.resolve.Resolver;
+import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.metadata.Resolver;
+import io.blockring.node.read.fill.FakeOrigin;
+import io.blockring.node.volumes.MountTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;

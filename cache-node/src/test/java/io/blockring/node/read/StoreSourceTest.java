@@ -3,21 +3,20 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.blockring.client.namespace.BlockRange;
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.namespace.MountId;
-import io.blockring.client.namespace.ObjectName;
-import io.blockring.client.namespace.Version;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.node.store.BlockLease;
-import io.blockring.node.store.BlockStore.Reservation;
-import io.blockring.node.store.SsdBlockStore;
-import io.blockring.node.store.StoreSettings;
-import io.blockring.node.store.disk.DiskFile;
-import io.blockring.node.store.disk.PageCache;
+import io.blockring.store.BlockLease;
+import io.blockring.store.BlockStore.Reservation;
+import io.blockring.store.SsdBlockStore;
+import io.blockring.store.StoreSettings;
+import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -139,7 +138,9 @@ class StoreSourceTest {
   private void dropPages(BlockLease lease) throws IOException {
     try (DiskFile file = DiskFile.open(disk.resolve("segment-000000"))) {
       file.sync();
-      PageCache.dropPages(file);
+      Process dd =
+          new ProcessBuilder("dd", "if=" + file.path(), "iflag=nocache", "count=0").start();
+      assertThat(dd.onExit().join().exitValue()).isZero();
       assumeFalse(file.isInPageCache(lease.position() + 4_096, 1), "the pages stay in memory here");
     }
   }

@@ -63,7 +63,9 @@ final class OtherPrograms {
     // A source tree's own launcher might begin a build.
     String tree = environment.variable("CACHECTL_TREE");
     String launcher =
-        tree.isEmpty() ? environment.variable("CACHECTL_LAUNCHER") : tree + "/docker/bin/cachectl";
+        tree.isEmpty()
+            ? environment.variable("CACHECTL_LAUNCHER")
+            : tree + "/packaging/bin/cachectl";
     try {
       Process program =
           new ProcessBuilder(launcher, command, command.equals("serve") ? "--list-flags" : "--help")

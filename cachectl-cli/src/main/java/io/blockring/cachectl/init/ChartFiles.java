@@ -18,7 +18,7 @@ public record ChartFiles(String namespace) {
         kubectl create namespace %1$s
         kubectl label namespace %1$s pod-security.kubernetes.io/enforce=privileged
         kubectl -n %1$s create secret generic blockring --from-file %2$s/etc
-        helm -n %1$s install blockring docker/helm -f %2$s/values.yaml --set image.repository=IMAGE
+        helm -n %1$s install blockring packaging/helm -f %2$s/values.yaml --set image.repository=IMAGE
 
       In each namespace with readers:
         kubectl create secret generic blockring-reader --from-file %2$s/reader
@@ -68,7 +68,7 @@ public record ChartFiles(String namespace) {
                     "{path: %s, budget: %s}"
                         .formatted(Path.of(disk.path()).getParent(), disk.budget()))
             .toList();
-    return "# Written by cachectl init; holds no secret. All keys: docker/helm/values.yaml.\n"
+    return "# Written by cachectl init; holds no secret. All keys: packaging/helm/values.yaml.\n"
         + "trustedNetwork: %s\ndisks: %s\nsettings:\n"
             .formatted(installation.isNetworkTrusted(), disks)
         + installation.bucket().settings(Installation.ETC).indent(2);

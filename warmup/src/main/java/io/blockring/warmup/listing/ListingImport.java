@@ -1,12 +1,12 @@
 package io.blockring.warmup.listing;
 
-import io.blockring.client.origin.Backoff;
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.Origin;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.origin.Origin;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.RefusedKey;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.blockring.warmup.listing;
 
-import io.blockring.client.compression.Lz4;
 import io.blockring.client.credentials.SecretFile;
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.store.compression.Lz4;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -177,7 +177,7 @@ public final class ListingIndex implements AutoCloseable {
   }
 
   /**
-   * One page of names, see {@link io.blockring.client.origin.Origin#list}.
+   * One page of names, see {@link io.blockring.origin.Origin#list}.
    *
    * @throws IOException when the file is damaged or was closed meanwhile
    */

@@ -1,12 +1,12 @@
 package io.blockring.warmup.listing;
 
-import io.blockring.client.namespace.Identity;
-import io.blockring.client.origin.KeyOrder;
-import io.blockring.client.origin.ListPage;
-import io.blockring.client.origin.ObjectMetadata;
-import io.blockring.client.origin.Origin;
-import io.blockring.client.origin.RetryBudget;
+import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
+import io.blockring.origin.Origin;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;

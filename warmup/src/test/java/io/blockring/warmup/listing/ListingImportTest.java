@@ -3,7 +3,7 @@ package io.blockring.warmup.listing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.wire.v1.Import;
 import java.io.IOException;

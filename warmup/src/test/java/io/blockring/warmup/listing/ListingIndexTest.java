@@ -3,7 +3,7 @@ package io.blockring.warmup.listing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.origin.ListPage;
+import io.blockring.client.names.ListPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

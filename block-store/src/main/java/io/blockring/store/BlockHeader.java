@@ -1,0 +1,229 @@
+package io.blockring.store;
+
+import static io.blockring.client.names.Blocks.CELL_BYTES;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Digest;
+import io.blockring.store.BlockWalk.BlockHome;
+import io.blockring.store.Place.Encoding;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What proves a block: its key, its length and a CRC32C for each cell, themselves under a CRC32C.
+ * The layout is in docs/design/on-disk-format.md. One of these was read and found without flaw.
+ * Safe for many threads.
+ */
+final class BlockHeader {
+  /** Bytes before the cell checksums. */
+  static final int FIXED_BYTES = 96;
+
+  static final byte VERSION = 2;
+
+  private static final int MAGIC = 0x4252424B;
+  private static final int STORED_AT = 32;
+  private static final int HOME_AT = 40;
+  private static final int RESERVED_BYTES = 32;
+  private static final int TABLE_CRC_AT = 88;
+  private static final int CRC_AT = 92;
+
+  private final BlockKey key;
+  private final Place place;
+  private final ByteBuffer bytes;
+
+  /**
+   * @param bytes without flaw, from their start to their limit; copied
+   */
+  BlockHeader(BlockKey key, Place place, ByteBuffer bytes) {
+    this.key = key;
+    this.place = place;
+    this.bytes = ByteBuffer.allocate(bytes.limit()).put(0, bytes, 0, bytes.limit());
+  }
+
+  /** The CRC32C of a cell. */
+  int cellCrc(int cell) {
+    return bytes.getInt(FIXED_BYTES + Integer.BYTES * cell);
+  }
+
+  /** Puts the checksums of some cells into the target, big-endian. */
+  void copyCellCrcs(int first, int cells, ByteBuffer target) {
+    target.put(bytes.array(), FIXED_BYTES + Integer.BYTES * first, Integer.BYTES * cells);
+  }
+
+  /**
+   * Proves cells, which are consumed.
+   *
+   * @param first number of the first of them
+   * @return the first that does not match its checksum; -1 when all do
+   */
+  int firstWrong(ByteBuffer cells, int first) {
+    for (int cell = first; cells.hasRemaining(); cell++) {
+      if (crc(cells, Math.min(CELL_BYTES, cells.remaining())) != cellCrc(cell)) {
+        return cell;
+      }
+    }
+    return -1;
+  }
+
+  /** How many bytes of the block are stored. */
+  int storedBytes() {
+    return bytes.getInt(STORED_AT);
+  }
+
+  /** Where the block belongs. */
+  BlockHome home() {
+    return home(bytes);
+  }
+
+  /**
+   * Headers of a disk's blocks that were read not long ago: to read and prove 4 KiB of checksums
+   * for each small range would cost as much as the range. A new one takes the place of an old one
+   * that falls into the same entry. What a block's cells sum up to never changes, so an entry is
+   * right as long as its block is; one whose cells do not match is forgotten with its block.
+   */
+  static final class Recent {
+    /** Of 4 MiB blocks they take 1 MiB. */
+    private static final int ENTRIES = 256;
+
+    private final AtomicReferenceArray<@Nullable BlockHeader> headers =
+        new AtomicReferenceArray<>(ENTRIES);
+
+    @Nullable BlockHeader get(BlockKey key, Place place) {
+      BlockHeader header = headers.get(index(key));
+      return header != null && header.key.equals(key) && header.place.equals(place) ? header : null;
+    }
+
+    void put(BlockHeader header) {
+      headers.set(index(header.key), header);
+    }
+
+    void forget(BlockKey key) {
+      BlockHeader header = headers.get(index(key));
+      if (header != null && header.key.equals(key)) {
+        headers.compareAndSet(index(key), header, null);
+      }
+    }
+
+    private static int index(BlockKey key) {
+      return Math.floorMod(key.hashCode() ^ key.hashCode() >>> 16, ENTRIES);
+    }
+  }
+
+  /** Bytes of the header of a block of this length, cell checksums included. */
+  static int bytes(int length) {
+    return FIXED_BYTES + Integer.BYTES * Blocks.cells(length);
+  }
+
+  /**
+   * Writes the header of a block at the target's start; flips it.
+   *
+   * @param block all of it, as readers see it
+   * @param storedBytes as many as the block when the encoding is plain
+   */
+  static void encode(
+      BlockKey key,
+      BlockHome home,
+      ByteBuffer block,
+      Encoding encoding,
+      int storedBytes,
+      ByteBuffer target) {
+    ByteBuffer bytes = block.duplicate();
+    int length = bytes.remaining();
+    target.clear().position(FIXED_BYTES);
+    while (bytes.hasRemaining()) {
+      target.putInt(crc(bytes, Math.min(CELL_BYTES, bytes.remaining())));
+    }
+    target.flip();
+    target
+        .putInt(MAGIC)
+        .put(VERSION)
+        .put(encoding.number())
+        .putShort((short) 0)
+        .putLong(key.version().high())
+        .putLong(key.version().low())
+        .putInt(key.index())
+        .putInt(length)
+        .putInt(storedBytes)
+        .putInt(CELL_BYTES)
+        .putLong(home.placementHash())
+        .putLong(home.mount())
+        .put(new byte[RESERVED_BYTES])
+        .putInt(crc(target.duplicate().position(FIXED_BYTES), 4 * Blocks.cells(length)));
+    target.putInt(crc(target.duplicate().rewind(), CRC_AT)).rewind();
+  }
+
+  /**
+   * Whether this is the header of this block.
+   *
+   * @param header from its start
+   * @param place where the index has the block
+   * @param slotBytes bounds what a header may claim to be stored
+   * @return null if it is, else what is wrong, with found and expected values
+   */
+  static @Nullable String flaw(ByteBuffer header, BlockKey key, Place place, int slotBytes) {
+    int length = place.length();
+    int wanted = bytes(length);
+    if (header.limit() < wanted) {
+      return "header is cut off after " + header.limit() + " of " + wanted + " bytes";
+    }
+    if (header.getInt(0) != MAGIC || header.get(4) != VERSION) {
+      return "no header of format "
+          + VERSION
+          + ", it starts with 0x"
+          + Integer.toHexString(header.getInt(0));
+    }
+    if (crc(header.duplicate().rewind(), CRC_AT) != header.getInt(CRC_AT)) {
+      return "header checksum differs";
+    }
+    BlockKey found = keyOf(header);
+    if (!found.equals(key)) {
+      return "header is of block " + found;
+    }
+    if (header.get(5) != place.encoding().number()) {
+      return "encoding is " + header.get(5) + ", index says " + place.encoding().number();
+    }
+    if (header.getInt(28) != length || header.getInt(36) != CELL_BYTES) {
+      return "header says " + header.getInt(28) + " bytes, index says " + length;
+    }
+    int most = place.encoding() == Encoding.PLAIN ? length : slotBytes - place.offset() - wanted;
+    int least = place.encoding() == Encoding.PLAIN ? length : 1;
+    int stored = header.getInt(STORED_AT);
+    if (stored < least || stored > most) {
+      return "header says " + stored + " bytes are stored, " + most + " at most";
+    }
+    ByteBuffer table = header.duplicate().position(FIXED_BYTES);
+    return crc(table, wanted - FIXED_BYTES) == header.getInt(TABLE_CRC_AT)
+        ? null
+        : "checksum of the cell checksums differs";
+  }
+
+  /** The key that a header's fixed bytes name, once their checksum is right; else null. */
+  static @Nullable BlockKey key(ByteBuffer header) {
+    boolean isRight =
+        header.limit() >= FIXED_BYTES
+            && header.getInt(0) == MAGIC
+            && crc(header.duplicate().rewind(), CRC_AT) == header.getInt(CRC_AT);
+    return isRight ? keyOf(header) : null;
+  }
+
+  private static BlockKey keyOf(ByteBuffer header) {
+    return new BlockKey(new Digest(header.getLong(8), header.getLong(16)), header.getInt(24));
+  }
+
+  /** Where the block belongs, out of a header whose checksum is right. */
+  static BlockHome home(ByteBuffer header) {
+    return new BlockHome(header.getLong(HOME_AT), header.getLong(HOME_AT + Long.BYTES));
+  }
+
+  /** CRC32C of the next bytes, which are consumed. */
+  static int crc(ByteBuffer bytes, int length) {
+    CRC32C crc = new CRC32C();
+    int limit = bytes.limit();
+    crc.update(bytes.limit(bytes.position() + length));
+    bytes.limit(limit);
+    return (int) crc.getValue();
+  }
+}

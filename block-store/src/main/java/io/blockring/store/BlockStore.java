@@ -1,0 +1,178 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.MountId;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bounded set of blocks that survives restarts. It may forget any block at any time; it never
+ * gives a wrong one. Safe for many threads.
+ */
+public interface BlockStore extends AutoCloseable {
+
+  /**
+   * Finds a block and holds it in place until the lease is closed: its slot is not reused before.
+   * Counts as a use. Never blocks and touches no disk, so event loops may call it.
+   *
+   * @return null when the block is not here
+   */
+  @Nullable BlockLease lease(BlockKey key);
+
+  /** Whether the block is here now. Does not count as a use; touches no disk. */
+  boolean contains(BlockKey key);
+
+  /**
+   * Takes space for a block that is about to be fetched, evicting others. Touches no disk.
+   *
+   * @param mount whose block it is: says how it is kept
+   * @param placementHash where it belongs, see {@link
+   *     io.blockring.client.names.ObjectName.Placement#hash}; kept beside it
+   * @param length bytes of the block, at most the store's slot size
+   * @return null when the block is here already, is not admitted, or no space may be taken now: the
+   *     bytes are then served unstored
+   */
+  @Nullable Reservation reserve(BlockKey key, MountId mount, long placementHash, int length);
+
+  /**
+   * Whether a block that is refused now may be taken in a moment: a disk is behind with writing.
+   * Touches no disk.
+   */
+  boolean isBehind();
+
+  /** Whether any disk takes blocks at all: not all are broken or slow. */
+  boolean isWritable();
+
+  /** Forgets a block. Readers that hold a lease finish; space is reused after them. */
+  void drop(BlockKey key, DropReason reason);
+
+  /** Like {@link #reserve}, for a local copy of a block that another member keeps. */
+  @Nullable Reservation reserveCopy(BlockKey key, MountId mount, long placementHash, int length);
+
+  /** False when local copies have no share of the disks. */
+  boolean keepsCopies();
+
+  /** Whether the block is here as a local copy. Touches no disk. */
+  boolean isCopy(BlockKey key);
+
+  /**
+   * Turns an owned block into a local copy, or a copy into an owned block. A pinned block stays
+   * owned. Touches no disk; durable with the next flush.
+   */
+  void setCopy(BlockKey key, boolean isCopy);
+
+  /**
+   * Does with a block what an operator asks; waits for the disk where the block must be written
+   * anew. Durable with the next flush.
+   *
+   * @param mount whose block it is
+   */
+  KeepCounts keep(KeepAction action, BlockKey key, MountId mount);
+
+  boolean isPinned(BlockKey key);
+
+  /**
+   * Makes a block the last to be evicted, so that a warm-up does not evict its own blocks. Touches
+   * no disk.
+   */
+  void renew(BlockKey key);
+
+  /**
+   * The room that blocks of these mounts can have at once when everything else that may be evicted
+   * is gone. Pinned blocks are not counted. See {@link StoreStatistics#roomOf}.
+   *
+   * @param isPinned whether the blocks are to be pinned
+   */
+  long roomFor(Set<MountId> mounts, boolean isPinned);
+
+  /** Lets every pin go, also of versions that nobody can name any more. */
+  KeepCounts unpinAll();
+
+  /** Begins to go through what is kept. */
+  BlockWalk walk();
+
+  StoreStatistics statistics();
+
+  /** Makes everything committed durable and lets go of the files. Leases must be closed before. */
+  @Override
+  void close();
+
+  /** Why a block was forgotten. */
+  enum DropReason {
+    CORRUPT,
+    /** An operator or a warm set asked for it, or the resolver refuted its version. */
+    ASKED
+  }
+
+  /**
+   * Space held for one block while it is fetched. Either {@link #commit} it or {@link #close} it.
+   */
+  interface Reservation extends AutoCloseable {
+
+    /**
+     * Computes the checksums, writes the block on one of the disk's threads and makes it visible.
+     * The buffer must not change until the future is done.
+     *
+     * @param block all bytes, in a direct buffer
+     * @return true when the block can be leased now; false when it was not kept (disk full or
+     *     failing: counted, logged once, never thrown)
+     */
+    CompletableFuture<Boolean> commit(ByteBuffer block);
+
+    /** Gives the space back unless committed. Closing twice is harmless. */
+    @Override
+    void close();
+  }
+
+  /** What an operator asks for blocks that are in a store. */
+  enum KeepAction {
+    /** Never evict it. A local copy counts as absent. */
+    PIN,
+    /** Treat it as any other of its mount again. */
+    UNPIN,
+    /** Forget it, unless it is pinned. */
+    EVICT;
+
+    /**
+     * At least this part of a disk is not pinned, so that what is not pinned can be read at all.
+     */
+    public static final int LEAST_UNPINNED_SHARE = 8;
+  }
+
+  /**
+   * What became of blocks for which a {@link KeepAction} was asked.
+   *
+   * @param done as asked, now or before
+   * @param doneBytes of these
+   * @param absent not in the store
+   * @param refused no room to pin it, or pinned and so not evicted
+   * @param reason of the first refusal, with values and limits; empty without one
+   */
+  record KeepCounts(int done, long doneBytes, int absent, int refused, String reason) {
+    public static final KeepCounts NONE = new KeepCounts(0, 0, 0, 0, "");
+
+    static KeepCounts ofDone(int bytes) {
+      return new KeepCounts(1, bytes, 0, 0, "");
+    }
+
+    static KeepCounts ofAbsent() {
+      return new KeepCounts(0, 0, 1, 0, "");
+    }
+
+    static KeepCounts ofRefused(String reason) {
+      return new KeepCounts(0, 0, 0, 1, reason);
+    }
+
+    /** Both together. */
+    public KeepCounts plus(KeepCounts other) {
+      return new KeepCounts(
+          done + other.done,
+          doneBytes + other.doneBytes,
+          absent + other.absent,
+          refused + other.refused,
+          reason.isEmpty() ? other.reason : reason);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.MountId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Goes once through the blocks of a store, pinned ones first, then those with the most recent uses;
+ * small blocks as a region's worth. Reads their headers from the disks, on the calling thread and
+ * at its pace, and counts as no use of them. What comes in or goes meanwhile is seen or not. For
+ * one thread; takes 5 bytes a slot while it lives.
+ */
+public final class BlockWalk {
+  private final List<DiskWalk> disks;
+
+  private final boolean hasAllDisks;
+
+  /**
+   * @param hasAllDisks whether these are all that the store has
+   */
+  BlockWalk(List<Disk> disks, boolean hasAllDisks) {
+    this.disks = disks.stream().map(DiskWalk::new).toList();
+    this.hasAllDisks = hasAllDisks;
+  }
+
+  /** Whether no disk and no header was passed over so far because it could not be read. */
+  public boolean hasReadAll() {
+    return hasAllDisks && disks.stream().noneMatch(disk -> disk.hasFailed);
+  }
+
+  /** The next block; null after the last. */
+  public @Nullable KeptBlock next() {
+    while (true) {
+      DiskWalk hottest = disks.stream().max(Comparator.comparingInt(DiskWalk::heat)).orElse(null);
+      if (hottest == null || hottest.heat() == 0) {
+        return null;
+      }
+      KeptBlock block = hottest.next();
+      if (block != null) {
+        return block;
+      }
+    }
+  }
+
+  /** A block that is kept, as its header names it. */
+  public record KeptBlock(
+      BlockKey key, int length, BlockHome home, boolean isPinned, boolean isCopy) {}
+
+  /** A {@link BlockWalk} of one disk. */
+  private static final class DiskWalk {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskWalk.class);
+
+    private final Disk disk;
+    private final byte[] heat;
+
+    /** Slots with blocks, hottest first. */
+    private final int[] order;
+
+    private final Deque<KeptBlock> ready = new ArrayDeque<>();
+    private int next;
+    private boolean hasFailed;
+
+    DiskWalk(Disk disk) {
+      this.disk = disk;
+      this.heat = disk.table.heat();
+      this.order = order(heat);
+    }
+
+    /** Of the next block; 0 when there is none. */
+    int heat() {
+      if (!ready.isEmpty()) {
+        return heat[order[next - 1]];
+      }
+      return next < order.length ? heat[order[next]] : 0;
+    }
+
+    /** Null when what was in the slot is gone, or nothing is left. */
+    @Nullable KeptBlock next() {
+      if (ready.isEmpty() && next < order.length) {
+        read(order[next++]);
+      }
+      return ready.poll();
+    }
+
+    private void read(int slot) {
+      if (disk.table.isClosed() || !disk.health.isReadable()) {
+        hasFailed = true;
+        return;
+      }
+      List<IndexRecord> blocks = disk.table.holdBlocks(slot);
+      if (blocks.isEmpty()) {
+        return;
+      }
+      ByteBuffer header = disk.buffers.take();
+      try {
+        for (IndexRecord block : blocks) {
+          read(block, header.clear().limit(BlockHeader.FIXED_BYTES));
+        }
+      } catch (IOException e) {
+        hasFailed = true;
+        // A read of the block itself meets the error too, and counts it against the disk.
+        LOG.debug("{}: headers of slot {} cannot be read: {}", disk, slot, e.getMessage());
+      } finally {
+        disk.buffers.giveBack(header);
+        disk.table.release(blocks.getFirst().place());
+      }
+    }
+
+    private void read(IndexRecord block, ByteBuffer header) throws IOException {
+      Place place = block.place();
+      disk.files.of(place.slot()).read(header, disk.files.headerPosition(place));
+      BlockKey key = BlockHeader.key(header.flip());
+      if (key != null && FingerprintMap.of(key) == block.fingerprint()) {
+        boolean isPinned = Tenants.isPinned(block.tenant());
+        ready.add(
+            new KeptBlock(key, place.length(), BlockHeader.home(header), isPinned, block.isCopy()));
+      }
+    }
+
+    private static int[] order(byte[] heat) {
+      return IntStream.range(0, heat.length)
+          .filter(slot -> heat[slot] > 0)
+          .mapToLong(slot -> (long) (Byte.MAX_VALUE - heat[slot]) << Integer.SIZE | slot)
+          .sorted()
+          .mapToInt(sorted -> (int) sorted)
+          .toArray();
+    }
+  }
+
+  /**
+   * Where in the cluster a block belongs: enough to hand it to its owner without knowing the key it
+   * is of, whose names are not on the disk.
+   *
+   * @param placementHash its top bits are its slot
+   * @param mount the first 8 bytes of the mount's id
+   */
+  public record BlockHome(long placementHash, long mount) {
+
+    static BlockHome of(MountId mount, long placementHash) {
+      return new BlockHome(placementHash, mount.digest().high());
+    }
+  }
+}

@@ -1,0 +1,278 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.store.BlockWalk.BlockHome;
+import io.blockring.store.MountKeeping.Compression;
+import io.blockring.store.Place.Encoding;
+import io.blockring.store.compression.Lz4;
+import io.blockring.store.disk.DiskFile;
+import io.blockring.store.eviction.Eviction;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes room on a disk for blocks, and puts them there on the disk's write threads. Safe for many
+ * threads; what is counted here is guarded by the table's monitor.
+ */
+final class BlockWriter {
+
+  /** Beyond this many flushes' worth of bytes not yet durable, the disk cannot keep up. */
+  private static final int MAX_FLUSHES_BEHIND = 2;
+
+  /** What compression must save: an eighth. Less does not pay for decoding at each read. */
+  private static final int LEAST_SAVED = 8;
+
+  /** A block that is to come, and for which share. */
+  record Incoming(
+      BlockKey key,
+      BlockHome home,
+      long fingerprint,
+      int length,
+      Compression compression,
+      int share,
+      boolean isCopy) {}
+
+  /** A slot that is being filled: it is detached once, before its first block. */
+  private static final class Region {
+    private boolean isDetached;
+  }
+
+  /** Where a block is to be written. */
+  private record Room(Place place, Region region) {}
+
+  private final Disk disk;
+  private final BlockTable table;
+
+  /** Each write thread's, from its first block on that is compressed. */
+  private final ThreadLocal<ByteBuffer> packingRoom;
+
+  /** By {@link BlockTable#regionIndex}. */
+  private final @Nullable Region[] openRegions = new Region[2 * Eviction.MOST_SHARES];
+
+  long refusedBlocks;
+  long writtenBytes;
+  long packedBytes;
+  long packedFromBytes;
+
+  BlockWriter(Disk disk) {
+    this.disk = disk;
+    this.table = disk.table;
+    int slotBytes = disk.settings.slotBytes();
+    this.packingRoom = ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(slotBytes / 2));
+  }
+
+  /** Null when no room may be taken now. */
+  BlockStore.@Nullable Reservation reserve(Incoming block) {
+    synchronized (table) {
+      if (table.isClosed() || isBehind() || (block.isCopy && isHalfBusy())) {
+        refusedBlocks++;
+        return null;
+      }
+      // How much a block takes that may be compressed is known when it has been.
+      boolean isSizeKnown = block.compression == Compression.NONE;
+      Room room = isSizeKnown ? take(block, block.length) : null;
+      return isSizeKnown && room == null ? null : new Held(block, room, null);
+    }
+  }
+
+  /**
+   * To write a block anew.
+   *
+   * @param former where it is until then
+   */
+  BlockStore.Reservation replace(Incoming block, Place former) {
+    return new Held(block, null, former);
+  }
+
+  /** Copies arrive at network speed. They leave half of the disk's backlog to owned blocks. */
+  private boolean isHalfBusy() {
+    return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes() / 2
+        || disk.threads.queued() > disk.settings.queueBound() / 2;
+  }
+
+  /** Whether too many bytes wait for their flush to take more. */
+  boolean isBehind() {
+    synchronized (table) {
+      return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes();
+    }
+  }
+
+  /** Room on the disk. A block that may be compressed takes its room when it is written. */
+  private final class Held implements BlockStore.Reservation {
+    private final Incoming incoming;
+    private final @Nullable Room room;
+    private final @Nullable Place former;
+    private final AtomicBoolean isSpent = new AtomicBoolean();
+
+    private Held(Incoming incoming, @Nullable Room room, @Nullable Place former) {
+      this.incoming = incoming;
+      this.room = room;
+      this.former = former;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> commit(ByteBuffer block) {
+      if (!block.isDirect() || block.remaining() != incoming.length) {
+        throw new IllegalArgumentException(
+            "block %s: reserved %d bytes in a direct buffer, got %d in %s"
+                .formatted(incoming.key, incoming.length, block.remaining(), block));
+      }
+      if (!isSpent.compareAndSet(false, true)) {
+        throw new IllegalStateException(
+            "block " + incoming.key + ": the reservation was used already");
+      }
+      CompletableFuture<Boolean> isKept = new CompletableFuture<>();
+      Runnable refused =
+          () -> {
+            refuse(room, false);
+            isKept.complete(false);
+          };
+      if (!disk.threads.tryWrite(() -> write(block, isKept), refused)) {
+        refused.run();
+      }
+      return isKept;
+    }
+
+    private void write(ByteBuffer block, CompletableFuture<Boolean> isKept) {
+      try {
+        ByteBuffer packed = room == null ? pack(block, incoming.compression) : null;
+        ByteBuffer stored = packed == null ? block : packed;
+        Room taken = room == null ? take(incoming, stored.remaining()) : room;
+        isKept.complete(
+            taken != null
+                && BlockWriter.this.write(incoming, taken, block, stored)
+                && publish(incoming, taken, former, stored.remaining()));
+      } catch (RuntimeException | Error e) {
+        isKept.completeExceptionally(e);
+        throw e;
+      }
+    }
+
+    @Override
+    public void close() {
+      if (isSpent.compareAndSet(false, true) && room != null) {
+        table.abandon(room.place, false);
+      }
+    }
+  }
+
+  /**
+   * Compresses a block if that saves space: by an eighth, and so that two fit where one lay.
+   *
+   * @return what is to be stored, valid until this thread packs another; null: store it as it is
+   */
+  private @Nullable ByteBuffer pack(ByteBuffer block, Compression compression) {
+    int length = block.remaining();
+    if (compression == Compression.NONE || (compression == Compression.AUTO && !Lz4.pays(block))) {
+      return null;
+    }
+    int most =
+        Math.min(
+            length - length / LEAST_SAVED,
+            disk.settings.slotBytes() / 2 - BlockHeader.bytes(length));
+    ByteBuffer target = packingRoom.get().clear().limit(Math.max(0, most));
+    return Pieces.pack(block, target) ? target : null;
+  }
+
+  /** Takes room for a block; counts one that gets none. */
+  private @Nullable Room take(Incoming block, int storedBytes) {
+    synchronized (table) {
+      Place place = table.take(block.share, block.isCopy, block.length, storedBytes);
+      if (place == null) {
+        refusedBlocks++;
+        return null;
+      }
+      return new Room(place, regionOf(place, BlockTable.regionIndex(block.share, block.isCopy)));
+    }
+  }
+
+  private Region regionOf(Place place, int index) {
+    if (!place.isSmall()) {
+      return new Region();
+    }
+    if (place.offset() == 0) {
+      openRegions[index] = new Region();
+    }
+    return Objects.requireNonNull(openRegions[index]);
+  }
+
+  /**
+   * Never throws for what the disk does.
+   *
+   * @param stored what is written of the block: itself, or its compressed form
+   */
+  private boolean write(Incoming incoming, Room room, ByteBuffer block, ByteBuffer stored) {
+    ByteBuffer header = disk.buffers.take();
+    try {
+      Place place = room.place;
+      disk.upkeep.handBack();
+      detach(room.region, place);
+      DiskFile file = disk.files.of(place.slot());
+      BlockHeader.encode(
+          incoming.key, incoming.home, block, place.encoding(), stored.remaining(), header);
+      file.write(stored.duplicate(), disk.files.dataPosition(place));
+      file.write(header, disk.files.headerPosition(place));
+      Proofs.Proof proof = disk.proofs.of(place);
+      if (proof != null) {
+        proof.add(0, place.length()); // The checksums were made from these very bytes.
+      }
+      disk.health.writes.succeeded();
+      return true;
+    } catch (IOException e) {
+      refuse(room, true);
+      disk.upkeep.writeFailed(e);
+      return false;
+    } finally {
+      disk.buffers.giveBack(header);
+    }
+  }
+
+  /** That the slot was freed is with the kernel before the slot changes: see the crash argument. */
+  private void detach(Region region, Place place) throws IOException {
+    synchronized (region) {
+      if (!region.isDetached) {
+        disk.log.write();
+        disk.files.detach(place);
+        region.isDetached = true;
+      }
+    }
+  }
+
+  /** Whether the block is there now, be it from this writing or another. */
+  private boolean publish(Incoming block, Room room, @Nullable Place former, int storedBytes) {
+    Place place = room.place;
+    synchronized (table) {
+      boolean isReplaced = former != null && table.remove(block.fingerprint, former);
+      if ((former != null && !isReplaced) || table.find(block.fingerprint) != null) {
+        table.abandon(place, true);
+        if (former == null && !block.isCopy) {
+          table.setCopy(block.fingerprint, false);
+        }
+        return former == null;
+      }
+      table.publish(block.fingerprint, place, block.share, block.isCopy);
+      disk.commits.written(block.fingerprint, place);
+      writtenBytes += storedBytes;
+      if (place.encoding() == Encoding.LZ4) {
+        packedBytes += storedBytes;
+        packedFromBytes += place.length();
+      }
+      disk.upkeep.wakeIfDue();
+      return true;
+    }
+  }
+
+  /** Counts a block that is not kept, and gives its room back if it had some. */
+  private void refuse(@Nullable Room room, boolean isWritten) {
+    synchronized (table) {
+      refusedBlocks++;
+      if (room != null) {
+        table.abandon(room.place, isWritten);
+      }
+    }
+  }
+}

@@ -1,0 +1,386 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.MountId;
+import io.blockring.store.BlockWalk.BlockHome;
+import io.blockring.store.StoreSettings.Budget;
+import io.blockring.store.StoreSettings.DiskSettings;
+import io.blockring.store.disk.Directory;
+import io.blockring.store.disk.DiskExecutor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The blocks of one disk, and what works on them. The table's monitor guards what is in memory
+ * (table, free space, batch, pending index records, counts); it is never held across I/O. Safe for
+ * many threads.
+ */
+final class Disk implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CLOSE_TIMEOUT_IN_TROUBLE = Duration.ofSeconds(1);
+
+  final StoreSettings settings;
+  final Directory directory;
+  final Capacity capacity;
+
+  final BlockTable table;
+  final Tenants tenants;
+  final IndexLog log;
+  final GroupCommit commits;
+  final SlotFiles files;
+
+  final DiskExecutor threads;
+  final DiskHealth health;
+  final DiskWatch watch;
+  final ScratchBuffers buffers = new ScratchBuffers();
+  final BlockHeader.Recent headers = new BlockHeader.Recent();
+  final Proofs proofs = new Proofs();
+
+  final BlockWriter writer;
+  final DiskPins pins;
+  final Upkeep upkeep;
+  final Scrub scrub;
+
+  private final DiskFormat format;
+  private volatile Map<MountId, MountKeeping> mounts;
+
+  /** Its files are closed; on the thread that closes it only. */
+  private boolean isLeft;
+
+  /** Guarded by the table's monitor. */
+  private long corruptBlocks;
+
+  /**
+   * Reads the index of a directory.
+   *
+   * @param directory is closed with this
+   * @param nanoTime a monotonic clock
+   * @param name of the disk's threads
+   */
+  Disk(
+      DiskSettings disk,
+      StoreSettings settings,
+      Directory directory,
+      FileStore fileStore,
+      LongSupplier nanoTime,
+      String name)
+      throws IOException {
+    int slotBytes = settings.slotBytes();
+    this.settings = settings;
+    this.mounts = settings.mounts();
+    this.directory = directory;
+    this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
+    this.format = DiskFormat.openOrReset(directory, slotBytes);
+    this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
+    this.files = new SlotFiles(directory, slotBytes, SlotTable.mostSlots(capacity.slots()));
+    this.tenants =
+        new Tenants(
+            mounts, capacity.slots(), SlotFiles.room(slotBytes, slotBytes), clock(nanoTime));
+    this.table =
+        new BlockTable(
+            capacity.bytes(),
+            slotBytes,
+            capacity.maxBlocks(),
+            settings.localCopies(),
+            tenants,
+            this::changed);
+    table.expect(IndexLog.mostBlocks(directory));
+    this.log = IndexLog.open(directory, format, table, table::restore);
+    directory.sync();
+    table.restored();
+    files.open(table.highWater());
+    this.commits = new GroupCommit(table, files, log);
+    this.threads =
+        new DiskExecutor(
+            name, settings.readThreads(), settings.writeThreads(), settings.queueBound());
+    this.watch = new DiskWatch(this);
+    this.writer = new BlockWriter(this);
+    this.pins = new DiskPins(this);
+    this.upkeep = new Upkeep(this, fileStore, disk.freeFloorBytes(), nanoTime, name + "-flush");
+    this.scrub = new Scrub(this, name + "-scrub");
+    upkeep.thread.start();
+    scrub.thread.start();
+  }
+
+  /**
+   * Takes a directory and reads its index.
+   *
+   * @param name of the disk's threads
+   * @param nanoTime a monotonic clock
+   */
+  static Disk open(DiskSettings disk, StoreSettings settings, String name, LongSupplier nanoTime)
+      throws IOException {
+    long start = System.nanoTime();
+    Directory directory = Directory.take(disk.path());
+    try {
+      FileStore fileStore = Files.getFileStore(directory.path());
+      Disk opened = new Disk(disk, settings, directory, fileStore, nanoTime, name);
+      LOG.info(
+          "{}: {} blocks, {} of {} bytes used; index read in {} ms",
+          disk.path(),
+          opened.table.blocks(),
+          opened.table.usedBytes(),
+          opened.capacity.bytes(),
+          (System.nanoTime() - start) / 1_000_000);
+      return opened;
+    } catch (IOException | RuntimeException e) {
+      directory.close();
+      throw e;
+    }
+  }
+
+  /** Seconds since 1970, by the monotonic clock. */
+  private static LongSupplier clock(LongSupplier nanoTime) {
+    long startMillis = System.currentTimeMillis();
+    long startNanos = nanoTime.getAsLong();
+    return () -> (startMillis + (nanoTime.getAsLong() - startNanos) / 1_000_000) / 1000;
+  }
+
+  private void changed(IndexRecord record) {
+    log.add(record);
+  }
+
+  @Override
+  public String toString() {
+    return directory.path().toString();
+  }
+
+  long id() {
+    return format.diskId();
+  }
+
+  @Nullable StoredBlock lease(BlockKey key, long fingerprint) {
+    Place place = health.isReadable() ? table.lease(fingerprint) : null;
+    return place == null ? null : new StoredBlock(this, key, fingerprint, place);
+  }
+
+  boolean contains(long fingerprint) {
+    return health.isReadable() && table.find(fingerprint) != null;
+  }
+
+  BlockStore.@Nullable Reservation reserve(
+      BlockKey key, MountId mount, long placementHash, int length, boolean isCopy) {
+    return writer.reserve(
+        new BlockWriter.Incoming(
+            key,
+            BlockHome.of(mount, placementHash),
+            FingerprintMap.of(key),
+            length,
+            mounts.getOrDefault(mount, MountKeeping.DEFAULT).compression(),
+            tenants.shareOf(mount),
+            isCopy));
+  }
+
+  void drop(long fingerprint, BlockStore.DropReason reason) {
+    synchronized (table) {
+      Place place = table.find(fingerprint);
+      if (place != null && reason == BlockStore.DropReason.CORRUPT) {
+        dropCorrupt(fingerprint, place);
+      } else if (place != null) {
+        table.remove(fingerprint, place);
+      }
+    }
+  }
+
+  /** Forgets a block that was found wrong, if it is still where it was. */
+  void dropCorrupt(long fingerprint, Place place) {
+    proofs.forget(place);
+    synchronized (table) {
+      corruptBlocks += table.remove(fingerprint, place) ? 1 : 0;
+    }
+  }
+
+  /** Keeps blocks by other settings from now on. */
+  void keep(Map<MountId, MountKeeping> other) {
+    table.keep(other);
+    mounts = Map.copyOf(other);
+  }
+
+  StoreStatistics statistics() {
+    synchronized (table) {
+      StoreStatistics.Disk disk =
+          new StoreStatistics.Disk(
+              toString(),
+              health.state(),
+              health.trouble(),
+              table.bytes,
+              capacity.budgetBytes(),
+              upkeep.freeBytes,
+              upkeep.floorBytes,
+              upkeep.isFull(),
+              threads.queued(),
+              threads.shed());
+      return new StoreStatistics(
+          table.blocks(),
+          table.bytes,
+          capacity.budgetBytes(),
+          table.evictedBlocks,
+          table.evictedBytes,
+          table.expiredBlocks,
+          corruptBlocks,
+          writer.refusedBlocks,
+          table.bytesOf(Tenants.PINNED),
+          writer.writtenBytes,
+          writer.packedBytes,
+          writer.packedFromBytes,
+          scrub.scrubbedBytes,
+          table.leases(),
+          table.usedBytes() + table.leftBytes(),
+          table.usedBytes(),
+          table.copyBytes(),
+          table.copyBlocks,
+          List.of(disk));
+    }
+  }
+
+  /** Gives the disk up without waiting for it: all its blocks are misses from now on. */
+  void abandon() {
+    if (beginClosing()) {
+      threads.refuseWaitingWrites();
+    }
+  }
+
+  /**
+   * After {@link #abandon}: closes its files once nobody uses them any more.
+   *
+   * @return whether that is done
+   */
+  boolean hasLeft() {
+    if (!isLeft && isIdle(Duration.ZERO)) {
+      letGo(true);
+    }
+    return isLeft;
+  }
+
+  @Override
+  public void close() {
+    if (!beginClosing()) {
+      return;
+    }
+    boolean isHealthy = health.state() == StoreStatistics.DiskState.HEALTHY;
+    boolean isIdle = isIdle(isHealthy ? CLOSE_TIMEOUT : CLOSE_TIMEOUT_IN_TROUBLE);
+    if (isIdle) {
+      upkeep.tend();
+    } else {
+      LOG.warn("{}: closed while it is in use; its files stay open", this);
+    }
+    letGo(isIdle);
+  }
+
+  /** False when that was done before. */
+  private boolean beginClosing() {
+    if (!table.close()) {
+      return false;
+    }
+    scrub.thread.stop();
+    upkeep.thread.stop();
+    return true;
+  }
+
+  private boolean isIdle(Duration timeout) {
+    return threads.finish(timeout)
+        && scrub.thread.hasEnded(timeout)
+        && upkeep.thread.hasEnded(timeout)
+        && table.leases() == 0;
+  }
+
+  private void letGo(boolean isIdle) {
+    isLeft = true;
+    try (directory) {
+      if (isIdle) {
+        log.close();
+        files.close();
+      }
+    } catch (IOException e) {
+      LOG.warn("{}: closing failed: {}", this, e.getMessage());
+    }
+  }
+
+  /**
+   * Direct buffers for headers and cells on their way. Not per thread: virtual threads are many.
+   * What does not fit back into the pool is left to the collector.
+   */
+  static final class ScratchBuffers {
+    /** Holds the largest header, and is a multiple of a cell. */
+    static final int BYTES = 128 * 1024;
+
+    private static final int POOLED = 64;
+
+    private final ArrayBlockingQueue<ByteBuffer> pool = new ArrayBlockingQueue<>(POOLED);
+
+    /** A cleared buffer, the caller's until {@link #giveBack}. */
+    ByteBuffer take() {
+      @Nullable ByteBuffer pooled = pool.poll();
+      return pooled == null ? ByteBuffer.allocateDirect(BYTES) : pooled.clear();
+    }
+
+    void giveBack(ByteBuffer buffer) {
+      pool.offer(buffer);
+    }
+  }
+
+  /**
+   * What a disk's budget buys. Slots, their headers and the index at its largest fit into it.
+   *
+   * @param indexBytes set aside for the index; while it is rewritten there are two
+   * @param bytes the room for blocks and their headers
+   * @param slots how many full slots fit into that room
+   */
+  record Capacity(long budgetBytes, long indexBytes, long bytes, int slots, int maxBlocks) {
+    private static final int INDEX_SHARE = 32;
+    private static final long MIN_INDEX_BYTES = 1 << 20;
+
+    /** Three records and a share of their pages: the index, twice as long as needed, and a copy. */
+    private static final int INDEX_BYTES_PER_BLOCK = 100;
+
+    /** Blocks that take less room on average fill the index before they fill the disk. */
+    static final int LEAST_ROOM = INDEX_BYTES_PER_BLOCK * (INDEX_SHARE - 1);
+
+    private static final int MIN_SLOTS = 4;
+
+    /**
+     * @param totalBytes of the file system
+     */
+    static Capacity of(DiskSettings disk, StoreSettings settings, long totalBytes) {
+      long budget =
+          switch (disk.budget()) {
+            case Budget.Bytes given -> given.bytes();
+            case Budget.Percent share -> totalBytes / 100 * share.percent();
+          };
+      long mostNeeded =
+          MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
+      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), mostNeeded);
+      long perSlot = SlotFiles.room(settings.slotBytes(), settings.slotBytes());
+      long bytes = Math.min(budget - index, perSlot * (SmallBlocks.SLOT_LIMIT - 1));
+      long slots = bytes / perSlot;
+      if (slots < MIN_SLOTS) {
+        throw new IllegalArgumentException(
+            "store: the budget of %s is %d bytes, must be at least %d (%d slots of %d bytes and the index)"
+                .formatted(
+                    disk.path(),
+                    budget,
+                    MIN_SLOTS * perSlot + MIN_INDEX_BYTES,
+                    MIN_SLOTS,
+                    settings.slotBytes()));
+      }
+      long maxBlocks = Math.min(settings.maxBlocksPerDisk(), index / INDEX_BYTES_PER_BLOCK);
+      return new Capacity(budget, index, bytes, (int) slots, (int) maxBlocks);
+    }
+
+    /** Whether an index of this length, naming this many blocks, should be rewritten. */
+    boolean isWorthRewriting(long indexLength, int blocks) {
+      return indexLength > Math.max(indexBytes / 3, 2L * IndexRecord.BYTES * blocks);
+    }
+  }
+}

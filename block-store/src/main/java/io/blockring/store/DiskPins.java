@@ -1,0 +1,130 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.store.BlockStore.KeepCounts;
+import io.blockring.store.BlockWalk.BlockHome;
+import io.blockring.store.MountKeeping.Compression;
+import io.blockring.store.Place.Encoding;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Moves a disk's blocks to the share of what is pinned, and back. A block with a slot to itself
+ * only changes hands; one in a region, beside others, is written anew in a region of the other
+ * share, so that nothing is pinned with it.
+ */
+final class DiskPins {
+  private static final int SLOTS_AT_ONCE = 64;
+
+  private final Disk disk;
+  private final BlockTable table;
+
+  DiskPins(Disk disk) {
+    this.disk = disk;
+    this.table = disk.table;
+  }
+
+  KeepCounts pin(BlockKey key, long fingerprint) {
+    return table.isCopy(fingerprint)
+        ? KeepCounts.ofAbsent()
+        : move(key, fingerprint, Tenants.PINNED);
+  }
+
+  /**
+   * @param share that the block goes back to
+   */
+  KeepCounts unpin(BlockKey key, long fingerprint, int share) {
+    return isPinned(fingerprint) ? move(key, fingerprint, share) : doneIfHere(fingerprint);
+  }
+
+  /** Everything, a few slots at a time. */
+  KeepCounts unpinAll() {
+    KeepCounts sum = KeepCounts.NONE;
+    int slots = table.highWater();
+    for (int slot = 0; slot < slots; slot += SLOTS_AT_ONCE) {
+      sum = sum.plus(table.unpin(slot, SLOTS_AT_ONCE));
+    }
+    return sum;
+  }
+
+  KeepCounts evict(long fingerprint) {
+    synchronized (table) {
+      if (isPinned(fingerprint)) {
+        return KeepCounts.ofRefused("it is pinned: unpin it first");
+      }
+      KeepCounts counts = doneIfHere(fingerprint);
+      disk.drop(fingerprint, BlockStore.DropReason.ASKED);
+      return counts;
+    }
+  }
+
+  private KeepCounts move(BlockKey key, long fingerprint, int share) {
+    Place place = table.find(fingerprint);
+    if (place == null) {
+      return KeepCounts.ofAbsent();
+    }
+    if (table.shareOf(place) == share) {
+      return KeepCounts.ofDone(place.length());
+    }
+    boolean isMoved =
+        place.isSmall()
+            ? isWrittenAnew(key, fingerprint, place, share)
+            : table.handOver(fingerprint, place, share);
+    if (isMoved) {
+      return KeepCounts.ofDone(place.length());
+    }
+    return table.find(fingerprint) == null
+        ? KeepCounts.ofAbsent()
+        : KeepCounts.ofRefused(whyNot(share, place));
+  }
+
+  private boolean isWrittenAnew(BlockKey key, long fingerprint, Place place, int share) {
+    ByteBuffer bytes = ByteBuffer.allocateDirect(place.length());
+    BlockHome home;
+    try (StoredBlock lease = disk.lease(key, fingerprint)) {
+      if (lease == null || lease.length() != place.length()) {
+        return false;
+      }
+      lease.readVerified(0, bytes);
+      home = lease.home();
+    } catch (IOException e) {
+      return false;
+    }
+    Compression compression = place.encoding() == Encoding.LZ4 ? Compression.LZ4 : Compression.NONE;
+    BlockWriter.Incoming block =
+        new BlockWriter.Incoming(key, home, fingerprint, place.length(), compression, share, false);
+    try (BlockStore.Reservation room = disk.writer.replace(block, place)) {
+      return room.commit(bytes.flip())
+          .get(disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException | TimeoutException e) {
+      return false;
+    }
+  }
+
+  private String whyNot(int share, Place place) {
+    long held = table.bytesOf(share);
+    long most = disk.tenants.shares().get(share).ceiling();
+    return held + SlotFiles.room(place.length(), disk.settings.slotBytes()) > most
+        ? "%s: %d of at most %d bytes are pinned, and the block has %d"
+            .formatted(disk, held, most, place.length())
+        : disk + ": no room could be taken, or the disk failed";
+  }
+
+  private KeepCounts doneIfHere(long fingerprint) {
+    Place place = table.find(fingerprint);
+    return place == null ? KeepCounts.ofAbsent() : KeepCounts.ofDone(place.length());
+  }
+
+  boolean isPinned(long fingerprint) {
+    synchronized (table) {
+      Place place = table.find(fingerprint);
+      return place != null && table.shareOf(place) == Tenants.PINNED;
+    }
+  }
+}

@@ -1,0 +1,233 @@
+package io.blockring.store;
+
+import io.blockring.store.disk.DeviceCalls;
+import io.blockring.store.disk.DiskFile;
+import io.blockring.store.disk.KernelException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether a disk answers: {@link #look} on a thread that never touches the disk, {@link
+ * #check} on one that may hang with it.
+ */
+final class DiskWatch {
+  /** A write, a flush or a trial may take this many read deadlines before it counts as hanging. */
+  private static final int WRITE_DEADLINES = 4;
+
+  /** A disk whose reads stay suspect for this many trials is given up. */
+  private static final int TRIALS = 3;
+
+  /** Between two calls of {@link #look}. */
+  static final Duration INTERVAL = Duration.ofMillis(100);
+
+  /** The loads that readers wait for. */
+  final Set<BlockLoads.Load> loads = ConcurrentHashMap.newKeySet();
+
+  private final Disk disk;
+  private final DiskTrial trial;
+  private final DeviceCalls trials = new DeviceCalls();
+
+  /**
+   * What made the reads suspect, until a trial has succeeded: an old flaw says nothing of today.
+   */
+  private final AtomicReference<@Nullable FailedRead> lastFailedRead = new AtomicReference<>();
+
+  DiskWatch(Disk disk) {
+    this.disk = disk;
+    this.trial = new DiskTrial(disk.directory.path());
+  }
+
+  /** Counts a failed read. The next trial reads the same bytes. */
+  void readFailed(IOException cause, FailedRead read) {
+    if (disk.health.reads.failed(cause)) {
+      lastFailedRead.set(read);
+    }
+  }
+
+  @Nullable FailedRead lastFailedRead() {
+    return lastFailedRead.get();
+  }
+
+  /** Advances the device clocks and enforces their limits. Touches no disk, so it never hangs. */
+  void look() {
+    DeviceCalls reads = disk.threads.reads();
+    for (DeviceCalls calls : List.of(reads, disk.threads.writes(), disk.upkeep.flushes, trials)) {
+      if (calls.isWaitingForDevice()) {
+        calls.advance(INTERVAL);
+      }
+    }
+    loads.forEach(BlockLoads.Load::failIfLate);
+    Duration deadline = disk.settings.readDeadline();
+    Duration longer = deadline.multipliedBy(WRITE_DEADLINES);
+    Duration slow = disk.settings.slowReadLimit();
+    if (isLonger(reads.longest(), deadline) || isLonger(trials.longest(), longer)) {
+      disk.health.reads.suspect("a read has not returned for " + deadline.toMillis() + " ms");
+    } else if (isLonger(reads.standstill(), slow.plus(INTERVAL))) {
+      disk.health.reads.suspect("no read has returned for " + slow.toMillis() + " ms");
+    }
+    if (areWritesHanging()) {
+      disk.health.writes.suspect("a write has not returned for " + longer.toMillis() + " ms");
+    }
+    if (!disk.health.isReadable()) {
+      disk.threads.refuseWaitingReads();
+    }
+    if (!disk.health.isWritable()) {
+      disk.threads.refuseWaitingWrites();
+    }
+  }
+
+  /**
+   * Tries the disk out, and brings back a side that works. May hang as long as the disk does.
+   *
+   * @return why the disk is to be given up, or null
+   */
+  @Nullable String check() {
+    trials.begins();
+    try {
+      if (!disk.directory.isInPlace()) {
+        return "its directory is gone: unmounted, or another is mounted there";
+      }
+      checkReads();
+      checkWrites();
+    } catch (IOException e) {
+      disk.health.reads.failed(e);
+    } finally {
+      trials.ends();
+    }
+    Duration triedFor = disk.health.reads.triedFor();
+    return triedFor != null && isLonger(triedFor, disk.settings.retryAfter().multipliedBy(TRIALS))
+        ? disk.health.trouble()
+        : null;
+  }
+
+  private void checkReads() throws IOException {
+    FailedRead failed = lastFailedRead.get();
+    if (disk.health.isReadable()) {
+      // Not timed: a disk that is busy with our own writes is healthy. Nor does it undo a suspicion
+      // that comes meanwhile: that takes a trial which begins after it.
+      trial.read(null);
+      disk.health.reads.succeeded();
+      lastFailedRead.compareAndSet(failed, null);
+    } else if (disk.health.reads.isTrialDue()) {
+      trial.readWithin(trialLimit(disk.settings), trials::waitedNanos, failed);
+      if (!isLonger(disk.threads.reads().longest(), disk.settings.readDeadline())) {
+        lastFailedRead.compareAndSet(failed, null);
+        disk.health.reads.recovered();
+      }
+    }
+  }
+
+  /** A single page of a disk that is to be used again comes well before readers give up. */
+  static Duration trialLimit(StoreSettings settings) {
+    return settings.slowReadLimit().dividedBy(2);
+  }
+
+  private void checkWrites() {
+    if (disk.health.writes.isUp()) {
+      if (!disk.directory.isWritable()) {
+        disk.health.writes.suspect("the file system is read-only (EROFS)");
+      }
+      return;
+    }
+    if (!disk.health.writes.isTrialDue()) {
+      return;
+    }
+    try {
+      trial.write();
+      if (!areWritesHanging()) {
+        disk.health.writes.recovered();
+      }
+    } catch (IOException e) {
+      disk.health.writes.failed(e);
+    }
+  }
+
+  private boolean areWritesHanging() {
+    Duration timeout = disk.settings.readDeadline().multipliedBy(WRITE_DEADLINES);
+    return isLonger(disk.threads.writes().longest(), timeout)
+        || isLonger(disk.upkeep.flushes.longest(), timeout);
+  }
+
+  private static boolean isLonger(Duration time, Duration limit) {
+    return time.compareTo(limit) > 0;
+  }
+
+  /** Bytes of a file that the device did not give. */
+  record FailedRead(Path file, long position, int length) {}
+
+  /**
+   * Tries out whether a disk reads and writes: on the device, not in the page cache, and only a few
+   * pages. May hang as long as the disk does. Not thread-safe.
+   */
+  static final class DiskTrial {
+    private static final String PROBE = "probe";
+    private static final int PAGE_BYTES = 4096;
+    private static final int PIECE_BYTES = 128 * 1024;
+
+    private final Path directory;
+    private final ByteBuffer buffer = ByteBuffer.allocateDirect(PIECE_BYTES);
+
+    DiskTrial(Path directory) {
+      this.directory = directory;
+    }
+
+    /** Reads the disk's format, and what it could not read the last time. */
+    void read(@Nullable FailedRead last) throws IOException {
+      read(directory.resolve(DiskFormat.FILE), 0, PAGE_BYTES);
+      if (last != null) {
+        read(last.file(), last.position(), last.length());
+      }
+    }
+
+    /**
+     * Like {@link #read}, and soon.
+     *
+     * @throws IOException also when it took longer: to readers a slow disk is as good as none
+     */
+    void readWithin(Duration limit, LongSupplier clock, @Nullable FailedRead last)
+        throws IOException {
+      long begun = clock.getAsLong();
+      read(last);
+      Duration took = Duration.ofNanos(clock.getAsLong() - begun);
+      if (took.compareTo(limit) > 0) {
+        throw new IOException(
+            "a trial read took %d ms, the limit is %d ms"
+                .formatted(took.toMillis(), limit.toMillis()));
+      }
+    }
+
+    /** Writes a page and flushes it. A full disk is a disk that works. */
+    void write() throws IOException {
+      Path probe = directory.resolve(PROBE);
+      try (DiskFile file = DiskFile.open(probe)) {
+        file.write(buffer.clear().limit(PAGE_BYTES), 0);
+        file.sync();
+      } catch (KernelException e) {
+        if (!KernelException.isOutOfSpace(e)) {
+          throw e;
+        }
+      }
+    }
+
+    private void read(Path file, long start, int length) throws IOException {
+      try (DiskFile opened = DiskFile.openDirect(file)) {
+        for (int done = 0; done < length; done += PIECE_BYTES) {
+          opened.read(buffer.clear().limit(Math.min(PIECE_BYTES, length - done)), start + done);
+        }
+      } catch (KernelException e) {
+        // A file that is gone, or cannot be read directly, says nothing of the device.
+        if (!e.isNoSuchFile() && !e.isInvalidArgument()) {
+          throw e;
+        }
+      }
+    }
+  }
+}

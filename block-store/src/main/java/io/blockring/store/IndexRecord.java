@@ -1,0 +1,93 @@
+package io.blockring.store;
+
+import io.blockring.store.Place.Encoding;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One change of the index: 32 bytes in docs/design/on-disk-format.md.
+ *
+ * @param fingerprint 0 where a whole slot is meant
+ * @param regionBytes the room that the block's region took at that time; 0 for a large block
+ * @param tenant whose the block is, a {@linkplain Tenants#tag tag}; 0 where that is of no account
+ * @param filledSeconds since 1970 when it was filled; 0 where that is of no account
+ */
+record IndexRecord(
+    Kind kind,
+    long fingerprint,
+    Place place,
+    int regionBytes,
+    boolean isCopy,
+    int tenant,
+    int filledSeconds) {
+
+  /** What changed. The disk has the ordinal + 1, so add new kinds at the end. */
+  enum Kind {
+    LARGE,
+    SMALL,
+    /** Everything in the slot is gone. */
+    SLOT_FREED,
+    SMALL_FORGOTTEN
+  }
+
+  static final int BYTES = 32;
+
+  private static final int COPY_FLAG = 1 << 24;
+  private static final int THREE_BYTES = COPY_FLAG - 1;
+  private static final Kind[] KINDS = Kind.values();
+  private static final Encoding[] ENCODINGS = Encoding.values();
+
+  static IndexRecord added(
+      long fingerprint,
+      Place place,
+      int regionBytes,
+      boolean isCopy,
+      int tenant,
+      int filledSeconds) {
+    Kind kind = place.isSmall() ? Kind.SMALL : Kind.LARGE;
+    return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
+  }
+
+  static IndexRecord freed(int slot) {
+    return new IndexRecord(Kind.SLOT_FREED, 0, Place.large(slot, 0), 0, false, 0, 0);
+  }
+
+  static IndexRecord forgotten(long fingerprint, Place place) {
+    return new IndexRecord(Kind.SMALL_FORGOTTEN, fingerprint, place, 0, false, 0, 0);
+  }
+
+  void write(ByteBuffer target) {
+    target
+        .put((byte) (kind.ordinal() + 1))
+        .put(place.encoding().number())
+        .putShort((short) (regionBytes / SlotFiles.PAGE_BYTES))
+        .putInt((isCopy ? COPY_FLAG : 0) | place.slot())
+        .putLong(fingerprint)
+        .putInt(place.offset())
+        .putInt(place.length())
+        .putInt(tenant)
+        .putInt(filledSeconds);
+  }
+
+  /** Null when it is of a kind or an encoding that this build does not know. */
+  static @Nullable IndexRecord read(ByteBuffer source) {
+    int number = source.get();
+    int encoding = source.get();
+    int regionBytes = source.getChar() * SlotFiles.PAGE_BYTES;
+    int flagsAndSlot = source.getInt();
+    long fingerprint = source.getLong();
+    int offset = source.getInt() & THREE_BYTES;
+    int length = source.getInt();
+    int tenant = source.getInt();
+    int filledSeconds = source.getInt();
+    if (number < 1 || number > KINDS.length || encoding < 0 || encoding >= ENCODINGS.length) {
+      return null;
+    }
+    Kind kind = KINDS[number - 1];
+    boolean isSmall = kind == Kind.SMALL || kind == Kind.SMALL_FORGOTTEN;
+    boolean isCopy = (flagsAndSlot & COPY_FLAG) != 0;
+    Place place =
+        new Place(flagsAndSlot & THREE_BYTES, offset, length, isSmall, ENCODINGS[encoding]);
+    return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
+  }
+}

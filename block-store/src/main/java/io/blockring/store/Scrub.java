@@ -1,0 +1,119 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.store.disk.DiskFile;
+import io.blockring.store.disk.KernelException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads every committed block of a disk once in a while and proves it, so that what has rotted is
+ * gone before a reader waits for it. One thread, evenly paced over the period; skips a step while
+ * readers or writers queue for the disk. Reads the device, not the page cache.
+ */
+final class Scrub {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+
+  /** A nearly empty disk is not read more often than this allows. */
+  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
+
+  private final Disk disk;
+  final PacedThread thread;
+
+  /** Bytes proved since the start. Written in {@link #step} only. */
+  volatile long scrubbedBytes;
+
+  private int nextSlot;
+
+  /** Until a file system that opens files for direct reads turns out to refuse them. */
+  private volatile boolean isPossible = true;
+
+  /**
+   * @param name of the thread
+   */
+  Scrub(Disk disk, String name) {
+    this.disk = disk;
+    // Each slot is read once in a period.
+    Duration perSlot = disk.settings.scrubPeriod().dividedBy(disk.capacity.slots());
+    Duration pause = perSlot.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perSlot;
+    this.thread = new PacedThread(name, pause, this::stepIfIdle);
+  }
+
+  private void stepIfIdle() {
+    if (!isPossible) {
+      LOG.warn("{}: its file system refuses direct reads, so blocks are not scrubbed", disk);
+      thread.stop();
+    } else if (disk.threads.queued() == 0 && disk.health.isReadable()) {
+      // Short blocks make more slots than the pause was computed for.
+      int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.slots());
+      for (int i = 0; i < steps; i++) {
+        step();
+      }
+    }
+  }
+
+  /** Proves the blocks of the next slot that has some. */
+  synchronized void step() {
+    List<IndexRecord> blocks = new ArrayList<>();
+    synchronized (disk.table) {
+      int next = disk.table.copyCommitted(nextSlot, 1, blocks::add);
+      nextSlot = next == SlotTable.NONE ? 0 : next;
+      if (blocks.isEmpty()) {
+        return;
+      }
+      disk.table.hold(blocks.getFirst().place());
+    }
+    Place slot = blocks.getFirst().place();
+    try (DiskFile file = DiskFile.openDirect(disk.files.of(slot.slot()).path())) {
+      blocks.forEach(block -> prove(block, file));
+    } catch (IOException e) {
+      // Of the process or the file system, like too many open files: it says nothing of the blocks.
+      LOG.warn("{}: slot {} cannot be opened to be proved: {}", disk, slot.slot(), e.getMessage());
+    } finally {
+      disk.table.release(slot);
+    }
+  }
+
+  private void prove(IndexRecord block, DiskFile file) {
+    Place place = block.place();
+    try {
+      BlockKey key = keyOf(block, file);
+      new StoredBlock(disk, key, block.fingerprint(), place, file, /* usesRecentHeaders= */ false)
+          .verify();
+      disk.health.reads.succeeded();
+      scrubbedBytes = scrubbedBytes + place.length();
+    } catch (IOException e) {
+      if (e instanceof KernelException kernel && kernel.isInvalidArgument()) {
+        isPossible = false;
+        return;
+      }
+      LOG.warn("{}: block in slot {}: {}", disk, place.slot(), e.getMessage());
+      disk.dropCorrupt(block.fingerprint(), place);
+    }
+  }
+
+  /** The index has no keys. */
+  private BlockKey keyOf(IndexRecord block, DiskFile file) throws IOException {
+    ByteBuffer header = disk.buffers.take();
+    try {
+      file.read(header.limit(BlockHeader.FIXED_BYTES), disk.files.headerPosition(block.place()));
+      BlockKey key = BlockHeader.key(header.flip());
+      if (key == null || FingerprintMap.of(key) != block.fingerprint()) {
+        throw new IOException("not the header of the block that the index has there");
+      }
+      return key;
+    } catch (KernelException e) {
+      if (!e.isInvalidArgument()) {
+        disk.health.reads.failed(e);
+      }
+      throw e;
+    } finally {
+      disk.buffers.giveBack(header);
+    }
+  }
+}

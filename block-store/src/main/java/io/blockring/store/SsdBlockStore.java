@@ -1,0 +1,275 @@
+package io.blockring.store;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.MountId;
+import io.blockring.store.StoreSettings.DiskSettings;
+import io.blockring.store.disk.Directory;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The blocks of a node on its SSDs. Each disk stands alone: one that fails takes its blocks with
+ * it, as misses, and new blocks go to the others.
+ */
+public final class SsdBlockStore implements BlockStore {
+  private final int slotBytes;
+  private final boolean keepsCopies;
+  private final List<DiskBay> bays;
+  private final PacedThread watch;
+
+  /** Those that are there and open. */
+  private volatile List<Disk> disks = List.of();
+
+  private SsdBlockStore(StoreSettings settings, LongSupplier nanoTime) {
+    List<DiskBay> all = new ArrayList<>();
+    for (DiskSettings disk : settings.disks()) {
+      all.add(new DiskBay(disk, settings, "disk-" + all.size(), nanoTime, this::findDisks));
+    }
+    this.slotBytes = settings.slotBytes();
+    this.keepsCopies = settings.localCopies() > 0;
+    this.bays = List.copyOf(all);
+    this.watch =
+        new PacedThread(
+            "store-watch", DiskWatch.INTERVAL, () -> disks.forEach(disk -> disk.watch.look()));
+  }
+
+  /**
+   * Opens every disk. Reads their indexes only, so that it is quick. A disk that cannot be opened
+   * is tried again until it can.
+   *
+   * @throws IOException when a directory belongs to another store, or when no disk can be opened
+   * @throws IllegalArgumentException when a budget is too small
+   */
+  public static SsdBlockStore open(StoreSettings settings) throws IOException {
+    return open(settings, System::nanoTime);
+  }
+
+  static SsdBlockStore open(StoreSettings settings, LongSupplier nanoTime) throws IOException {
+    SsdBlockStore store = new SsdBlockStore(settings, nanoTime);
+    try {
+      int failures = 0;
+      for (DiskBay bay : store.bays) {
+        failures += open(bay, failures + 1 == store.bays.size()) ? 0 : 1;
+      }
+      store.bays.forEach(DiskBay::start);
+      store.watch.start();
+      return store;
+    } catch (IOException | RuntimeException e) {
+      store.bays.forEach(DiskBay::close);
+      throw e;
+    }
+  }
+
+  private static boolean open(DiskBay bay, boolean isLastDisk) throws IOException {
+    try {
+      bay.open();
+      return true;
+    } catch (Directory.DirectoryInUseException e) {
+      throw e;
+    } catch (IOException e) {
+      if (isLastDisk) {
+        throw e;
+      }
+      bay.failedToOpen(e);
+      return false;
+    }
+  }
+
+  private synchronized void findDisks() {
+    disks = bays.stream().map(DiskBay::disk).filter(Objects::nonNull).toList();
+  }
+
+  /**
+   * Keeps blocks by other settings from now on, those that are here as well.
+   *
+   * @param mounts how blocks of these are kept; of others as {@link MountKeeping#DEFAULT}
+   * @throws IllegalArgumentException when more mounts have had shares of their own than the limit
+   *     allows
+   */
+  public void keep(Map<MountId, MountKeeping> mounts) {
+    bays.forEach(bay -> bay.keep(mounts));
+  }
+
+  @Override
+  public @Nullable BlockLease lease(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    for (Disk disk : disks) {
+      BlockLease lease = disk.lease(key, fingerprint);
+      if (lease != null) {
+        return lease;
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public boolean contains(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    return disks.stream().anyMatch(disk -> disk.contains(fingerprint));
+  }
+
+  /**
+   * The directory of the disk that has this block and is loading it, or is too ill to; else null.
+   */
+  public @Nullable String awaitedDisk(BlockKey key) {
+    for (Disk disk : disks) {
+      Place place = disk.table.find(FingerprintMap.of(key));
+      if (place != null
+          && (!disk.health.isAnswering()
+              || disk.watch.loads.stream().anyMatch(load -> load.isOf(place)))) {
+        return disk.toString();
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public @Nullable Reservation reserve(
+      BlockKey key, MountId mount, long placementHash, int length) {
+    return reserve(key, mount, placementHash, length, false);
+  }
+
+  @Override
+  public @Nullable Reservation reserveCopy(
+      BlockKey key, MountId mount, long placementHash, int length) {
+    return keepsCopies ? reserve(key, mount, placementHash, length, true) : null;
+  }
+
+  @Override
+  public boolean keepsCopies() {
+    return keepsCopies;
+  }
+
+  @Override
+  public boolean isCopy(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    return disks.stream()
+        .anyMatch(disk -> disk.health.isReadable() && disk.table.isCopy(fingerprint));
+  }
+
+  private @Nullable Reservation reserve(
+      BlockKey key, MountId mount, long placementHash, int length, boolean isCopy) {
+    if (length <= 0 || length > slotBytes) {
+      throw new IllegalArgumentException(
+          "block " + key + " has " + length + " bytes, must have 1 to " + slotBytes);
+    }
+    if (contains(key)) {
+      return null;
+    }
+    long fingerprint = FingerprintMap.of(key);
+    return disks.stream()
+        .filter(disk -> disk.health.isWritable())
+        .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)))
+        .map(disk -> disk.reserve(key, mount, placementHash, length, isCopy))
+        .orElse(null);
+  }
+
+  /**
+   * Weighted rendezvous: a disk that comes or goes moves no block between the others. Exponentially
+   * distributed with the budget as its rate, so that the least one is each disk's fair share.
+   */
+  private static double score(long fingerprint, Disk disk) {
+    long hash = FingerprintMap.mix(fingerprint ^ FingerprintMap.mix(disk.id()));
+    double uniform = ((hash >>> 11) + 0.5) * 0x1.0p-53;
+    return -Math.log(uniform) / disk.capacity.budgetBytes();
+  }
+
+  @Override
+  public boolean isWritable() {
+    return disks.stream().anyMatch(disk -> disk.health.isWritable());
+  }
+
+  @Override
+  public boolean isBehind() {
+    return disks.stream().anyMatch(disk -> disk.health.isWritable() && disk.writer.isBehind());
+  }
+
+  @Override
+  public void drop(BlockKey key, DropReason reason) {
+    long fingerprint = FingerprintMap.of(key);
+    disks.forEach(disk -> disk.drop(fingerprint, reason));
+  }
+
+  @Override
+  public void setCopy(BlockKey key, boolean isCopy) {
+    long fingerprint = FingerprintMap.of(key);
+    disks.forEach(disk -> disk.table.setCopy(fingerprint, isCopy));
+  }
+
+  @Override
+  public void renew(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    disks.forEach(disk -> disk.table.renew(fingerprint));
+  }
+
+  @Override
+  public KeepCounts keep(KeepAction action, BlockKey key, MountId mount) {
+    long fingerprint = FingerprintMap.of(key);
+    for (Disk disk : disks) {
+      if (disk.contains(fingerprint)) {
+        return switch (action) {
+          case PIN -> disk.pins.pin(key, fingerprint);
+          case UNPIN -> disk.pins.unpin(key, fingerprint, disk.tenants.shareOf(mount));
+          case EVICT -> disk.pins.evict(fingerprint);
+        };
+      }
+    }
+    return KeepCounts.ofAbsent();
+  }
+
+  @Override
+  public boolean isPinned(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    return disks.stream()
+        .anyMatch(disk -> disk.health.isReadable() && disk.pins.isPinned(fingerprint));
+  }
+
+  @Override
+  public long roomFor(Set<MountId> mounts, boolean isPinned) {
+    return disks.stream()
+        .filter(disk -> disk.health.isWritable())
+        .mapToLong(disk -> disk.table.roomFor(mounts, isPinned))
+        .sum();
+  }
+
+  @Override
+  public KeepCounts unpinAll() {
+    return disks.stream()
+        .map(disk -> disk.pins.unpinAll())
+        .reduce(KeepCounts.NONE, KeepCounts::plus);
+  }
+
+  @Override
+  public BlockWalk walk() {
+    List<Disk> open = disks;
+    return new BlockWalk(open, open.size() == bays.size());
+  }
+
+  @Override
+  public StoreStatistics statistics() {
+    return bays.stream().map(DiskBay::statistics).reduce(StoreStatistics::plus).orElseThrow();
+  }
+
+  /** Makes everything written so far durable now, not within the next interval. */
+  public void flush() {
+    disks.forEach(disk -> disk.upkeep.tend());
+  }
+
+  /** Proves the blocks of one slot of each disk now, not when they are due. */
+  void scrub() {
+    disks.forEach(disk -> disk.scrub.step());
+  }
+
+  @Override
+  public void close() {
+    watch.stop();
+    bays.forEach(DiskBay::close);
+  }
+}

@@ -1,0 +1,159 @@
+package io.blockring.store;
+
+import io.blockring.store.Disk.Capacity;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The store at one moment. Counters only grow while the process lives.
+ *
+ * @param bytes of all blocks as readers see them, local copies included
+ * @param capacityBytes the room for blocks: the budget less the index, and less what the file
+ *     systems cannot give
+ * @param usedBytes the room that blocks take on the SSDs
+ * @param copyBytes the part of that room that holds only local copies
+ * @param pinnedBytes the room that pinned blocks take
+ * @param packedBytes what was written of compressed blocks
+ * @param packedFromBytes the same blocks before
+ * @param expiredBlocks dropped because they were older than their mounts allow
+ * @param scrubbedBytes read and proved without a reader
+ * @param refusedBlocks that were not kept: no room could be taken, or the disk failed
+ */
+public record StoreStatistics(
+    long blocks,
+    long bytes,
+    long budgetBytes,
+    long evictedBlocks,
+    long evictedBytes,
+    long expiredBlocks,
+    long corruptBlocks,
+    long refusedBlocks,
+    long pinnedBytes,
+    long writtenBytes,
+    long packedBytes,
+    long packedFromBytes,
+    long scrubbedBytes,
+    long activeLeases,
+    long capacityBytes,
+    long usedBytes,
+    long copyBytes,
+    long copyBlocks,
+    List<Disk> disks) {
+
+  /**
+   * One disk's share.
+   *
+   * @param trouble what is wrong with it, for people; empty when nothing is
+   * @param freeBytes of its file system
+   * @param freeFloorBytes what should stay free there
+   * @param isFull whether the file system is at that floor or out of space; the disk still serves
+   * @param queuedTasks reads and writes that wait for a thread
+   * @param shedTasks reads and writes that were refused because a queue was full
+   */
+  public record Disk(
+      String path,
+      DiskState state,
+      String trouble,
+      long bytes,
+      long budgetBytes,
+      long freeBytes,
+      long freeFloorBytes,
+      boolean isFull,
+      int queuedTasks,
+      long shedTasks) {
+
+    public boolean isHealthy() {
+      return state == DiskState.HEALTHY;
+    }
+  }
+
+  /** The room that new blocks can take before anything is evicted. */
+  public long leftBytes() {
+    return capacityBytes - usedBytes;
+  }
+
+  /** The room of owned blocks, pinned ones included. */
+  public long ownedBytes() {
+    return usedBytes - copyBytes;
+  }
+
+  /** How much of {@link #capacityBytes} an uncompressed block of this length needs at most. */
+  public static long roomOf(int length) {
+    if (!Place.isSmall(length, StoreSettings.SLOT_BYTES)) {
+      return SlotFiles.room(length, StoreSettings.SLOT_BYTES);
+    }
+    int record = Place.recordBytes(length, length);
+    // With its part of the region's last page.
+    return Math.max(Capacity.LEAST_ROOM, record + record / 512);
+  }
+
+  /** Of a store without blocks. */
+  public static StoreStatistics empty(List<Disk> disks) {
+    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, disks);
+  }
+
+  /** What has been counted, without what is there. */
+  StoreStatistics counters() {
+    return new StoreStatistics(
+        0,
+        0,
+        0,
+        evictedBlocks,
+        evictedBytes,
+        expiredBlocks,
+        corruptBlocks,
+        refusedBlocks,
+        0,
+        writtenBytes,
+        packedBytes,
+        packedFromBytes,
+        scrubbedBytes,
+        0,
+        0,
+        0,
+        0,
+        0,
+        List.of());
+  }
+
+  /** Both together. */
+  StoreStatistics plus(StoreStatistics other) {
+    List<Disk> all = new ArrayList<>(disks);
+    all.addAll(other.disks);
+    return new StoreStatistics(
+        blocks + other.blocks,
+        bytes + other.bytes,
+        budgetBytes + other.budgetBytes,
+        evictedBlocks + other.evictedBlocks,
+        evictedBytes + other.evictedBytes,
+        expiredBlocks + other.expiredBlocks,
+        corruptBlocks + other.corruptBlocks,
+        refusedBlocks + other.refusedBlocks,
+        pinnedBytes + other.pinnedBytes,
+        writtenBytes + other.writtenBytes,
+        packedBytes + other.packedBytes,
+        packedFromBytes + other.packedFromBytes,
+        scrubbedBytes + other.scrubbedBytes,
+        activeLeases + other.activeLeases,
+        capacityBytes + other.capacityBytes,
+        usedBytes + other.usedBytes,
+        copyBytes + other.copyBytes,
+        copyBlocks + other.copyBlocks,
+        all);
+  }
+
+  /** What a disk is good for at the moment. */
+  public enum DiskState {
+    /** Reads and writes. */
+    HEALTHY,
+    /** Its blocks are read; it takes no new ones until a write succeeds again. */
+    READ_ONLY,
+    /** Reads failed or hang: its blocks are misses while it is tried again every few seconds. */
+    SUSPECT,
+    /**
+     * It stayed suspect, or is gone from its path: its files are closed, and opened when it is
+     * back.
+     */
+    DOWN
+  }
+}

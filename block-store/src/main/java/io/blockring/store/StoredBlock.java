@@ -1,0 +1,413 @@
+package io.blockring.store;
+
+import static io.blockring.client.names.Blocks.CELL_BYTES;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Blocks;
+import io.blockring.store.BlockWalk.BlockHome;
+import io.blockring.store.Place.Encoding;
+import io.blockring.store.compression.Lz4;
+import io.blockring.store.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lease on a block of one disk. Bytes that are in the page cache are copied and proved at once;
+ * others are first brought there by the disk's own threads.
+ */
+final class StoredBlock implements BlockLease {
+  /** Read in one go, so that a cell is proved while it is in the processor's cache. */
+  private static final int PIECE_BYTES = 256 * 1024;
+
+  private final Disk disk;
+  private final BlockKey key;
+  private final long fingerprint;
+  private final Place place;
+  private final DiskFile file;
+  private final long position;
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+
+  private final boolean usesRecentHeaders;
+
+  /** Null until it has been read and proved. */
+  private volatile @Nullable BlockHeader header;
+
+  /** Of a compressed block, once it was read from: before, nobody can say where a range is. */
+  private volatile @Nullable Pieces pieces;
+
+  /** Made when something must be brought in. */
+  private @Nullable BlockLoads loads;
+
+  /** The slot is held already. */
+  StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
+    this(disk, key, fingerprint, place, disk.files.of(place.slot()), true);
+  }
+
+  /**
+   * The slot is held already.
+   *
+   * @param file of the slot's segment, however it was opened
+   * @param usesRecentHeaders false when the header must be read from the file
+   */
+  StoredBlock(
+      Disk disk,
+      BlockKey key,
+      long fingerprint,
+      Place place,
+      DiskFile file,
+      boolean usesRecentHeaders) {
+    this.usesRecentHeaders = usesRecentHeaders;
+    this.disk = disk;
+    this.key = key;
+    this.fingerprint = fingerprint;
+    this.place = place;
+    this.file = file;
+    this.position = disk.files.dataPosition(place);
+  }
+
+  @Override
+  public int length() {
+    return place.length();
+  }
+
+  @Override
+  public boolean isPlain() {
+    return place.encoding() == Encoding.PLAIN;
+  }
+
+  @Override
+  public FileChannel channel() {
+    return file.channel();
+  }
+
+  @Override
+  public long position() {
+    return position;
+  }
+
+  @Override
+  public boolean isInPageCache(int offset, int length) {
+    Objects.checkFromIndexSize(offset, length, length());
+    boolean isHeaderThere =
+        isHeaderProved()
+            || file.isInPageCache(
+                disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
+    if (!isHeaderThere || length == 0) {
+      return isHeaderThere;
+    }
+    if (isPlain()) {
+      return isProved(offset, length) || file.isInPageCache(position + offset, length);
+    }
+    try {
+      Pieces known = pieces(false);
+      if (known == null) {
+        return false;
+      }
+      int start = known.start(offset / Pieces.BYTES);
+      int end = known.end((offset + length - 1) / Pieces.BYTES);
+      return file.isInPageCache(position + start, end - start);
+    } catch (IOException e) {
+      return false; // Reading meets it again, and says so.
+    }
+  }
+
+  @Override
+  public boolean isProved(int offset, int length) {
+    Proofs.Proof proof = disk.proofs.of(place);
+    if (proof != null && !file.isCounted(position + offset, length)) {
+      disk.proofs.forget(place);
+    }
+    // Looked up again: a load may have begun and brought the missing pages meanwhile.
+    return proof != null && proof == disk.proofs.of(place) && proof.covers(offset, length);
+  }
+
+  @Override
+  public boolean isWorthWaitingFor(int offset, int length) {
+    return disk.health.isAnswering() || isInPageCache(offset, length);
+  }
+
+  /** Where it belongs. May wait for the disk. */
+  BlockHome home() throws IOException {
+    return Objects.requireNonNull(header(true), "it may wait").home();
+  }
+
+  /** Whether the header need not be read any more. */
+  boolean isHeaderProved() {
+    return provedHeader() != null;
+  }
+
+  /** Looked up on first use: proved bytes leave without their header. */
+  private @Nullable BlockHeader provedHeader() {
+    if (header == null && usesRecentHeaders) {
+      BlockHeader recent = disk.headers.get(key, place);
+      if (recent != null) {
+        header = recent;
+      }
+    }
+    return header;
+  }
+
+  @Override
+  public void checksums(int firstCell, int cells, ByteBuffer target) throws IOException {
+    Objects.checkFromIndexSize(firstCell, cells, Blocks.cells(length()));
+    requireOpen();
+    Objects.requireNonNull(header(true), "it may wait").copyCellCrcs(firstCell, cells, target);
+  }
+
+  @Override
+  public void readVerified(int offset, ByteBuffer target) throws IOException {
+    int start = target.position();
+    if (!readAtOnce(offset, target, true)) {
+      awaitLoad(offset, target.position(start).remaining());
+      if (!readAtOnce(offset, target, true)) {
+        copy(offset, target.position(start), true);
+      }
+    }
+  }
+
+  @Override
+  public boolean readAtOnce(int offset, ByteBuffer target, boolean isProved) throws IOException {
+    Objects.checkFromIndexSize(offset, target.remaining(), length());
+    requireOpen();
+    if (isProved || !isPlain()) {
+      Proofs.Proof proof = disk.proofs.of(place);
+      int length = target.remaining();
+      boolean isRead = copy(offset, target, false);
+      if (isRead && proof != null && length > 0) {
+        proof.add(offset, length);
+      }
+      return isRead;
+    }
+    if (header(false) == null || read(target.slice(), position + offset, false) == null) {
+      return false;
+    }
+    target.position(target.limit());
+    return true;
+  }
+
+  @Override
+  public void close() {
+    if (isClosed.compareAndSet(false, true)) {
+      disk.table.release(place);
+    }
+  }
+
+  private void requireOpen() {
+    if (isClosed.get()) {
+      throw new IllegalStateException("block " + key + ": the lease is closed");
+    }
+  }
+
+  /** Reads all of the block, and proves it. May wait for the disk. */
+  void verify() throws IOException {
+    ByteBuffer bytes = disk.buffers.take();
+    try {
+      for (int at = 0; at < length(); at += bytes.capacity()) {
+        copy(at, bytes.clear().limit(Math.min(bytes.capacity(), length() - at)), true);
+      }
+    } finally {
+      disk.buffers.giveBack(bytes);
+    }
+  }
+
+  /**
+   * Fills the target with bytes from {@code offset} that the header proves.
+   *
+   * @param mayWait for the disk
+   * @return false when it would have to wait and may not; the target's bytes mean nothing then
+   */
+  private boolean copy(int offset, ByteBuffer target, boolean mayWait) throws IOException {
+    BlockHeader proof = header(mayWait);
+    if (proof == null) {
+      return false;
+    }
+    int end = offset + target.remaining();
+    // Whole cells can be read and proved where they are wanted.
+    boolean isInPlace =
+        isPlain()
+            && target.isDirect()
+            && offset % CELL_BYTES == 0
+            && (end % CELL_BYTES == 0 || end == length());
+    ByteBuffer scratch = isInPlace ? null : disk.buffers.take();
+    try {
+      int at = offset;
+      while (at < end) {
+        ByteBuffer room =
+            scratch == null
+                ? target.slice(target.position(), Math.min(PIECE_BYTES, end - at))
+                : scratch.clear();
+        int start = at / CELL_BYTES * CELL_BYTES;
+        ByteBuffer cells;
+        if (isPlain()) {
+          int wanted = Math.min(length(), (end + CELL_BYTES - 1) / CELL_BYTES * CELL_BYTES) - start;
+          cells = read(room.limit(Math.min(wanted, room.limit())), position + start, mayWait);
+        } else {
+          start = at / Pieces.BYTES * Pieces.BYTES;
+          cells = unpack(start, room, mayWait);
+        }
+        if (cells == null) {
+          return false;
+        }
+        int bad = proof.firstWrong(cells, start / CELL_BYTES);
+        if (bad >= 0) {
+          throw corrupt("cell " + bad + " does not match its checksum");
+        }
+        int count = Math.min(end, start + cells.limit()) - at;
+        if (isInPlace) {
+          target.position(target.position() + count);
+        } else {
+          target.put(cells.slice(at - start, count));
+        }
+        at += count;
+      }
+      return true;
+    } finally {
+      if (scratch != null) {
+        disk.buffers.giveBack(scratch);
+      }
+    }
+  }
+
+  /** Decodes the piece of a compressed block that starts there; null when it would have to wait. */
+  private @Nullable ByteBuffer unpack(int start, ByteBuffer room, boolean mayWait)
+      throws IOException {
+    Pieces known = pieces(mayWait);
+    if (known == null) {
+      return null;
+    }
+    int piece = start / Pieces.BYTES;
+    int storedBytes = known.end(piece) - known.start(piece);
+    room.limit(Math.min(Pieces.BYTES, length() - start));
+    if (storedBytes == room.limit()) {
+      return read(room, position + known.start(piece), mayWait);
+    }
+    ByteBuffer stored = disk.buffers.take();
+    try {
+      boolean isRead =
+          read(stored.limit(storedBytes), position + known.start(piece), mayWait) != null;
+      return isRead ? decompress(stored, room) : null;
+    } finally {
+      disk.buffers.giveBack(stored);
+    }
+  }
+
+  private ByteBuffer decompress(ByteBuffer stored, ByteBuffer room) throws IOException {
+    try {
+      Lz4.decompress(stored, room);
+      return room.flip();
+    } catch (IOException e) {
+      throw corrupt(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Where a compressed block's pieces are; null when it would have to wait. */
+  @Nullable Pieces pieces(boolean mayWait) throws IOException {
+    BlockHeader proof = header(mayWait);
+    Pieces known = pieces;
+    if (known == null && proof != null) {
+      ByteBuffer table = disk.buffers.take();
+      try {
+        if (read(table.limit(Pieces.tableBytes(length())), position, mayWait) == null) {
+          return null;
+        }
+        known = Pieces.read(table, length(), proof.storedBytes());
+      } finally {
+        disk.buffers.giveBack(table);
+      }
+      if (known == null) {
+        throw corrupt("the table of the compressed pieces is wrong");
+      }
+      pieces = known;
+    }
+    return known;
+  }
+
+  /** The header, proved; null when it would have to wait. */
+  private @Nullable BlockHeader header(boolean mayWait) throws IOException {
+    BlockHeader known = provedHeader();
+    if (known == null) {
+      ByteBuffer bytes = disk.buffers.take();
+      try {
+        bytes.limit(BlockHeader.bytes(length()));
+        if (read(bytes, disk.files.headerPosition(place), mayWait) == null) {
+          return null;
+        }
+        String flaw = BlockHeader.flaw(bytes, key, place, disk.settings.slotBytes());
+        if (flaw != null) {
+          throw corrupt(flaw);
+        }
+        known = new BlockHeader(key, place, bytes);
+      } finally {
+        disk.buffers.giveBack(bytes);
+      }
+      disk.headers.put(known);
+      header = known;
+    }
+    return known;
+  }
+
+  /**
+   * Fills an empty buffer up to its limit, and flips it.
+   *
+   * @return null when it would have to wait and may not
+   */
+  private @Nullable ByteBuffer read(ByteBuffer target, long from, boolean mayWait)
+      throws IOException {
+    if (mayWait) {
+      readFromDisk(target, from);
+    } else if (!file.readAtOnce(target, from)) {
+      return null;
+    }
+    if (target.hasRemaining()) {
+      throw corrupt("bytes are cut off: " + target);
+    }
+    return target.flip();
+  }
+
+  /**
+   * Fills the target as far as the file goes; a disk that fails is judged, and the block dropped.
+   */
+  void readFromDisk(ByteBuffer target, long from) throws IOException {
+    int wanted = target.remaining();
+    try {
+      file.read(target, from);
+    } catch (IOException e) {
+      disk.watch.readFailed(e, new DiskWatch.FailedRead(file.path(), from, wanted));
+      disk.dropCorrupt(fingerprint, place);
+      throw e;
+    }
+  }
+
+  private IOException corrupt(String flaw) {
+    disk.headers.forget(key);
+    disk.dropCorrupt(fingerprint, place);
+    return new IOException(
+        "block %s: %s, in %s at %d; dropped".formatted(key, flaw, file.path(), position));
+  }
+
+  @Override
+  public CompletableFuture<Void> load(int offset, int length) {
+    Objects.checkFromIndexSize(offset, length, length());
+    requireOpen();
+    return loads().load(offset, length);
+  }
+
+  private synchronized BlockLoads loads() {
+    BlockLoads known = loads;
+    if (known == null) {
+      known = new BlockLoads(disk, this, place, file);
+      loads = known;
+    }
+    return known;
+  }
+
+  @Override
+  public String toString() {
+    return "block " + key;
+  }
+}

@@ -1,0 +1,211 @@
+package io.blockring.store;
+
+import io.blockring.client.names.MountId;
+import io.blockring.store.BlockStore.KeepAction;
+import io.blockring.store.eviction.Eviction;
+import io.blockring.store.eviction.Eviction.Share;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * Whose blocks are on a disk: all mounts without settings of their own together, whatever is
+ * pinned, and each mount with settings. Blocks are distinguished in memory by the number of such a
+ * share and a coarse age, on the disk by a tag of the mount's id and the second they were filled.
+ */
+final class Tenants {
+  /** The share of mounts without settings. */
+  static final int OTHERS = 0;
+
+  /** The share of pinned blocks. */
+  static final int PINNED = 1;
+
+  private static final int FIRST_MOUNT = 2;
+
+  /** One region is being filled while another may be emptied for it. */
+  private static final int FEWEST_SLOTS = 2;
+
+  private static final int OTHERS_TAG = 0;
+  private static final int PINNED_TAG = -1;
+
+  /** This many ticks make a TTL; a block goes within one more. */
+  private static final int TICKS = Eviction.MARKS / 2;
+
+  /**
+   * What holds now.
+   *
+   * @param numbers of the shares of mounts with settings; a mount keeps its number
+   */
+  private record Rules(
+      Map<MountId, Integer> numbers, List<Share> shares, List<Integer> tags, List<Duration> ttls) {
+
+    private void add(Share share, int tag, Duration ttl) {
+      shares.add(share);
+      tags.add(tag);
+      ttls.add(ttl);
+    }
+  }
+
+  private final int slots;
+  private final long slotRoom;
+  private final LongSupplier seconds;
+  private volatile Rules rules;
+
+  /**
+   * @param slots how many full slots the disk has room for
+   * @param slotRoom the bytes that a full slot takes
+   * @param seconds since 1970, never less than before while the process lives
+   */
+  Tenants(Map<MountId, MountKeeping> mounts, int slots, long slotRoom, LongSupplier seconds) {
+    this.slotRoom = slotRoom;
+    this.slots = slots;
+    this.seconds = seconds;
+    this.rules = rules(mounts, Map.of());
+  }
+
+  /**
+   * Other settings from now on. Blocks that came while their mount had none stay with the others'.
+   *
+   * @throws IllegalArgumentException when there are too many, and nothing has changed
+   */
+  void change(Map<MountId, MountKeeping> mounts) {
+    rules = rules(mounts, rules.numbers());
+  }
+
+  private Rules rules(Map<MountId, MountKeeping> mounts, Map<MountId, Integer> before) {
+    int floors = (int) mounts.values().stream().mapToLong(mount -> floor(mount, slots)).sum();
+    int pinnable =
+        Math.max(0, slots - Math.max(floors, slots / KeepAction.LEAST_UNPINNED_SHARE) - 1);
+    Rules now =
+        new Rules(new HashMap<>(before), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    now.add(Share.UNLIMITED, OTHERS_TAG, Duration.ZERO);
+    now.add(
+        new Share(0, pinnable * slotRoom, rank(MountKeeping.Priority.HIGH) + 1, false),
+        PINNED_TAG,
+        Duration.ZERO);
+    List<MountId> inOrder = new ArrayList<>(before.keySet());
+    inOrder.sort(Comparator.comparing(before::get));
+    mounts.entrySet().stream()
+        .filter(one -> one.getValue().hasShare() && !before.containsKey(one.getKey()))
+        .map(Map.Entry::getKey)
+        .sorted(Comparator.comparing(MountId::toString))
+        .forEach(inOrder::add);
+    for (MountId mount : inOrder) {
+      MountKeeping keeping = mounts.getOrDefault(mount, MountKeeping.DEFAULT);
+      now.numbers().put(mount, now.shares().size());
+      int ceiling = Math.max(FEWEST_SLOTS, (int) Math.ceil(keeping.ceiling() * slots));
+      now.add(
+          new Share(
+              floor(keeping, slots) * slotRoom, ceiling * slotRoom, rank(keeping.priority()), true),
+          tag(mount),
+          keeping.ttl());
+    }
+    if (now.shares().size() > Eviction.MOST_SHARES) {
+      throw new IllegalArgumentException(
+          "store: "
+              + (now.shares().size() - FIRST_MOUNT)
+              + " mounts have had settings of their own since the start, must be at most "
+              + (Eviction.MOST_SHARES - FIRST_MOUNT));
+    }
+    return now;
+  }
+
+  List<Share> shares() {
+    return List.copyOf(rules.shares());
+  }
+
+  int shareOf(MountId mount) {
+    return rules.numbers().getOrDefault(mount, OTHERS);
+  }
+
+  /** Whose a block is that the index has with this tag. */
+  int shareOf(int tag) {
+    int share = rules.tags().indexOf(tag);
+    return share < 0 ? OTHERS : share;
+  }
+
+  static boolean isPinned(int tag) {
+    return tag == PINNED_TAG;
+  }
+
+  int tag(int share) {
+    return rules.tags().get(share);
+  }
+
+  /** How long blocks of a share stay; zero: for ever. */
+  Duration ttl(int share) {
+    return rules.ttls().get(share);
+  }
+
+  /** Whether anything ever expires. */
+  boolean hasTtl() {
+    return rules.ttls().stream().anyMatch(Duration::isPositive);
+  }
+
+  /** The mark of a block that is filled now. */
+  int markNow(int share) {
+    return markOf(share, (int) seconds.getAsLong());
+  }
+
+  /**
+   * The mark of a block that was filled then.
+   *
+   * @param filledSeconds 0 where nobody noted it: now, then
+   */
+  int markOf(int share, int filledSeconds) {
+    Duration ttl = ttl(share);
+    if (!ttl.isPositive()) {
+      return 0;
+    }
+    long now = seconds.getAsLong();
+    long filled = filledSeconds == 0 ? now : Integer.toUnsignedLong(filledSeconds);
+    long age = Math.clamp(tick(ttl, now) - tick(ttl, filled), 0, TICKS + 1);
+    return (int) Math.floorMod(tick(ttl, now) - age, Eviction.MARKS);
+  }
+
+  /** When about a block with this mark was filled: as it goes to the index. */
+  int filledSeconds(int share, int mark) {
+    return filledSeconds(ttl(share), mark);
+  }
+
+  /** The same for a mark that was made when blocks stayed this long. */
+  int filledSeconds(Duration ttl, int mark) {
+    if (!ttl.isPositive()) {
+      return 0;
+    }
+    long now = seconds.getAsLong();
+    return (int) (now - ticksSince(ttl, now, mark) * ttl.toSeconds() / TICKS);
+  }
+
+  /** Whether a block with this mark is older than it may be. */
+  boolean isExpired(int share, int mark) {
+    Duration ttl = ttl(share);
+    return ttl.isPositive() && ticksSince(ttl, seconds.getAsLong(), mark) > TICKS;
+  }
+
+  private static int ticksSince(Duration ttl, long nowSeconds, int mark) {
+    return (int) Math.floorMod(tick(ttl, nowSeconds) - mark, (long) Eviction.MARKS);
+  }
+
+  private static long tick(Duration ttl, long seconds) {
+    return seconds * TICKS / Math.max(1, ttl.toSeconds());
+  }
+
+  private static int floor(MountKeeping keeping, int slots) {
+    return (int) Math.ceil(keeping.floor() * slots);
+  }
+
+  private static int rank(MountKeeping.Priority priority) {
+    return priority.ordinal() - MountKeeping.Priority.NORMAL.ordinal();
+  }
+
+  /** Never that of the others or of what is pinned. */
+  private static int tag(MountId mount) {
+    int tag = (int) (mount.digest().high() >>> Integer.SIZE);
+    return tag == OTHERS_TAG || tag == PINNED_TAG ? 1 : tag;
+  }
+}

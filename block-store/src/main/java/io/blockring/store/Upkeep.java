@@ -1,0 +1,227 @@
+package io.blockring.store;
+
+import io.blockring.store.disk.DeviceCalls;
+import io.blockring.store.disk.KernelException;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a disk does by itself, on one thread: group flushes, giving space back when others need it,
+ * and rewriting an index that is mostly history.
+ */
+final class Upkeep {
+  private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
+
+  /** How long slots are given back in one go, so that flushes are not late. */
+  private static final long HANDING_BACK_NANOS = 500_000_000L;
+
+  /** A rewrite that failed, for want of space mostly, is not tried again before. */
+  private static final long REWRITE_PAUSE_NANOS = 10_000_000_000L;
+
+  /** Slots looked at while the table is held: tens of microseconds while few expire. */
+  private static final int LOOKED_AT_ONCE = 1024;
+
+  /** The whole disk is looked through in this many rounds. */
+  private static final int ROUNDS_PER_LOOK = 16;
+
+  /** More slots than one new block evicts, as a rule. */
+  private static final int HANDED_BACK_AT_ONCE = 8;
+
+  /** Blocks leave this much of a full file system to the index. */
+  private static final long INDEX_MARGIN_BYTES = 1 << 20;
+
+  /** The disk is reported as full for this long after a write found no space. */
+  private static final long FULL_NANOS = 5_000_000_000L;
+
+  /** The round that runs, if one does. */
+  final DeviceCalls flushes = new DeviceCalls();
+
+  final PacedThread thread;
+  private final Disk disk;
+  private final BlockTable table;
+  private final LongSupplier nanoTime;
+  private long noRewriteBeforeNanos;
+
+  private final FileStore fileStore;
+  final long floorBytes;
+
+  /** Of the file system, at the last look. */
+  volatile long freeBytes;
+
+  private volatile long fullUntilNanos;
+
+  /** Held while space is given back, so that no writer allocates it before it is free. */
+  private final Object handBackLock = new Object();
+
+  /** Where the look for expired blocks goes on. */
+  private int nextSlot;
+
+  /**
+   * @param nanoTime a monotonic clock
+   * @param name of the thread
+   */
+  Upkeep(Disk disk, FileStore fileStore, long floorBytes, LongSupplier nanoTime, String name)
+      throws IOException {
+    this.fileStore = fileStore;
+    this.floorBytes = floorBytes;
+    this.fullUntilNanos = nanoTime.getAsLong();
+    this.disk = disk;
+    this.table = disk.table;
+    this.nanoTime = nanoTime;
+    this.noRewriteBeforeNanos = nanoTime.getAsLong();
+    this.thread = new PacedThread(name, disk.settings.flushInterval(), this::tend);
+    lookAtSpace();
+  }
+
+  /** The caller holds the table's monitor. */
+  void wakeIfDue() {
+    if (disk.commits.dirtyBytes() >= disk.settings.flushBytes()) {
+      thread.wake();
+    }
+  }
+
+  /**
+   * One round. What fails is counted against the disk and tried again in the next; while writes are
+   * left alone, so is all of this.
+   */
+  synchronized void tend() {
+    if (!disk.health.isWritable()) {
+      return;
+    }
+    flushes.begins();
+    try {
+      shrink();
+      flushes.begins();
+      if (disk.commits.flush()) {
+        disk.health.writes.succeeded();
+      }
+      expire();
+      rewrite();
+    } catch (IOException e) {
+      writeFailed(e);
+      if (KernelException.isOutOfSpace(e)) {
+        makeRoomForIndex();
+      }
+    } finally {
+      flushes.ends();
+    }
+  }
+
+  private void makeRoomForIndex() {
+    try {
+      if (!handBack() && table.shrink()) {
+        table.limitGrowth(0);
+        handBack();
+      }
+    } catch (IOException e) {
+      writeFailed(e);
+    }
+  }
+
+  /** A full file system is no fault of the device: the store goes on with the space it has. */
+  void writeFailed(IOException cause) {
+    if (!KernelException.isOutOfSpace(cause)) {
+      disk.health.writes.failed(cause);
+      return;
+    }
+    if (!isFull()) {
+      LOG.warn("{}; new blocks replace old ones until there is space", cause.getMessage());
+    }
+    fullUntilNanos = nanoTime.getAsLong() + FULL_NANOS;
+    table.limitGrowth(0);
+  }
+
+  boolean isFull() {
+    return table.isOutOfSpace() || nanoTime.getAsLong() - fullUntilNanos < 0;
+  }
+
+  private void lookAtSpace() throws IOException {
+    freeBytes = fileStore.getUsableSpace();
+    table.limitGrowth(freeBytes - floorBytes - INDEX_MARGIN_BYTES);
+  }
+
+  private void rewrite() throws IOException {
+    boolean isDue =
+        disk.log.isIncomplete() || disk.capacity.isWorthRewriting(disk.log.bytes(), table.blocks());
+    if (isDue && nanoTime.getAsLong() - noRewriteBeforeNanos >= 0) {
+      noRewriteBeforeNanos = nanoTime.getAsLong() + REWRITE_PAUSE_NANOS;
+      disk.log.rewrite(
+          (slot, enough, target) -> {
+            flushes.begins(); // A long rewrite does not hang.
+            return table.copyCommitted(slot, enough, target);
+          });
+      noRewriteBeforeNanos = nanoTime.getAsLong();
+    }
+  }
+
+  /** Evicts while less than the floor is free, or the store is above a lowered budget. */
+  private void shrink() throws IOException {
+    long end = nanoTime.getAsLong() + HANDING_BACK_NANOS;
+    do {
+      lookAtSpace();
+      boolean isTooLarge = freeBytes < floorBytes || table.usedBytes() > disk.capacity.bytes();
+      if (!handBack() && !(isTooLarge && table.shrink() && handBack())) {
+        return;
+      }
+    } while (nanoTime.getAsLong() - end < 0);
+  }
+
+  /**
+   * Gives back the space of evicted slots that the store may not keep; false when there is none.
+   */
+  boolean handBack() throws IOException {
+    synchronized (handBackLock) {
+      int slots = 0;
+      while (slots < HANDED_BACK_AT_ONCE && handBackOne()) {
+        slots++;
+      }
+      return slots > 0;
+    }
+  }
+
+  /** False when there is none to give. */
+  private boolean handBackOne() throws IOException {
+    int slot = table.takeToHandBack();
+    if (slot == SlotTable.NONE) {
+      return false;
+    }
+    boolean isDone = false;
+    try {
+      writeLog();
+      disk.files.punch(slot);
+      isDone = true;
+    } finally {
+      table.handedBack(slot, isDone);
+    }
+    return true;
+  }
+
+  /**
+   * A log that has no room for "slot freed" is no reason to keep the slot: were its entry to come
+   * back after a restart, it would meet zeros and be dropped. The log is rewritten later.
+   */
+  private void writeLog() throws IOException {
+    try {
+      disk.log.write();
+    } catch (KernelException e) {
+      if (!KernelException.isOutOfSpace(e)) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Readers hardly notice: the table is let go of after every few slots, and no disk is touched.
+   */
+  private void expire() {
+    int left = table.highWater() / ROUNDS_PER_LOOK + 1;
+    do {
+      int from = nextSlot;
+      nextSlot = table.expire(from, LOOKED_AT_ONCE);
+      left -= nextSlot - from;
+    } while (left > 0 && nextSlot > 0);
+  }
+}

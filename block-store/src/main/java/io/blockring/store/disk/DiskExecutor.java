@@ -1,0 +1,148 @@
+package io.blockring.store.disk;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The threads of one disk: platform threads, because blocked file I/O would hold the carriers of
+ * virtual ones. Reads and writes have threads and a bounded queue each, so that neither starves the
+ * other; what does not fit is refused at once.
+ */
+public final class DiskExecutor {
+  /**
+   * Work for one thread.
+   *
+   * @param refused instead of {@code work}, should the disk fail while this waits
+   */
+  private record Task(Runnable work, Runnable refused, DeviceCalls calls) implements Runnable {
+    @Override
+    public void run() {
+      calls.begins();
+      try {
+        work.run();
+      } finally {
+        calls.ends();
+      }
+    }
+  }
+
+  private final ThreadPoolExecutor readers;
+  private final ThreadPoolExecutor writers;
+  private final DeviceCalls reads = new DeviceCalls();
+  private final DeviceCalls writes = new DeviceCalls();
+  private final LongAdder shed = new LongAdder();
+
+  /**
+   * @param name of the disk, in the threads' names
+   * @param queueBound tasks that may wait, for reads and for writes each
+   */
+  public DiskExecutor(String name, int readThreads, int writeThreads, int queueBound) {
+    readers = pool(name + "-read-", readThreads, queueBound);
+    writers = pool(name + "-write-", writeThreads, queueBound);
+  }
+
+  /**
+   * Runs a read soon; false when its queue is full.
+   *
+   * @param refused runs instead of it if {@link #refuseWaitingReads} comes first
+   */
+  public boolean tryRead(Runnable task, Runnable refused) {
+    return tryRun(readers, new Task(task, refused, reads));
+  }
+
+  /**
+   * Runs a write soon; false when its queue is full.
+   *
+   * @param refused runs instead of it if {@link #refuseWaitingWrites} comes first
+   */
+  public boolean tryWrite(Runnable task, Runnable refused) {
+    return tryRun(writers, new Task(task, refused, writes));
+  }
+
+  /** Refuses the queued reads, so that their readers go elsewhere. */
+  public void refuseWaitingReads() {
+    refuseWaiting(readers);
+  }
+
+  /** Refuses the queued writes, so that they release their buffers. */
+  public void refuseWaitingWrites() {
+    refuseWaiting(writers);
+  }
+
+  private static void refuseWaiting(ThreadPoolExecutor pool) {
+    List<Runnable> waiting = new ArrayList<>();
+    pool.getQueue().drainTo(waiting);
+    for (Runnable task : waiting) {
+      ((Task) task).refused().run();
+    }
+  }
+
+  /** Reads that threads are busy with; a long one says how far it is by beginning again. */
+  public DeviceCalls reads() {
+    return reads;
+  }
+
+  /** Writes that threads are busy with. */
+  public DeviceCalls writes() {
+    return writes;
+  }
+
+  /** Tasks that wait for a thread. */
+  public int queued() {
+    return readers.getQueue().size() + writers.getQueue().size();
+  }
+
+  /** Counts a task that started when nobody waited for it any more. */
+  public void cameTooLate() {
+    shed.increment();
+  }
+
+  /** Tasks that were not done because a queue was full or too slow. Only grows. */
+  public long shed() {
+    return shed.sum();
+  }
+
+  /**
+   * Takes no more tasks and waits for those it has.
+   *
+   * @return false when some still run, or hang in the device, after {@code timeout}
+   */
+  public boolean finish(Duration timeout) {
+    readers.shutdown();
+    writers.shutdown();
+    long deadline = System.nanoTime() + timeout.toNanos();
+    try {
+      return writers.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)
+          && readers.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private boolean tryRun(ThreadPoolExecutor pool, Runnable task) {
+    try {
+      pool.execute(task);
+      return true;
+    } catch (RejectedExecutionException e) {
+      shed.increment();
+      return false;
+    }
+  }
+
+  private static ThreadPoolExecutor pool(String name, int threads, int queueBound) {
+    return new ThreadPoolExecutor(
+        threads,
+        threads,
+        0,
+        TimeUnit.SECONDS,
+        new ArrayBlockingQueue<>(queueBound),
+        Thread.ofPlatform().daemon().name(name, 0).factory());
+  }
+}

@@ -1,0 +1,318 @@
+package io.blockring.store.disk;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One open file, for positional access by many threads. Buffers are direct. Interrupting a thread
+ * in here neither stops it nor closes the file. Closing it while others use it is the caller's
+ * mistake: the descriptor's number may belong to another file then.
+ */
+public final class DiskFile implements AutoCloseable {
+  /** What direct reads must be aligned to, on every disk and file system in use. */
+  private static final int DIRECT_UNIT_BYTES = 4096;
+
+  private static final int DIRECT_BYTES = 128 * 1024;
+
+  private static final int READ_AHEAD_BYTES = 128 * 1024;
+
+  private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+  private static final int OWNER_ONLY = 0600;
+
+  /** Set once a call is known to be missing here; races only repeat the discovery. */
+  private static volatile boolean canCountPages = true;
+
+  private final Path path;
+  private final int fd;
+
+  /** Of a file that is read directly: what lies around a range comes along. */
+  private final @Nullable ByteBuffer aligned;
+
+  private final @Nullable Arena arena;
+
+  /** Cleared once a call is known to be missing on this file system. */
+  private volatile boolean canReadWithoutWaiting = true;
+
+  private FileChannel channel;
+  private boolean isClosed;
+
+  /** Takes the result of {@code open}. */
+  private DiskFile(Path path, int fd, boolean isDirect) throws IOException {
+    this.path = path;
+    this.fd = (int) check(fd, "open", path);
+    try {
+      this.channel = FileChannel.open(path, StandardOpenOption.READ);
+    } catch (IOException e) {
+      Kernel.close(fd);
+      throw e;
+    }
+    this.arena = isDirect ? Arena.ofConfined() : null;
+    this.aligned =
+        arena == null ? null : arena.allocate(DIRECT_BYTES, DIRECT_UNIT_BYTES).asByteBuffer();
+  }
+
+  /** Opens a file for reading and writing; makes it, readable by its owner only, if need be. */
+  public static DiskFile open(Path path) throws IOException {
+    int flags = Kernel.O_RDWR | Kernel.O_CREAT | Kernel.O_CLOEXEC;
+    return new DiskFile(path, Kernel.open(path.toString(), flags, OWNER_ONLY), false);
+  }
+
+  /**
+   * Opens a file for reads that come from the device and leave the page cache alone. On a file
+   * system that knows no such reads they are as any other. For reading only, by one thread.
+   */
+  public static DiskFile openDirect(Path path) throws IOException {
+    int flags = Kernel.O_RDONLY | Kernel.O_DIRECT | Kernel.O_CLOEXEC;
+    int fd = Kernel.open(path.toString(), flags, 0);
+    if (fd == -KernelException.EINVAL) {
+      fd = Kernel.open(path.toString(), Kernel.O_RDONLY | Kernel.O_CLOEXEC, 0);
+    }
+    return new DiskFile(path, fd, true);
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  public long size() throws IOException {
+    return channel().size();
+  }
+
+  /**
+   * For sendfile. Stays open until this file is closed; should an interrupted thread have closed
+   * it, this opens another.
+   */
+  public FileChannel channel() {
+    synchronized (this) {
+      if (!channel.isOpen() && !isClosed) {
+        try {
+          channel = FileChannel.open(path, StandardOpenOption.READ);
+          disableReadAhead();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+      return channel;
+    }
+  }
+
+  /**
+   * Reads until the buffer is full or the file ends.
+   *
+   * @return bytes read, fewer than {@code remaining()} only at the file's end
+   */
+  public int read(ByteBuffer target, long position) throws IOException {
+    return aligned == null ? readAny(target, position) : readAligned(aligned, target, position);
+  }
+
+  private int readAligned(ByteBuffer buffer, ByteBuffer target, long position) throws IOException {
+    int total = 0;
+    int got = 1;
+    while (target.hasRemaining() && got > 0) {
+      int before = (int) ((position + total) % DIRECT_UNIT_BYTES);
+      int wanted = Math.min(before + target.remaining(), DIRECT_BYTES);
+      int units = (wanted + DIRECT_UNIT_BYTES - 1) / DIRECT_UNIT_BYTES;
+      int read =
+          readAny(buffer.clear().limit(units * DIRECT_UNIT_BYTES), position + total - before);
+      got = Math.clamp(read - before, 0, wanted - before);
+      target.put(buffer.slice(Math.min(before, read), got));
+      total += got;
+    }
+    return total;
+  }
+
+  private int readAny(ByteBuffer target, long position) throws IOException {
+    int total = 0;
+    while (target.hasRemaining()) {
+      long n = Kernel.pread(fd, MemorySegment.ofBuffer(target), position + total);
+      if (n == -KernelException.EINTR) {
+        continue;
+      }
+      if (check(n, "read", path) == 0) {
+        break;
+      }
+      target.position(target.position() + (int) n);
+      total += (int) n;
+    }
+    return total;
+  }
+
+  /**
+   * Asks the kernel to begin reading a range into the page cache, all of it at once, and does not
+   * wait for it: a device that takes long for each read then takes that long once.
+   */
+  public void readAhead(long position, long length) {
+    // More in one call than the device takes in one request is not begun.
+    for (long at = position; at < position + length; at += READ_AHEAD_BYTES) {
+      Kernel.advise(fd, at, Math.min(READ_AHEAD_BYTES, position + length - at), Kernel.WILLNEED);
+    }
+  }
+
+  /** From now on, reads and sendfile bring only their own pages into the page cache. */
+  public void disableReadAhead() {
+    Kernel.advise(fd, 0, 0, Kernel.RANDOM);
+    // Java hides the channel's descriptor. It is mostly the next one, because it was opened next.
+    if (!disableReadAhead(fd + 1)) {
+      for (String other : Objects.requireNonNullElse(DESCRIPTORS.toFile().list(), new String[0])) {
+        disableReadAhead(Integer.parseInt(other));
+      }
+    }
+  }
+
+  /** Returns false when the descriptor is not one of this file. */
+  private boolean disableReadAhead(int other) {
+    try {
+      boolean isThisFile =
+          Files.readSymbolicLink(DESCRIPTORS.resolve("" + other))
+              .equals(Files.readSymbolicLink(DESCRIPTORS.resolve("" + fd)));
+      if (isThisFile) {
+        Kernel.advise(other, 0, 0, Kernel.RANDOM);
+      }
+      return isThisFile;
+    } catch (IOException e) {
+      return false; // It is closed.
+    }
+  }
+
+  /** Writes all of the buffer, in as few calls as the kernel allows. */
+  public void write(ByteBuffer source, long position) throws IOException {
+    long at = position;
+    while (source.hasRemaining()) {
+      long n = Kernel.pwrite(fd, MemorySegment.ofBuffer(source), at);
+      if (n == -KernelException.EINTR) {
+        continue;
+      }
+      check(n, "write", path);
+      source.position(source.position() + (int) n);
+      at += n;
+    }
+  }
+
+  /** Cuts the file off, or extends it by a hole. */
+  public void setSize(long size) throws IOException {
+    check(Kernel.ftruncate(fd, size), "ftruncate", path);
+  }
+
+  /** Flushes bytes and what is needed to find them again; not times. */
+  public void sync() throws IOException {
+    check(Kernel.fdatasync(fd), "fdatasync", path);
+  }
+
+  /**
+   * Prepares a range to be written anew: it reads as zeros, is allocated, and its former pages have
+   * left the page cache. Sockets that still send those pages keep them unchanged.
+   */
+  public void detach(long position, long length) throws IOException {
+    int result = Kernel.fallocate(fd, Kernel.ZERO_RANGE | Kernel.KEEP_SIZE, position, length);
+    if (result == -KernelException.EOPNOTSUPP) {
+      punch(position, length);
+    } else {
+      check(result, "zero-range", path);
+    }
+  }
+
+  /** Like {@link #detach}, but gives the range's space back to the file system. */
+  public void punch(long position, long length) throws IOException {
+    int mode = Kernel.PUNCH_HOLE | Kernel.KEEP_SIZE;
+    check(Kernel.fallocate(fd, mode, position, length), "punch-hole", path);
+  }
+
+  /** Whether a range can be read without the device now. */
+  public boolean isInPageCache(long position, long length) {
+    return Kernel.isInCore(fd, position, length);
+  }
+
+  /**
+   * Fills the buffer if all of it is in the page cache.
+   *
+   * <p>The pages are counted first, because even a read that does not wait ({@code RWF_NOWAIT})
+   * begins to read missing pages.
+   *
+   * @return false when it is not; the buffer is as it was then, but for its bytes
+   */
+  public boolean readAtOnce(ByteBuffer target, long position) throws IOException {
+    int wanted = target.remaining();
+    if (canReadWithoutWaiting && isCounted(position, wanted)) {
+      if (readWithoutWaiting(MemorySegment.ofBuffer(target), position) == wanted) {
+        target.position(target.limit());
+        return true;
+      }
+    }
+    return !canReadWithoutWaiting && isInPageCache(position, wanted) && readWhole(target, position);
+  }
+
+  /**
+   * Whether all pages of a range are there, perhaps still waiting for the device. Cheaper than
+   * {@link #isInPageCache} from Linux 6.5 on.
+   */
+  public boolean isCounted(long position, long length) {
+    // On overlayfs, the root of most containers, the count is always 0.
+    long counted = cachedPages(position, length);
+    return counted <= 0 ? isInPageCache(position, length) : counted >= pages(position, length);
+  }
+
+  private boolean readWhole(ByteBuffer target, long position) throws IOException {
+    int start = target.position();
+    if (read(target, position) == target.limit() - start) {
+      return true;
+    }
+    target.position(start);
+    return false;
+  }
+
+  private static long pages(long position, long length) {
+    return (position + length - 1) / Kernel.PAGE_BYTES - position / Kernel.PAGE_BYTES + 1;
+  }
+
+  /** Below 0 when the kernel cannot count them. */
+  private long cachedPages(long position, long length) {
+    if (!canCountPages) {
+      return -1;
+    }
+    long counted = Kernel.cachedPages(fd, position, length);
+    // EPERM is what seccomp filters of older container runtimes answer to unknown calls.
+    if (counted == -KernelException.ENOSYS || counted == -KernelException.EPERM) {
+      canCountPages = false;
+    }
+    return counted;
+  }
+
+  private long readWithoutWaiting(MemorySegment target, long position) {
+    long n = Kernel.preadWithoutWaiting(fd, target, position);
+    if (n == -KernelException.EOPNOTSUPP || n == -KernelException.ENOSYS) {
+      canReadWithoutWaiting = false;
+    }
+    return n;
+  }
+
+  @Override
+  public void close() throws IOException {
+    synchronized (this) {
+      if (isClosed) {
+        return;
+      }
+      isClosed = true;
+      channel.close();
+      if (arena != null) {
+        arena.close();
+      }
+    }
+    check(Kernel.close(fd), "close", path);
+  }
+
+  private static long check(long result, String call, Path path) throws KernelException {
+    if (result < 0) {
+      throw new KernelException(call, path.toString(), (int) -result);
+    }
+    return result;
+  }
+}

@@ -1,0 +1,343 @@
+package io.blockring.store.eviction;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the entry to evict. Entries belong to shares. A share keeps its owned entries in a {@link
+ * SegmentedOrder}, under the policy that {@link PolicyChoice} finds best for the current reads, and
+ * its local copies in LRU order. See docs/design/on-disk-format.md. Not thread-safe.
+ *
+ * <p>Memory: 10.4 bytes an entry of all shares together, and 0.7 MiB a share.
+ */
+public final class Eviction {
+  /** No entry. */
+  public static final int NONE = Links.NONE;
+
+  public static final int MOST_SHARES = Links.SHARE_LIMIT;
+
+  /** Marks are from 0 to one below this. */
+  public static final int MARKS = Links.MARK_LIMIT;
+
+  private static final int MOST_RECENT = 64;
+  private static final int ENTRIES_PER_RECENT = 16;
+
+  /**
+   * The limits of a group of blocks.
+   *
+   * @param floor bytes of owned entries that no other share takes away
+   * @param ceiling bytes above which the share evicts its own entries
+   * @param rank shares of the lowest rank give entries first, and none takes one of a higher rank
+   */
+  public record Share(long floor, long ceiling, int rank, boolean isEvictable) {
+    public static final Share UNLIMITED = new Share(0, Long.MAX_VALUE, 0, true);
+  }
+
+  /** The entries of one share. */
+  private final class Order {
+    final SegmentedOrder owned = new SegmentedOrder(links, fingerprints, counts);
+    final SegmentedOrder copies = new SegmentedOrder(links, fingerprints, counts);
+    @Nullable PolicyChoice choice;
+    long bytes;
+    long copyBytes;
+  }
+
+  private List<Share> shares;
+  private final double copyFraction;
+  private final long entryBytes;
+  private final Links links;
+  private final UseCounts counts;
+  private final IntToLongFunction fingerprints;
+  private final Order[] orders = new Order[MOST_SHARES];
+
+  /** The last used fingerprints, by hash: a block read in a thousand small ranges was used once. */
+  private final long[] recent;
+
+  private final int firstEntries;
+
+  /** The number of entries that the use counts and the policy choices are sized for. */
+  private int plannedEntries;
+
+  private long evictableBytes;
+  private long copyBytes;
+  private final BitSet copies = new BitSet();
+
+  /** The copies that were used in this period, and in the period before. */
+  private BitSet usedNow = new BitSet();
+
+  private BitSet usedBefore = new BitSet();
+  private long periodBytes;
+
+  /**
+   * For entries 0 to {@code entries} - 1.
+   *
+   * @param entryBytes the size of a full entry
+   * @param copyFraction of all evictable bytes; copies above it are evicted first
+   * @param fingerprints names what an entry holds now; asked only for entries that were added
+   */
+  public Eviction(
+      int entries,
+      long entryBytes,
+      List<Share> shares,
+      double copyFraction,
+      IntToLongFunction fingerprints) {
+    this.shares = shares;
+    this.copyFraction = copyFraction;
+    this.entryBytes = entryBytes;
+    this.firstEntries = entries;
+    this.plannedEntries = entries;
+    this.links = new Links(entries);
+    this.counts = new UseCounts(entries);
+    this.fingerprints = fingerprints;
+    this.recent = new long[Math.clamp(entries / ENTRIES_PER_RECENT, 1, MOST_RECENT)];
+    for (int share = 0; share < orders.length; share++) {
+      orders[share] = new Order();
+    }
+  }
+
+  /** Allows more entries in the same bytes, because the entries are not full. */
+  public void growTo(int entries) {
+    links.growTo(entries);
+    if (entries > plannedEntries + plannedEntries / 2) {
+      plannedEntries = entries;
+      counts.resize(entries);
+      for (Order order : orders) {
+        order.choice = null;
+      }
+    }
+  }
+
+  /**
+   * Sets new limits. Each share keeps its number, and shrinks to its ceiling as it takes entries.
+   */
+  public void limit(List<Share> now) {
+    shares = now;
+  }
+
+  /** Adds an entry without counting a use. */
+  public void add(int entry, int share, boolean isCopy, long bytes) {
+    links.setShare(entry, share);
+    copies.set(entry, isCopy);
+    usedNow.set(entry, isCopy);
+    list(entry).add(entry);
+    charge(entry, bytes);
+  }
+
+  public void remove(int entry, long bytes) {
+    list(entry).remove(entry);
+    charge(entry, -bytes);
+  }
+
+  /** The entry's size changes by this many bytes. */
+  public void charge(int entry, long bytes) {
+    Order order = orders[share(entry)];
+    order.bytes += bytes;
+    evictableBytes += shares.get(share(entry)).isEvictable() ? bytes : 0;
+    if (isCopy(entry)) {
+      order.copyBytes += bytes;
+      copyBytes += bytes;
+    }
+  }
+
+  /**
+   * Counts new bytes, by which copies age. Two periods are as long as an unused owned entry lasts
+   * under LRU.
+   */
+  public void admitted(long bytes) {
+    periodBytes += bytes;
+    if (periodBytes > evictableBytes * Math.max(copyFraction, 1 - copyFraction) / 2) {
+      periodBytes = 0;
+      usedBefore = usedNow;
+      usedNow = new BitSet();
+    }
+  }
+
+  /** Makes a copy the first to go, until it is used. */
+  public void setUnused(int entry) {
+    usedNow.clear(entry);
+    usedBefore.clear(entry);
+    list(entry).remove(entry);
+    list(entry).addUnused(entry);
+  }
+
+  /** Counts a use of what the entry holds. */
+  public void use(int entry) {
+    if (isCopy(entry)) {
+      Order order = orders[share(entry)];
+      usedNow.set(entry);
+      order.copies.remove(entry);
+      order.copies.add(entry);
+      return;
+    }
+    long fingerprint = fingerprints.applyAsLong(entry);
+    int place = (int) (((fingerprint >>> Integer.SIZE) * recent.length) >>> Integer.SIZE);
+    if (recent[place] != fingerprint) {
+      recent[place] = fingerprint;
+      counts.add(fingerprint);
+      Order order = orders[share(entry)];
+      if (order.choice == null) {
+        order.choice = new PolicyChoice(likelyEntries(shares.get(share(entry))), counts);
+      }
+      order.owned.follow(order.choice.after(fingerprint));
+      order.owned.use(entry);
+    }
+  }
+
+  /** Makes an entry the last of its share to go. */
+  public void renew(int entry) {
+    list(entry).renew(entry);
+  }
+
+  private int likelyEntries(Share share) {
+    long full =
+        Math.clamp(
+            (share.floor() > 0 ? share.floor() : share.ceiling()) / entryBytes, 1, firstEntries);
+    return (int) (full * plannedEntries / firstEntries);
+  }
+
+  /** An estimate of how often the entry was used recently. */
+  public int uses(int entry) {
+    return counts.of(fingerprints.applyAsLong(entry));
+  }
+
+  /** The share that the entry belongs to, or belonged to last. */
+  public int share(int entry) {
+    return links.share(entry);
+  }
+
+  public boolean isCopy(int entry) {
+    return copies.get(entry);
+  }
+
+  /** A number that the caller keeps with an entry. */
+  public int mark(int entry) {
+    return links.mark(entry);
+  }
+
+  public void setMark(int entry, int mark) {
+    links.setMark(entry, mark);
+  }
+
+  /** The size of a share, its copies included. */
+  public long bytes(int share) {
+    return orders[share].bytes;
+  }
+
+  public long copyBytes() {
+    return copyBytes;
+  }
+
+  /** The bytes of other shares that ranks and floors protect from these shares. */
+  public long protectedFrom(List<Integer> takers) {
+    int rank = takers.stream().mapToInt(share -> shares.get(share).rank()).min().orElse(0);
+    long sum = 0;
+    for (int share = 0; share < shares.size(); share++) {
+      long owned = takers.contains(share) ? 0 : bytes(share) - orders[share].copyBytes;
+      sum += shares.get(share).rank() > rank ? owned : Math.min(owned, shares.get(share).floor());
+    }
+    return sum;
+  }
+
+  public boolean exceedsCeiling(int share, long moreBytes) {
+    return bytes(share) + moreBytes > shares.get(share).ceiling();
+  }
+
+  /**
+   * The entry to evict for new bytes of a share.
+   *
+   * @return {@link #NONE} when a bounded search found none
+   */
+  public int victim(int share, boolean isCopy, long bytes, IntPredicate mayGo) {
+    long newCopyBytes = isCopy ? bytes : 0;
+    if (exceedsCeiling(share, bytes)) {
+      boolean isAbove = orders[share].copyBytes + newCopyBytes > copyFraction * bytes(share);
+      return victimAmong(one -> one == share, one -> true, isAbove, mayGo);
+    }
+    boolean isAbove = copyBytes + newCopyBytes > copyFraction * evictableBytes;
+    int victim = oldestCopy(one -> true, mayGo);
+    if (victim != NONE && !isAbove && idlePeriods(victim) < 2) {
+      victim = NONE;
+    }
+    int lowest = shares.stream().mapToInt(Share::rank).min().orElseThrow();
+    for (int next = lowest; victim == NONE && next <= shares.get(share).rank(); next++) {
+      int rank = next;
+      victim =
+          victimAmong(
+              one -> shares.get(one).rank() == rank,
+              one -> (one == share && !isCopy) || isAboveFloor(one),
+              false,
+              mayGo);
+    }
+    return victim;
+  }
+
+  /** The entry to evict when the store itself must shrink: copies first, floors last. */
+  public int anyVictim(IntPredicate mayGo) {
+    int victim = victimAmong(one -> true, this::isAboveFloor, true, mayGo);
+    return victim == NONE ? leastUsedOwned(one -> true, mayGo) : victim;
+  }
+
+  /** Copies compete by their last use: by use counts, every new copy would evict the one before. */
+  private int victimAmong(
+      IntPredicate isAsked, IntPredicate givesOwned, boolean areCopiesFirst, IntPredicate mayGo) {
+    int copy = oldestCopy(isAsked, mayGo);
+    if (copy != NONE && (areCopiesFirst || idlePeriods(copy) == 2)) {
+      return copy;
+    }
+    int owned = leastUsedOwned(isAsked.and(givesOwned), mayGo);
+    return owned == NONE ? copy : owned;
+  }
+
+  private int oldestCopy(IntPredicate isAsked, IntPredicate mayGo) {
+    int oldest = NONE;
+    for (int share = 0; share < shares.size(); share++) {
+      int copy = isAsked.test(share) ? orders[share].copies.victim(mayGo) : NONE;
+      if (copy != NONE && (oldest == NONE || isOlder(copy, oldest))) {
+        oldest = copy;
+      }
+    }
+    return oldest;
+  }
+
+  private boolean isOlder(int copy, int other) {
+    return idlePeriods(copy) == idlePeriods(other)
+        ? orders[share(copy)].copyBytes > orders[share(other)].copyBytes
+        : idlePeriods(copy) > idlePeriods(other);
+  }
+
+  private int idlePeriods(int copy) {
+    if (usedNow.get(copy)) {
+      return 0;
+    }
+    return usedBefore.get(copy) ? 1 : 2;
+  }
+
+  private int leastUsedOwned(IntPredicate isAsked, IntPredicate mayGo) {
+    int least = NONE;
+    int leastUses = Integer.MAX_VALUE;
+    for (int share = 0; share < shares.size(); share++) {
+      if (!shares.get(share).isEvictable() || !isAsked.test(share)) {
+        continue;
+      }
+      int victim = orders[share].owned.victim(mayGo);
+      int uses = victim == NONE ? Integer.MAX_VALUE : uses(victim);
+      boolean isLarger = least != NONE && bytes(share) > bytes(share(least));
+      if (uses < leastUses || (uses == leastUses && isLarger)) {
+        least = victim;
+        leastUses = uses;
+      }
+    }
+    return least;
+  }
+
+  private boolean isAboveFloor(int share) {
+    return bytes(share) - orders[share].copyBytes > shares.get(share).floor();
+  }
+
+  private SegmentedOrder list(int entry) {
+    return isCopy(entry) ? orders[share(entry)].copies : orders[share(entry)].owned;
+  }
+}

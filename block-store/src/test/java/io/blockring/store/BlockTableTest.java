@@ -1,0 +1,220 @@
+package io.blockring.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BlockTableTest {
+  private static final int SLOT_BYTES = 4 << 20;
+
+  private BlockTable table(int slots) {
+    return table(slots, 1 << 24);
+  }
+
+  private BlockTable table(int slots, int maxBlocks) {
+    long room = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
+    return new BlockTable(
+        slots * room,
+        SLOT_BYTES,
+        maxBlocks,
+        0.25,
+        new Tenants(Map.of(), slots, room, () -> 0),
+        record -> {});
+  }
+
+  /** Reads a block: a hit, or a miss that brings it in if it is admitted. */
+  private static boolean isHit(BlockTable table, long number, int length) {
+    long fingerprint = FingerprintMap.mix(number);
+    Place found = table.lease(fingerprint);
+    if (found != null) {
+      table.release(found);
+      return true;
+    }
+    Place taken = table.take(Tenants.OTHERS, false, length, length);
+    if (taken != null) {
+      table.publish(fingerprint, taken, Tenants.OTHERS, false);
+    }
+    return false;
+  }
+
+  @Test
+  void loop_ten_times_the_store_keeps_hitting_what_came_first() {
+    BlockTable table = table(1000);
+    int hits = 0;
+    for (int lap = 0; lap < 5; lap++) {
+      for (int i = 0; i < 10_000; i++) {
+        hits += isHit(table, i, SLOT_BYTES) ? 1 : 0;
+      }
+    }
+    assertThat(hits).isGreaterThan(4 * 10_000 * 7 / 100);
+  }
+
+  @Test
+  void scan_does_not_push_out_what_is_used() {
+    BlockTable table = table(1000);
+    SplittableRandom random = new SplittableRandom(5);
+    int hot = 0;
+    int hotHits = 0;
+    for (int i = 0; i < 200_000; i++) {
+      if (i % 2 == 0) {
+        isHit(table, 1_000_000 + i, SLOT_BYTES);
+      } else {
+        hot++;
+        hotHits += isHit(table, random.nextInt(600), SLOT_BYTES) ? 1 : 0;
+      }
+    }
+    assertThat((double) hotHits / hot).isGreaterThan(0.95);
+  }
+
+  @Test
+  void new_working_set_takes_over_from_one_that_is_used_no_more() {
+    BlockTable table = table(1000);
+    SplittableRandom random = new SplittableRandom(6);
+    for (int i = 0; i < 50_000; i++) {
+      isHit(table, random.nextInt(1000), SLOT_BYTES);
+    }
+    int hits = 0;
+    for (int i = 0; i < 50_000; i++) {
+      boolean isHit = isHit(table, 1_000_000 + random.nextInt(800), SLOT_BYTES);
+      hits += isHit && i >= 40_000 ? 1 : 0;
+    }
+    assertThat(hits).isGreaterThan(9_000);
+  }
+
+  @Test
+  void new_loop_that_fits_takes_over_from_blocks_that_are_used_no_more() {
+    BlockTable table = table(1000);
+    for (int i = 0; i < 20_000; i++) {
+      isHit(table, i % 1000, SLOT_BYTES);
+    }
+    int hits = 0;
+    for (int i = 0; i < 20 * 800; i++) {
+      boolean isHit = isHit(table, 1_000_000 + i % 800, SLOT_BYTES);
+      hits += isHit && i >= 19 * 800 ? 1 : 0;
+    }
+    assertThat(hits).isGreaterThan(700);
+  }
+
+  @Test
+  void blocks_and_bytes_are_counted_whatever_happens() {
+    BlockTable table = table(12);
+    SplittableRandom random = new SplittableRandom(9);
+    for (int i = 0; i < 20_000; i++) {
+      long fingerprint = FingerprintMap.mix(random.nextInt(3000));
+      Place place = table.find(fingerprint);
+      if (place != null && random.nextInt(4) == 0) {
+        assertThat(table.remove(fingerprint, place)).isTrue();
+      } else if (place == null) {
+        int length = 1 + random.nextInt(random.nextInt(8) == 0 ? SLOT_BYTES : 50_000);
+        Place taken = table.take(Tenants.OTHERS, false, length, length);
+        if (taken != null && random.nextInt(10) == 0) {
+          table.abandon(taken, false);
+        } else if (taken != null) {
+          table.publish(fingerprint, taken, Tenants.OTHERS, false);
+        }
+      }
+    }
+    Map<Integer, List<Place>> bySlot = new HashMap<>();
+    long bytes = 0;
+    int blocks = 0;
+    for (int i = 0; i < 3000; i++) {
+      Place place = table.find(FingerprintMap.mix(i));
+      if (place != null) {
+        bySlot.computeIfAbsent(place.slot(), slot -> new ArrayList<>()).add(place);
+        bytes += place.length();
+        blocks++;
+      }
+    }
+    assertThat(table.blocks()).isEqualTo(blocks);
+    assertThat(table.bytes).isEqualTo(bytes);
+    assertThat(table.leases()).isZero();
+    bySlot.values().forEach(BlockTableTest::assertDisjoint);
+  }
+
+  @Test
+  void what_is_copied_and_restored_is_the_same_table() {
+    BlockTable table = table(64);
+    SplittableRandom random = new SplittableRandom(3);
+    for (int i = 0; i < 2000; i++) {
+      isHit(table, random.nextInt(900), i % 9 == 0 ? SLOT_BYTES - i : 3000 + i);
+    }
+    for (int i = 0; i < 900; i++) {
+      Place place = table.find(FingerprintMap.mix(i));
+      assertThat(place == null || table.commit(FingerprintMap.mix(i), place)).isTrue();
+    }
+    List<IndexRecord> copied = new ArrayList<>();
+    int slot = 0;
+    while (slot != SlotTable.NONE) {
+      slot = table.copyCommitted(slot, 10, copied::add);
+    }
+
+    BlockTable restored = table(64);
+    copied.forEach(restored::restore);
+    // Twice, as when records are replayed that a rewrite had copied already.
+    copied.forEach(restored::restore);
+    restored.restored();
+
+    assertThat(restored.blocks()).isEqualTo(table.blocks()).isEqualTo(copied.size());
+    assertThat(restored.usedBytes()).isEqualTo(table.usedBytes());
+    assertThat(restored.bytes).isEqualTo(table.bytes);
+    for (int i = 0; i < 900; i++) {
+      assertThat(restored.find(FingerprintMap.mix(i))).isEqualTo(table.find(FingerprintMap.mix(i)));
+    }
+  }
+
+  @Test
+  void impossible_records_are_passed_over() {
+    BlockTable table = table(4);
+    table.restore(TestBlocks.added(1, Place.large(SlotTable.mostSlots(4), 100)));
+    table.restore(TestBlocks.added(1, Place.large(-1, 100)));
+    table.restore(TestBlocks.added(1, Place.large(0, SLOT_BYTES + 1)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, 63, 100)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, SLOT_BYTES - 64, 100)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, 0, 2 << 20)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, Integer.MIN_VALUE, 100)));
+    table.restored();
+    assertThat(table.blocks()).isZero();
+    assertThat(table.highWater()).isZero();
+  }
+
+  @Test
+  void limit_of_blocks_is_kept_by_evicting() {
+    BlockTable table = table(8, 1000);
+    for (int i = 0; i < 20_000; i++) {
+      isHit(table, i, 10_000);
+      assertThat(table.blocks()).isLessThanOrEqualTo(1000);
+    }
+    assertThat(table.blocks()).isGreaterThan(400);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, 1_153_433, SLOT_BYTES})
+  void a_block_takes_at_most_32_bytes_of_memory(int length) {
+    int blocks = 200_000;
+    BlockTable table = table((int) (blocks * StoreStatistics.roomOf(length) / SLOT_BYTES) + 1);
+    for (int i = 0; i < blocks; i++) {
+      isHit(table, i, length);
+    }
+    double each = (double) Footprint.of(table) / blocks;
+    System.out.printf("%.1f bytes of memory per block of %d bytes%n", each, length);
+    assertThat(table.blocks()).isEqualTo(blocks);
+    assertThat(each).isLessThan(32);
+  }
+
+  private static void assertDisjoint(List<Place> places) {
+    places.sort((a, b) -> Integer.compare(a.offset(), b.offset()));
+    for (int i = 1; i < places.size(); i++) {
+      Place before = places.get(i - 1);
+      assertThat(before.isSmall()).isTrue();
+      assertThat(before.offset() + Place.recordBytes(before.length(), before.length()))
+          .isLessThanOrEqualTo(places.get(i).offset());
+    }
+  }
+}

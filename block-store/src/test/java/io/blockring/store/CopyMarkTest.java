@@ -1,0 +1,89 @@
+package io.blockring.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.store.BlockStore.KeepAction;
+import io.blockring.store.BlockStore.Reservation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The mark of a local copy on a real disk. {@link TenantsTest} covers their eviction. */
+class CopyMarkTest {
+  @TempDir Path directory;
+
+  private SsdBlockStore open(double localCopies) throws IOException {
+    return SsdBlockStore.open(
+        TestBlocks.settings(TestBlocks.SLOT_BYTES, localCopies, TestBlocks.disk(directory, 8)));
+  }
+
+  private static void putCopy(BlockStore store, BlockKey key, int length) {
+    Reservation room =
+        Objects.requireNonNull(store.reserveCopy(key, TestBlocks.mount(key), 0, length));
+    assertThat(TestBlocks.commit(room, TestBlocks.bytes(key, length))).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, TestBlocks.SMALL_LIMIT})
+  void marks_change_both_ways_and_survive_a_restart(int length) throws IOException {
+    BlockKey copy = TestBlocks.packedKey(0);
+    BlockKey promoted = TestBlocks.key(1);
+    BlockKey owned = TestBlocks.key(2);
+    BlockKey demoted = TestBlocks.key(3);
+    StoreStatistics before;
+    try (SsdBlockStore store = open(0.25)) {
+      putCopy(store, copy, length);
+      putCopy(store, promoted, length);
+      assertThat(store.statistics().ownedBytes()).isZero();
+      TestBlocks.put(store, owned, length);
+      TestBlocks.put(store, demoted, length);
+      store.flush();
+      store.setCopy(promoted, false);
+      store.setCopy(demoted, true);
+      before = store.statistics();
+    }
+    try (SsdBlockStore store = open(0.25)) {
+      assertThat(store.statistics().copyBlocks()).isEqualTo(2);
+      assertThat(store.statistics().copyBytes()).isEqualTo(before.copyBytes());
+      assertThat(store.statistics().usedBytes()).isEqualTo(before.usedBytes());
+      BlockWalk walk = store.walk();
+      for (int i = 0; i < 4; i++) {
+        BlockWalk.KeptBlock block = Objects.requireNonNull(walk.next());
+        assertThat(block.isCopy())
+            .isEqualTo(store.isCopy(block.key()))
+            .isEqualTo(List.of(copy, demoted).contains(block.key()));
+        assertThat(TestBlocks.read(store, block.key()))
+            .isEqualTo(TestBlocks.bytes(block.key(), length));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, TestBlocks.SMALL_LIMIT})
+  void a_block_is_never_both_pinned_and_a_copy(int length) throws IOException {
+    BlockKey key = TestBlocks.key(1);
+    try (SsdBlockStore store = open(0.25)) {
+      putCopy(store, key, length);
+      assertThat(store.keep(KeepAction.PIN, key, TestBlocks.MOUNT).absent()).isOne();
+      assertThat(store.isPinned(key)).isFalse();
+      store.setCopy(key, false);
+      store.keep(KeepAction.PIN, key, TestBlocks.MOUNT);
+      store.setCopy(key, true);
+      assertThat(store.isPinned(key)).isTrue();
+      assertThat(store.isCopy(key)).isFalse();
+    }
+  }
+
+  @Test
+  void a_share_of_nothing_admits_no_copies() throws IOException {
+    try (SsdBlockStore store = open(0)) {
+      assertThat(store.reserveCopy(TestBlocks.key(1), TestBlocks.MOUNT, 0, 100)).isNull();
+    }
+  }
+}

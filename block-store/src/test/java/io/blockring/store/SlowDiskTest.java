@@ -1,0 +1,315 @@
+package io.blockring.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.store.BlockStore.Reservation;
+import io.blockring.store.DiskWatch.FailedRead;
+import io.blockring.store.StoreStatistics.DiskState;
+import io.blockring.store.disk.DiskFile;
+import io.blockring.store.disk.PageCache;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A disk whose threads are held up: by others who read, or by a device that does not answer. */
+@Timeout(120)
+class SlowDiskTest {
+  private static final BlockKey KEY = TestBlocks.key(1);
+  private static final Duration DEADLINE = Duration.ofSeconds(40);
+
+  /** Than a disk that relapses is left alone. */
+  private static final Duration LATER = Duration.ofHours(5);
+
+  private static final Duration TOO_SLOW = Duration.ofSeconds(11);
+
+  @TempDir Path path;
+
+  private final AtomicLong now = new AtomicLong(-5);
+  private final CountDownLatch answers = new CountDownLatch(1);
+  private @Nullable Disk opened;
+
+  private Disk disk() {
+    return Objects.requireNonNull(opened);
+  }
+
+  private void open() throws Exception {
+    open(DEADLINE);
+  }
+
+  private void open(Duration readDeadline) throws Exception {
+    opened = Disk.open(TestBlocks.disk(path, 4), settings(readDeadline), "disk-test", now::get);
+    Reservation reservation =
+        Objects.requireNonNull(
+            disk().reserve(KEY, TestBlocks.MOUNT, 0, TestBlocks.SLOT_BYTES, false));
+    try (reservation) {
+      ByteBuffer bytes = TestBlocks.bytes(KEY, TestBlocks.SLOT_BYTES);
+      assertThat(reservation.commit(bytes).get(60, TimeUnit.SECONDS)).isTrue();
+    }
+  }
+
+  @AfterEach
+  void close() {
+    answers.countDown();
+    disk().close();
+  }
+
+  private StoreSettings settings(Duration readDeadline) {
+    StoreSettings some = TestBlocks.settings(TestBlocks.disk(path, 4));
+    return new StoreSettings(
+        some.disks(),
+        some.slotBytes(),
+        2,
+        2,
+        64,
+        1 << 20,
+        Duration.ofHours(1),
+        1L << 40,
+        readDeadline,
+        Duration.ofHours(1),
+        Duration.ofDays(1000),
+        0.25,
+        some.mounts());
+  }
+
+  /** Until it answers, whatever is asked of it waits. */
+  private void holdUp() {
+    holdUp(() -> await(answers));
+  }
+
+  private void holdUp(Runnable wait) {
+    CountDownLatch isHeldUp = new CountDownLatch(2);
+    for (int i = 0; i < 2; i++) {
+      disk()
+          .threads
+          .tryRead(
+              () -> {
+                isHeldUp.countDown();
+                wait.run();
+              },
+              () -> {});
+    }
+    await(isHeldUp);
+  }
+
+  private static void await(CountDownLatch latch) {
+    try {
+      assertThat(latch.await(60, TimeUnit.SECONDS)).isTrue();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private BlockLease lease() {
+    return Objects.requireNonNull(disk().lease(KEY, FingerprintMap.of(KEY)));
+  }
+
+  @Test
+  void reader_of_a_disk_that_is_too_busy_gives_up_and_holds_nothing() throws Exception {
+    open();
+    holdUp();
+    try (BlockLease lease = lease()) {
+      CompletableFuture<Void> loaded = lease.load(0, lease.length());
+      waitInQueueForTooLong();
+      assertThatThrownBy(loaded::get).hasMessageContaining("is busy");
+    }
+    answers.countDown();
+    assertThat(disk().threads.finish(Duration.ofSeconds(30))).isTrue();
+    assertThat(disk().threads.shed()).isEqualTo(1);
+    assertThat(disk().statistics().activeLeases()).isZero();
+    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+  }
+
+  private void waitInQueueForTooLong() {
+    disk().threads.reads().advance(DEADLINE.plusSeconds(1));
+    disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
+  }
+
+  @Test
+  void disk_that_answers_nobody_is_left_alone_and_its_readers_go() throws Exception {
+    open();
+    holdUp();
+    try (BlockLease lease = lease()) {
+      CompletableFuture<Void> waiting = lease.load(0, lease.length());
+      disk().threads.reads().advance(TOO_SLOW);
+      disk().watch.look();
+      assertThat(disk().health.state()).isEqualTo(DiskState.SUSPECT);
+      assertThatThrownBy(waiting::get).hasRootCauseInstanceOf(IOException.class);
+    }
+    assertThat(disk().lease(KEY, FingerprintMap.of(KEY))).isNull();
+  }
+
+  @Test
+  void disk_that_answers_anybody_is_busy_until_one_read_hangs() throws Exception {
+    open();
+    holdUp();
+    answerOneReadAfter(TOO_SLOW);
+    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+    answerOneReadAfter(DEADLINE);
+    assertThat(disk().health.trouble()).contains("a read has not returned");
+  }
+
+  private void answerOneReadAfter(Duration wait) {
+    disk().threads.reads().advance(wait);
+    disk().threads.reads().begins();
+    disk().watch.look();
+    disk().threads.reads().ends();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void threads_that_wait_for_a_processor_or_a_lock_are_no_fault_of_the_disk(boolean isRunnable)
+      throws Exception {
+    open();
+    holdUp(
+        () -> {
+          while (isRunnable && answers.getCount() > 0) {
+            Thread.yield();
+          }
+          await(answers);
+        });
+    try (BlockLease lease = lease()) {
+      CompletableFuture<Void> waiting = lease.load(0, lease.length());
+      for (int i = 0; i < TOO_SLOW.dividedBy(DiskWatch.INTERVAL); i++) {
+        now.addAndGet(DiskWatch.INTERVAL.toNanos());
+        disk().watch.look();
+        // Samples are apart, so that one short page fault is not seen by all of them.
+        LockSupport.parkNanos(2_000_000);
+      }
+      answers.countDown();
+      assertThat(waiting).as("no miss").succeedsWithin(Duration.ofSeconds(60));
+    }
+    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+  }
+
+  @Test
+  void three_blocks_for_which_the_device_takes_too_long_make_the_disk_suspect() throws Exception {
+    open();
+    // To stop a load halfway: it finds no header here, and waits for the table to drop the block.
+    BlockKey key = TestBlocks.packedKey(1);
+    long fingerprint = FingerprintMap.of(key);
+    Place place = TestBlocks.packed(0, 0, 1000);
+    for (int i = 0; i < 3; i++) {
+      assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+      synchronized (disk().table) {
+        CompletableFuture<Void> loaded =
+            new StoredBlock(disk(), key, fingerprint, place).load(0, 1);
+        while (!isReadWaitingForTable()) {
+          Thread.yield();
+        }
+        disk().threads.reads().advance(TOO_SLOW);
+        disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
+        assertThat(loaded).isCompletedExceptionally();
+      }
+      while (disk().table.leases() > 0) {
+        Thread.yield();
+      }
+    }
+    assertThat(disk().health.trouble()).contains("the device took more than 10000 ms");
+  }
+
+  private static boolean isReadWaitingForTable() {
+    return Thread.getAllStackTraces().values().stream()
+        .anyMatch(stack -> stack.length > 0 && stack[0].getMethodName().equals("dropCorrupt"));
+  }
+
+  @Test
+  void leases_and_drops_do_not_wait_for_a_flush_that_hangs() throws Exception {
+    open();
+    synchronized (disk().log) {
+      Thread flush = Thread.ofPlatform().start(disk().upkeep::tend);
+      while (flush.getState() != Thread.State.BLOCKED) {
+        LockSupport.parkNanos(1_000_000);
+      }
+      Runnable reader =
+          () -> {
+            lease().close();
+            disk().drop(FingerprintMap.of(KEY), BlockStore.DropReason.ASKED);
+          };
+      assertThat(CompletableFuture.runAsync(reader)).succeedsWithin(Duration.ofSeconds(60));
+    }
+  }
+
+  @Test
+  void old_flaw_is_forgotten_once_the_disk_reads_well() throws Exception {
+    open();
+    FailedRead flaw = new FailedRead(path, 0, 4096); // A directory: it can be opened, not read.
+    failReads(2, flaw);
+    assertThat(disk().watch.lastFailedRead()).as("borne").isNull();
+    failReads(1, flaw);
+    assertThat(disk().watch.lastFailedRead()).isEqualTo(flaw);
+    disk().watch.check();
+    assertThat(disk().health.state()).as("it cannot be read still").isEqualTo(DiskState.SUSPECT);
+
+    Path format = path.resolve(DiskFormat.FILE);
+    disk().health.reads.recovered();
+    disk().watch.check();
+    assertThat(disk().watch.lastFailedRead()).isNull();
+    disk().health.reads.suspect("something else");
+    now.addAndGet(LATER.toNanos());
+    disk().watch.check();
+    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+
+    failReads(3, new FailedRead(format, 0, 4096));
+    now.addAndGet(LATER.toNanos());
+    disk().watch.check();
+    assertThat(disk().watch.lastFailedRead()).as("read in a trial").isNull();
+    assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
+  }
+
+  @Test
+  void a_reader_who_waited_in_vain_spares_others_the_wait_for_seconds() throws Exception {
+    open();
+    disk().upkeep.tend();
+    DiskFile file = disk().files.of(0);
+    PageCache.dropPages(file);
+    holdUp();
+    try (BlockLease lease = lease()) {
+      assumeTrue(!lease.isInPageCache(0, 1), "this file system keeps its files in memory");
+      assertThat(lease.isWorthWaitingFor(0, 1)).isTrue();
+      CompletableFuture<Void> loaded = lease.load(0, 1);
+      waitInQueueForTooLong();
+      assertThat(loaded).isCompletedExceptionally();
+      assertThat(lease.isWorthWaitingFor(0, 1)).isFalse();
+      now.addAndGet(Duration.ofSeconds(5).toNanos());
+      assertThat(lease.isWorthWaitingFor(0, 1)).isTrue();
+    }
+  }
+
+  /** A call to a FUSE file system hangs in state S, which the device clock does not count. */
+  @Test
+  void a_hang_that_the_device_clock_misses_spares_later_readers_the_wait() throws Exception {
+    open(Duration.ofMillis(2));
+    holdUp();
+    try (BlockLease lease = lease()) {
+      assertThatThrownBy(lease.load(0, 1)::get).hasCauseInstanceOf(TimeoutException.class);
+    }
+    while (!disk().watch.loads.isEmpty()) {
+      Thread.yield();
+    }
+    assertThat(disk().health.isAnswering()).isFalse();
+  }
+
+  private void failReads(int times, FailedRead read) {
+    for (int i = 0; i < times; i++) {
+      disk().watch.readFailed(new IOException("EIO"), read);
+    }
+  }
+}

@@ -1,0 +1,455 @@
+package io.blockring.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.blockring.client.names.MountId;
+import io.blockring.store.MountKeeping.Compression;
+import io.blockring.store.MountKeeping.Priority;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What mounts may have of a disk, and what others cost them: memory only, no disk. */
+class TenantsTest {
+  private static final int SLOTS = 1000;
+  private static final int SLOT_BYTES = 4 << 20;
+  private static final long ROOM = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
+  private static final MountId OWN = MountId.of("own", "", SLOT_BYTES, "etag");
+  private static final MountId OTHER = MountId.of("other", "", SLOT_BYTES, "etag");
+  private static final int FOREIGN = 1_000_000;
+
+  private final AtomicLong seconds = new AtomicLong(1_800_000_000);
+
+  private final List<IndexRecord> log = new ArrayList<>();
+
+  private record Disk(BlockTable table, Tenants tenants) {
+    boolean isHit(MountId mount, long number, int length) {
+      return isHit(mount, false, number, length);
+    }
+
+    /** Reads n full blocks; how many were hits. */
+    int hits(MountId mount, boolean isCopy, int first, int count) {
+      return (int)
+          IntStream.range(first, first + count)
+              .filter(i -> isHit(mount, isCopy, i, SLOT_BYTES))
+              .count();
+    }
+
+    boolean isHit(MountId mount, boolean isCopy, long number, int length) {
+      long fingerprint = FingerprintMap.mix(number);
+      Place found = table.lease(fingerprint);
+      if (found != null) {
+        table.release(found);
+        return true;
+      }
+      int share = tenants.shareOf(mount);
+      Place taken = table.take(share, isCopy, length, length);
+      if (taken != null) {
+        table.publish(fingerprint, taken, share, isCopy);
+        assertThat(table.commit(fingerprint, taken)).isTrue();
+      }
+      return false;
+    }
+
+    int slotsOf(MountId mount) {
+      return (int) Math.ceilDiv(table.bytesOf(tenants.shareOf(mount)), ROOM);
+    }
+  }
+
+  private Disk disk(Map<MountId, MountKeeping> mounts) {
+    Tenants tenants = new Tenants(mounts, SLOTS, ROOM, seconds::get);
+    return new Disk(
+        new BlockTable(SLOTS * ROOM, SLOT_BYTES, 1 << 24, 0.25, tenants, log::add), tenants);
+  }
+
+  private static MountKeeping keeping(double floor, double ceiling) {
+    return new MountKeeping(Compression.NONE, floor, ceiling, Duration.ZERO, Priority.NORMAL);
+  }
+
+  private static MountKeeping keeping(Priority priority) {
+    return new MountKeeping(Compression.NONE, 0, 1, Duration.ZERO, priority);
+  }
+
+  private static MountKeeping keeping(Duration ttl) {
+    return new MountKeeping(Compression.NONE, 0, 1, ttl, Priority.NORMAL);
+  }
+
+  /** Hits that a mount loses to a loop of another over ten times the store. */
+  private static int lostToLoop(Disk disk, int blocks) {
+    for (int i = 0; i < blocks; i++) {
+      disk.isHit(OWN, i, SLOT_BYTES);
+    }
+    int lost = 0;
+    for (int i = 0; i < 5 * 10 * SLOTS; i++) {
+      disk.isHit(OTHER, FOREIGN + i % (10 * SLOTS), SLOT_BYTES);
+      // Rarely: nothing but the floor keeps a block that is read once while the loop reads 50,000.
+      lost += i % 100 == 0 && !disk.isHit(OWN, (i / 100) % blocks, SLOT_BYTES) ? 1 : 0;
+    }
+    return lost;
+  }
+
+  @Test
+  void loop_of_another_mount_over_ten_times_the_store_costs_a_mount_within_its_floor_nothing() {
+    int blocks = SLOTS * 3 / 10;
+    assertThat(lostToLoop(disk(Map.of(OWN, keeping(0.3, 1))), blocks)).isZero();
+    assertThat(lostToLoop(disk(Map.of()), blocks)).as("without a floor").isPositive();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, SLOT_BYTES})
+  void mount_at_its_ceiling_makes_room_for_its_own(int length) {
+    Disk disk = disk(Map.of(OWN, keeping(0, 0.2)));
+    int perSlot = length == SLOT_BYTES ? 1 : 400;
+    for (int i = 0; i < SLOTS / 2; i++) {
+      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    }
+    for (int i = 0; i < SLOTS * perSlot; i++) {
+      disk.isHit(OWN, i, length);
+      assertThat(disk.slotsOf(OWN)).isLessThanOrEqualTo(SLOTS / 5);
+    }
+    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS / 5);
+    assertThat(disk.slotsOf(OTHER)).as("nothing was taken from others").isEqualTo(SLOTS / 2);
+  }
+
+  @Test
+  void mount_over_a_ceiling_that_was_lowered_shrinks_to_it() {
+    Disk before = disk(Map.of(OWN, keeping(0, 0.5)));
+    for (int i = 0; i < SLOTS / 2; i++) {
+      before.isHit(OWN, i, SLOT_BYTES);
+    }
+    Disk after = restarted(before, Map.of(OWN, keeping(0, 0.2)));
+    assertThat(after.slotsOf(OWN)).isEqualTo(SLOTS / 2);
+    for (int i = 0; i < SLOTS; i++) {
+      after.isHit(OWN, SLOTS + i, SLOT_BYTES);
+    }
+    assertThat(after.slotsOf(OWN)).isEqualTo(SLOTS / 5);
+  }
+
+  @Test
+  void settings_that_change_hold_for_the_blocks_that_are_there() {
+    Disk disk = disk(Map.of(OWN, keeping(0, 0.5)));
+    for (int i = 0; i < SLOTS / 2; i++) {
+      disk.isHit(OWN, i, SLOT_BYTES);
+      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    }
+    disk.table.keep(Map.of(OWN, keeping(0, 0.2), OTHER, keeping(0.3, 1)));
+    for (int i = 0; i < SLOTS; i++) {
+      disk.isHit(OWN, SLOTS + i, SLOT_BYTES);
+    }
+    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS / 5);
+
+    for (int i = 0; i < SLOTS * 3 / 10; i++) {
+      disk.isHit(OTHER, 2 * FOREIGN + i, SLOT_BYTES);
+    }
+    disk.table.keep(Map.of(OTHER, keeping(0.3, 1)));
+    for (int i = 0; i < 20 * SLOTS; i++) {
+      disk.isHit(OWN, 2 * SLOTS + i, SLOT_BYTES);
+    }
+    assertThat(disk.slotsOf(OWN)).as("without a ceiling").isGreaterThan(SLOTS / 5);
+    assertThat(disk.slotsOf(OTHER)).as("its new floor").isEqualTo(SLOTS * 3 / 10);
+  }
+
+  @Test
+  void a_ttl_that_changes_counts_from_when_blocks_were_filled() {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(32))));
+    disk.isHit(OWN, 1, SLOT_BYTES);
+    seconds.addAndGet(Duration.ofHours(10).toSeconds());
+    disk.isHit(OWN, 2, SLOT_BYTES);
+    disk.table.keep(Map.of(OWN, keeping(Duration.ofHours(16))));
+    seconds.addAndGet(Duration.ofHours(10).toSeconds());
+    expire(disk);
+    assertThat(disk.isHit(OWN, 1, SLOT_BYTES)).as("20 hours old").isFalse();
+    assertThat(disk.isHit(OWN, 2, SLOT_BYTES)).as("10 hours old").isTrue();
+    disk.table.keep(Map.of());
+    seconds.addAndGet(Duration.ofDays(9).toSeconds());
+    expire(disk);
+    assertThat(disk.isHit(OWN, 2, SLOT_BYTES)).as("has no ttl any more").isTrue();
+  }
+
+  @Test
+  void more_mounts_with_settings_than_can_be_told_apart_change_nothing() {
+    Disk disk = disk(Map.of(OWN, keeping(0.3, 1)));
+    Map<MountId, MountKeeping> many = new HashMap<>();
+    for (int i = 0; i < 255; i++) {
+      many.put(MountId.of("mount " + i, "", SLOT_BYTES, "etag"), keeping(0, 0.5));
+    }
+    assertThat(catchThrowableOfType(IllegalArgumentException.class, () -> disk.table.keep(many)))
+        .hasMessageContaining("256 mounts")
+        .hasMessageContaining("at most 254");
+    assertThat(disk.tenants.shareOf(OWN)).isNotZero();
+    assertThat(disk.tenants.shares()).hasSize(3);
+  }
+
+  @Test
+  void blocks_of_a_lower_priority_go_first_and_never_push_out_higher_ones() {
+    Disk disk = disk(Map.of(OWN, keeping(Priority.HIGH), OTHER, keeping(Priority.LOW)));
+    for (int i = 0; i < SLOTS; i++) {
+      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    }
+    for (int i = 0; i < SLOTS * 7 / 10; i++) {
+      disk.isHit(OWN, i, SLOT_BYTES);
+    }
+    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS * 7 / 10);
+    for (int i = 0; i < 10 * SLOTS; i++) {
+      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    }
+    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS * 7 / 10);
+    for (int i = 0; i < 2 * SLOTS; i++) {
+      disk.isHit(OWN, i, SLOT_BYTES);
+    }
+    assertThat(disk.slotsOf(OTHER)).isZero();
+    disk.isHit(OTHER, FOREIGN, SLOT_BYTES);
+    assertThat(disk.slotsOf(OTHER)).as("not admitted").isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, SLOT_BYTES})
+  void block_goes_when_it_is_older_than_its_mount_allows_and_not_before(int length) {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
+    for (int i = 0; i < 100; i++) {
+      disk.isHit(OWN, i, length);
+      disk.isHit(OTHER, FOREIGN + i, length);
+    }
+    seconds.addAndGet(Duration.ofMinutes(15 * 60 + 59).toSeconds());
+    disk.isHit(OWN, 100, length);
+    expire(disk);
+    assertThat(disk.table.blocks()).isEqualTo(201);
+
+    seconds.addAndGet(Duration.ofMinutes(2 * 60).toSeconds());
+    // As after a restart of a node that was down: the age is in the index.
+    Disk restarted = restarted(disk, Map.of(OWN, keeping(Duration.ofHours(16))));
+    for (Disk one : List.of(disk, restarted)) {
+      expire(one);
+      assertThat(one.table.blocks()).isEqualTo(101);
+      assertThat(one.table.expiredBlocks).isEqualTo(100);
+      assertThat(one.isHit(OWN, 100, length)).as("filled later").isTrue();
+      assertThat(one.isHit(OTHER, FOREIGN, length)).as("has no ttl").isTrue();
+    }
+  }
+
+  @Test
+  void the_last_small_blocks_of_a_mount_expire_too() {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
+    disk.isHit(OWN, false, 1, 10_000);
+    disk.isHit(OWN, true, 2, 10_000);
+    seconds.addAndGet(Duration.ofHours(18).toSeconds());
+    expire(disk);
+    assertThat(disk.table.expiredBlocks).isEqualTo(2);
+    assertThat(disk.table.usedBytes()).isZero();
+  }
+
+  @Test
+  void open_regions_under_a_low_ceiling_do_not_keep_large_blocks_out() {
+    Disk disk = disk(Map.of(OWN, keeping(0, 0.002)));
+    for (int i = 0; i < 6; i++) {
+      disk.isHit(OWN, i % 2 == 0, i, 1_000_000);
+    }
+    disk.hits(OWN, false, FOREIGN, 2);
+    assertThat(disk.hits(OWN, false, FOREIGN + 1, 1)).isOne();
+  }
+
+  @Test
+  void a_purge_of_a_full_disk_leaves_all_of_its_capacity() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    for (int i = 0; i < SLOTS; i++) {
+      long fingerprint = FingerprintMap.mix(i);
+      disk.table.remove(fingerprint, Objects.requireNonNull(disk.table.find(fingerprint)));
+    }
+    // As upkeep does, on a file system that is a tenth larger than the budget.
+    for (long freeBytes = SLOTS / 10 * ROOM; ; freeBytes += ROOM) {
+      disk.table.limitGrowth(freeBytes);
+      int slot = disk.table.takeToHandBack();
+      if (slot == SlotTable.NONE) {
+        break;
+      }
+      disk.table.handedBack(slot, true);
+    }
+    assertThat(disk.table.leftBytes() / ROOM).isEqualTo(SLOTS);
+    assertThat(disk.table.roomFor(Set.of(OWN), false) / ROOM).isEqualTo(SLOTS);
+  }
+
+  @Test
+  void expired_block_that_is_being_read_keeps_its_slot_until_then() {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
+    disk.isHit(OWN, 1, SLOT_BYTES);
+    Place leased = Objects.requireNonNull(disk.table.lease(FingerprintMap.mix(1)));
+    seconds.addAndGet(Duration.ofHours(20).toSeconds());
+    expire(disk);
+    assertThat(disk.table.find(FingerprintMap.mix(1))).isNull();
+    Place other =
+        Objects.requireNonNull(disk.table.take(Tenants.OTHERS, false, SLOT_BYTES, SLOT_BYTES));
+    assertThat(other.slot()).isNotEqualTo(leased.slot());
+    disk.table.release(leased);
+    assertThat(disk.table.leases()).isZero();
+  }
+
+  @Test
+  void copies_are_hit_at_the_second_read_on_a_disk_full_of_often_used_blocks() {
+    Disk disk = disk(Map.of());
+    for (int lap = 0; lap < 5; lap++) {
+      disk.hits(OWN, false, 0, 2 * SLOTS);
+    }
+    // A file of which this node owns every third block.
+    for (int i = 0; i < 100; i++) {
+      disk.hits(OWN, true, FOREIGN + 2 * i, 2);
+      disk.hits(OWN, false, 2 * FOREIGN + i, 1);
+    }
+    assertThat(disk.hits(OWN, true, FOREIGN, 200)).isEqualTo(200);
+  }
+
+  @Test
+  void copies_fill_free_space_and_go_first_above_their_share() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, 300);
+    disk.hits(OWN, true, FOREIGN, 5 * SLOTS);
+    assertThat(disk.table.copyBlocks).isEqualTo(700);
+    disk.hits(OWN, false, 300, 450);
+    assertThat(disk.hits(OWN, false, 0, 750)).isEqualTo(750);
+  }
+
+  @Test
+  void copies_take_no_more_than_their_share_from_owned_blocks() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    disk.hits(OWN, true, FOREIGN, 5 * SLOTS);
+    assertThat(disk.table.copyBlocks).isEqualTo(SLOTS / 4);
+  }
+
+  @Test
+  void copies_within_their_share_stay_while_they_are_used_and_no_longer() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    disk.hits(OWN, true, FOREIGN, 200);
+    for (int round = 0; round < 4; round++) {
+      disk.hits(OWN, false, SLOTS + 300 * round, 300);
+      assertThat(disk.hits(OWN, true, FOREIGN, 100)).isEqualTo(100);
+    }
+    assertThat(disk.table.copyBlocks).isEqualTo(100);
+  }
+
+  @Test
+  void a_block_that_became_a_copy_goes_first_unless_it_is_read_or_owned_again() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, SLOTS);
+    for (int i = 900; i < SLOTS; i++) {
+      disk.table.setCopy(FingerprintMap.mix(i), true);
+    }
+    disk.hits(OWN, true, 900, 1);
+    disk.table.setCopy(FingerprintMap.mix(901), false);
+    disk.hits(OWN, false, FOREIGN, 98);
+    assertThat(disk.hits(OWN, false, 0, 902)).isEqualTo(902);
+  }
+
+  @Test
+  void copies_keep_to_the_ceiling_and_the_ttl_of_their_mount() {
+    Disk disk =
+        disk(
+            Map.of(
+                OWN,
+                new MountKeeping(Compression.NONE, 0, 0.2, Duration.ofHours(16), Priority.NORMAL)));
+    disk.hits(OWN, false, 0, 200);
+    disk.hits(OWN, true, FOREIGN, SLOTS);
+    assertThat(disk.table.blocks()).isEqualTo(200);
+    assertThat(disk.table.copyBlocks).isEqualTo(50);
+    seconds.addAndGet(Duration.ofHours(18).toSeconds());
+    expire(disk);
+    assertThat(disk.table.blocks()).isZero();
+  }
+
+  @Test
+  void the_room_forecast_for_a_mount_is_what_the_mount_gets() {
+    for (Map<MountId, MountKeeping> mounts :
+        List.of(
+            Map.of(OTHER, keeping(0.3, 1)),
+            Map.of(OTHER, keeping(Priority.HIGH)),
+            Map.of(OWN, keeping(0, 0.2)),
+            Map.of(OTHER, keeping(Priority.LOW)),
+            Map.<MountId, MountKeeping>of())) {
+      Disk disk = disk(mounts);
+      disk.hits(OTHER, false, FOREIGN, 600);
+      disk.hits(OTHER, true, 2 * FOREIGN, 400);
+      int forecast = (int) (disk.table.roomFor(Set.of(OWN), false) / ROOM);
+      for (int lap = 0; lap < 4; lap++) {
+        disk.hits(OWN, false, 0, forecast);
+      }
+      assertThat(disk.hits(OWN, false, 0, forecast)).as("%s", mounts).isEqualTo(forecast);
+      disk.hits(OWN, false, forecast, 10);
+      assertThat(disk.slotsOf(OWN)).isEqualTo(forecast);
+    }
+  }
+
+  @Test
+  void everything_is_counted_whatever_mounts_do() {
+    Disk disk =
+        disk(
+            Map.of(
+                OWN,
+                new MountKeeping(Compression.NONE, 0.2, 0.4, Duration.ofMinutes(1), Priority.LOW),
+                OTHER,
+                keeping(0.5, 1)));
+    MountId third = MountId.of("third", "", SLOT_BYTES, "etag");
+    List<MountId> mounts = List.of(OWN, OTHER, third);
+    SplittableRandom random = new SplittableRandom(17);
+    for (int i = 0; i < 60_000; i++) {
+      int number = random.nextInt(9000);
+      disk.isHit(
+          mounts.get(number % 3),
+          random.nextBoolean(),
+          number,
+          number % 4 == 0 ? SLOT_BYTES : 1 + number * 200);
+      disk.table.setCopy(FingerprintMap.mix(random.nextInt(9000)), random.nextBoolean());
+      if (random.nextInt(100) == 0) {
+        seconds.addAndGet(random.nextInt(10));
+        expire(disk);
+      }
+    }
+    Disk replayed = disk(Map.of());
+    log.forEach(replayed.table::restore);
+    replayed.table.restored();
+    for (Disk one : List.of(disk, replayed)) {
+      assertThat(
+              LongStream.range(0, 9000).map(FingerprintMap::mix).filter(one.table::isCopy).count())
+          .isEqualTo(one.table.copyBlocks)
+          .isEqualTo(disk.table.copyBlocks);
+    }
+    assertThat(replayed.table.usedBytes()).isEqualTo(disk.table.usedBytes());
+    assertThat(replayed.table.copyBytes()).isEqualTo(disk.table.copyBytes());
+    int found = 0;
+    for (int number = 0; number < 9000; number++) {
+      found += disk.table.find(FingerprintMap.mix(number)) == null ? 0 : 1;
+    }
+    assertThat(found).isEqualTo(disk.table.blocks());
+    assertThat(disk.slotsOf(OWN)).isLessThanOrEqualTo(SLOTS * 4 / 10);
+    assertThat(mounts.stream().map(disk.tenants::shareOf).mapToLong(disk.table::bytesOf).sum())
+        .isEqualTo(disk.table.usedBytes())
+        .isLessThanOrEqualTo(SLOTS * ROOM);
+  }
+
+  private Disk restarted(Disk before, Map<MountId, MountKeeping> mounts) {
+    Disk after = disk(mounts);
+    assertThat(before.table.copyCommitted(0, Integer.MAX_VALUE, after.table::restore))
+        .isEqualTo(SlotTable.NONE);
+    after.table.restored();
+    return after;
+  }
+
+  private static void expire(Disk disk) {
+    int slot = 0;
+    do {
+      slot = disk.table.expire(slot, 100);
+    } while (slot > 0);
+  }
+}

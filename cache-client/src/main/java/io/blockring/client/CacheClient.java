@@ -1,0 +1,260 @@
+package io.blockring.client;
+
+import io.blockring.client.cluster.ClusterWatch;
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.Opens;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.PeerClient;
+import io.blockring.client.peer.PeerCounters;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.MemoryTier;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.Namespace.Intent;
+import io.blockring.client.read.Namespace.Mount;
+import io.blockring.client.read.ObjectReads;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadPath;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.client.read.TierName;
+import io.blockring.ring.Ring;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a Blockring cluster from a Java process: the same read path, checks and deadlines that
+ * nodes use among themselves. Looks in local memory, then asks a block's owner, then the next
+ * candidate; never the bucket.
+ *
+ * <pre>{@code
+ * try (CacheClient cache = CacheClient.connect(CacheClientSettings.of(new ControlAddress("gpu-01", 7072)))) {
+ *   OpenObject weights = cache.open("/models/sd/unet.safetensors", ReadScope.forReader(10_000));
+ *   ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
+ *   cache.read(weights, 0, buffer, ReadScope.forReader(10_000));
+ * }
+ * }</pre>
+ *
+ * <p>Safe for many threads. Calls block; from virtual threads they cost little.
+ */
+public final class CacheClient implements Namespace, AutoCloseable {
+  private final ControlClient control;
+  private final ClusterWatch cluster;
+  private final PeerClient peers;
+  private final MemoryTier memory;
+  private final ObjectReads reads;
+  private final Opens opens;
+
+  private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile)
+      throws ControlException {
+    this.control = new ControlClient(settings.credentials());
+    try {
+      this.cluster = new ClusterWatch(control, settings.nodes(), settings.zone(), topologyFile);
+    } catch (ControlException e) {
+      control.close();
+      throw e;
+    }
+    this.peers =
+        new PeerClient(
+            settings.peers(), settings.credentials(), (peer, fingerprint) -> cluster.isOutdated());
+    this.memory = new MemoryTier(settings.memoryBytes(), settings.segmentBytes());
+    int largestBlock =
+        mounts().stream().mapToInt(Mount::blockBytes).max().orElse(Blocks.DEFAULT_BLOCK_BYTES);
+    this.reads =
+        new ObjectReads(
+            (range, sink, scope) -> memory.read(this::fetch, range, sink, scope),
+            new ByteBudget(Math.max(settings.bytesInFlight(), 4L * largestBlock), largestBlock),
+            // With few blocks ahead, a crowd of streaming readers leaves most owners' links idle.
+            settings.parallelBlocks(),
+            settings.parallelBlocks());
+    this.opens = new Opens(cluster, control, null, peers.health());
+  }
+
+  /**
+   * Learns the cluster from one of the nodes named in the settings.
+   *
+   * @throws IOException when none of them answers; the message names them
+   */
+  public static CacheClient connect(CacheClientSettings settings) throws IOException {
+    return connect(settings, null);
+  }
+
+  /**
+   * The same for a process that must restart at once, even while the named nodes are away.
+   *
+   * @param topologyFile keeps the members and mounts; a client that finds the file starts from it
+   */
+  public static CacheClient connect(CacheClientSettings settings, @Nullable Path topologyFile)
+      throws IOException {
+    return new CacheClient(settings, topologyFile);
+  }
+
+  /**
+   * Opens {@code /mount/key}.
+   *
+   * @throws ReadException of kind NOT_FOUND when the mount or the key does not exist
+   */
+  public OpenObject open(String path, ReadScope scope) throws ReadException {
+    int slash = path.indexOf('/', 1);
+    if (!path.startsWith("/") || slash < 0) {
+      throw new IllegalArgumentException("not /mount/key: '" + path + "'");
+    }
+    Mount mount = mount(path.substring(1, slash));
+    if (mount == null) {
+      throw new ReadException(
+          ReadException.Kind.NOT_FOUND,
+          "no mount '%s'; there are %s"
+              .formatted(path.substring(1, slash), mounts().stream().map(Mount::name).toList()));
+    }
+    return open(mount, path.substring(slash + 1), Intent.READ, scope);
+  }
+
+  /**
+   * Fills the rest of a buffer with bytes from {@code position} on, or fewer at the object's end.
+   * Blocks are fetched side by side, each verified and straight into its place; a direct buffer
+   * saves a copy.
+   *
+   * @return how many bytes; 0 at the end of the object
+   */
+  public int read(OpenObject object, long position, ByteBuffer target, ReadScope scope)
+      throws ReadException {
+    if (position < 0) {
+      throw new IllegalArgumentException("position " + position + " is negative");
+    }
+    int count = (int) Math.min(target.remaining(), Math.max(0, object.size() - position));
+    if (count > 0) {
+      ByteBuffer part = target.slice(target.position(), count);
+      try {
+        reads.bulk(version(object), position, part, scope);
+      } catch (ReadException e) {
+        opens.readFailed(object, e, scope);
+        throw e;
+      }
+      target.position(target.position() + count);
+    }
+    return count;
+  }
+
+  @Override
+  public List<Mount> mounts() {
+    return cluster.mounts();
+  }
+
+  @Override
+  public @Nullable Mount mount(String name) {
+    return mounts().stream().filter(mount -> mount.name().equals(name)).findFirst().orElse(null);
+  }
+
+  @Override
+  public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+      throws ReadException {
+    OpenObject object;
+    do {
+      object = opens.open(mount, key, intent, false, scope);
+    } while (intent == Intent.READ && object.pauseForIdentity(scope));
+    return object;
+  }
+
+  @Override
+  public void noteLastKnown(OpenObject object, long asOfNanos) {
+    opens.noteLastKnown(object, asOfNanos);
+  }
+
+  @Override
+  public TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
+      throws ReadException, IOException {
+    try {
+      return reads.stream(version(object), offset, length, sink, scope);
+    } catch (ReadException e) {
+      opens.readFailed(object, e, scope);
+      throw e;
+    }
+  }
+
+  @Override
+  public ListPage list(
+      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      throws ReadException {
+    long hash = new ObjectName(mount.id(), "list " + prefix).placement().hash(0);
+    ControlException last = null;
+    for (Routes.Member member : cluster.candidates(hash)) {
+      try {
+        return control.list(
+            ControlAddress.of(member), mount.id(), prefix, delimiter, startAfter, maxKeys, scope);
+      } catch (ControlException e) {
+        last = e;
+      } catch (OriginException e) {
+        throw Opens.refusal(mount, prefix, e);
+      }
+    }
+    throw new ReadException(
+        ReadException.Kind.UNAVAILABLE,
+        "no node could list /%s/%s%s"
+            .formatted(mount.name(), prefix, last == null ? "" : ": " + last.getMessage()),
+        Duration.ZERO,
+        last);
+  }
+
+  /** What this client has asked of the nodes. */
+  public PeerCounters counters() {
+    return peers.counters();
+  }
+
+  /**
+   * Whether any member takes reads. A node that is starting answers before it does. When none does,
+   * the topology is asked for again at once.
+   */
+  public boolean isReady() {
+    boolean isReady = !cluster.candidates(0).isEmpty();
+    if (!isReady) {
+      cluster.isOutdated();
+    }
+    return isReady;
+  }
+
+  /** The ring as this client sees it. */
+  public Ring ring() {
+    return cluster.ring();
+  }
+
+  @Override
+  public void close() {
+    cluster.close();
+    peers.close();
+    control.close();
+  }
+
+  /** What memory lacks: from any owner, near and idle ones first, then along the order. */
+  private Answer fetch(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
+    int replicas = cluster.replicasOf(range.version().name().mount());
+    List<Routes.Member> order =
+        peers.inOrder(cluster.candidates(range.placementHash(), replicas), replicas, range);
+    return ReadPath.read(peers.tiers(order, BlockWire.Kind.READ, cluster), range, sink, scope);
+  }
+
+  private static Version version(OpenObject object) throws ReadException {
+    Version version = object.version();
+    if (version == null) {
+      throw new ReadException(
+          ReadException.Kind.UNAVAILABLE,
+          object.name()
+              + " has no identity, so it cannot be cached: read it at the S3 endpoint or the"
+              + " bucket");
+    }
+    return version;
+  }
+}

@@ -1,0 +1,60 @@
+package io.blockring.client.names;
+
+import java.time.Duration;
+
+/**
+ * Distinguishes two contents of one key: the bucket's version id, else its strong ETag, else size
+ * and modification time. A key without one is read through and never stored.
+ *
+ * @param value as the origin gave it; an ETag keeps its quotes
+ */
+public record Identity(Kind kind, String value) {
+
+  /**
+   * The age, by the bucket's clock, from which an object has a weak identity. Modification times
+   * have whole seconds, so a younger object can be overwritten without a sign.
+   */
+  public static final Duration SETTLED = Duration.ofSeconds(10);
+
+  /** Where an identity comes from, strongest first. */
+  public enum Kind {
+    VERSION_ID('v'),
+    ETAG('e'),
+    /** Size, modification time and the weak ETag, if any. A bucket cannot be asked for it. */
+    WEAK('w'),
+    FILE('f');
+
+    private final char letter;
+
+    Kind(char letter) {
+      this.letter = letter;
+    }
+  }
+
+  public Identity {
+    if (value.isEmpty()) {
+      throw new IllegalArgumentException("an identity cannot be empty");
+    }
+    if (kind == Kind.ETAG && value.startsWith("W/")) {
+      throw new IllegalArgumentException("a weak ETag is not an identity: " + value);
+    }
+  }
+
+  /** Reads what {@link #toString} wrote. */
+  public static Identity parse(String text) {
+    if (text.length() > 2 && text.charAt(1) == ':') {
+      for (Kind kind : Kind.values()) {
+        if (kind.letter == text.charAt(0)) {
+          return new Identity(kind, text.substring(2));
+        }
+      }
+    }
+    throw new IllegalArgumentException("not an identity: '" + text + "'");
+  }
+
+  /** The kind's letter, a colon, the value: {@code e:"9b2cf5"}. */
+  @Override
+  public String toString() {
+    return kind.letter + ":" + value;
+  }
+}

@@ -1,0 +1,55 @@
+package io.blockring.client.names;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an origin says about an object.
+ *
+ * @param identity null when the origin gives none, or none yet: such an object is read through,
+ *     never stored
+ * @param size bytes of the whole object
+ * @param lastModifiedEpochMillis 0 when unknown
+ * @param etag as given, with quotes; empty when there is none
+ * @param headers what readers get with the object, such as {@code content-encoding} and {@code
+ *     x-amz-meta-*}, by lower-case name; empty when unknown
+ */
+public record ObjectMetadata(
+    @Nullable Identity identity,
+    long size,
+    long lastModifiedEpochMillis,
+    String etag,
+    Map<String, String> headers) {
+  private static final String CONTENT_TYPE = "content-type";
+  private static final int CHARACTERS_PER_WEIGHT = 512;
+  private static final int OVERHEAD_PER_HEADER = 96;
+
+  public ObjectMetadata {
+    headers = Map.copyOf(headers);
+  }
+
+  /** Metadata whose only header is a content type, unless that is empty. */
+  public ObjectMetadata(
+      @Nullable Identity identity, long size, long modified, String etag, String contentType) {
+    this(
+        identity,
+        size,
+        modified,
+        etag,
+        contentType.isEmpty() ? Map.of() : Map.of(CONTENT_TYPE, contentType));
+  }
+
+  /** Empty when unknown. */
+  public String contentType() {
+    return headers.getOrDefault(CONTENT_TYPE, "");
+  }
+
+  /** How many entries this counts as in a bounded cache: 1, or more with many or long headers. */
+  public int weight() {
+    int characters = 0;
+    for (Map.Entry<String, String> header : headers.entrySet()) {
+      characters += OVERHEAD_PER_HEADER + header.getKey().length() + header.getValue().length();
+    }
+    return 1 + characters / CHARACTERS_PER_WEIGHT;
+  }
+}

@@ -1,0 +1,56 @@
+package io.blockring.client.names;
+
+import java.util.regex.Pattern;
+
+/**
+ * One key of one mount, whatever its bytes are at the moment.
+ *
+ * @param key the object's name below the mount, without the mount's prefix; not empty
+ */
+public record ObjectName(MountId mount, String key) {
+
+  private static final Pattern PARENT = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");
+
+  public ObjectName {
+    if (key.isEmpty()) {
+      throw new IllegalArgumentException("an object's key cannot be empty");
+    }
+  }
+
+  /** Whether a key or path has a segment {@code ..}. No such name can be read. */
+  public static boolean hasParentSegment(String name) {
+    return PARENT.matcher(name).find();
+  }
+
+  /**
+   * What placement hashes: mount and key, never the identity, so that owners are known before any
+   * metadata.
+   */
+  public Placement placement() {
+    return new Placement(Digest.of("place", mount.toString(), key));
+  }
+
+  @Override
+  public String toString() {
+    return mount.toString().substring(0, 8) + ":" + key;
+  }
+
+  /**
+   * Where the blocks of one key fall in hash space. Make it once per open; each block then costs a
+   * few shifts.
+   */
+  public record Placement(Digest key) {
+
+    /**
+     * A well-mixed 64-bit hash of (mount, key, block): the ring takes its slot from the top bits.
+     */
+    public long hash(int blockIndex) {
+      // Stafford's variant 13 of the MurmurHash3 finalizer (as in SplitMix64), over the key's
+      // digest and the index.
+      long z = key.high() + (key.low() ^ 0x9E3779B97F4A7C15L) * (blockIndex + 1L);
+      z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
+      z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
+      return z ^ (z >>> 31);
+    }
+  }
+}

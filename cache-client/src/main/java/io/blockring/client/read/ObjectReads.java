@@ -1,0 +1,265 @@
+package io.blockring.client.read;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads any bytes of one version through a read path: cuts them into blocks, reads ahead where a
+ * reader goes from block to block, in one read or in many, waits when the cluster or the bucket is
+ * busy, and turns the read path's answers into what readers catch.
+ */
+public final class ObjectReads {
+  /** Blocks fetched ahead of readers at once, for them all. */
+  private static final int MOST_FETCHED_AHEAD = 16;
+
+  private static final int MOST_ATTEMPTS = 10;
+  private static final long FIRST_PAUSE_MILLIS = 25;
+  private static final long LONGEST_PAUSE_MILLIS = 1_000;
+  private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+
+  private final BlockSource readPath;
+  private final ByteBudget budget;
+  private final int aheadBlocks;
+  private final int parallelBlocks;
+  private final SequentialReads sequences;
+  private final Semaphore fetches = new Semaphore(MOST_FETCHED_AHEAD);
+
+  /**
+   * @param aheadBlocks how many blocks a streaming reader may be ahead of itself
+   * @param parallelBlocks how many blocks of one bulk read are fetched at once
+   */
+  public ObjectReads(BlockSource readPath, ByteBudget budget, int aheadBlocks, int parallelBlocks) {
+    this.readPath = readPath;
+    this.budget = budget;
+    this.aheadBlocks = aheadBlocks;
+    this.parallelBlocks = parallelBlocks;
+    this.sequences = new SequentialReads(aheadBlocks);
+  }
+
+  /**
+   * Streams a range in order.
+   *
+   * @return the deepest tier that was needed
+   */
+  public TierName stream(Version version, long offset, long length, ByteSink sink, ReadScope scope)
+      throws ReadException, IOException {
+    List<BlockRange> ranges = cut(version, offset, length);
+    fetchAhead(version, offset, length, scope);
+    CountedSink counted = CountedSink.of(sink);
+    @Nullable Prefetch[] ahead = new Prefetch[ranges.size()];
+    int started = 1;
+    try {
+      for (int i = 0; i < ranges.size(); i++) {
+        started = Math.max(started, i + 1);
+        for (; started < ranges.size() && started <= i + aheadBlocks; started++) {
+          ahead[started] = prefetch(ranges.get(started), scope);
+          if (ahead[started] == null) {
+            break;
+          }
+        }
+        Prefetch prefetched = Objects.requireNonNullElse(ahead[i], Prefetch.NONE);
+        ahead[i] = null;
+        deliver(ranges.get(i), prefetched, counted, scope);
+      }
+      return counted.deepest();
+    } finally {
+      for (Prefetch unread : ahead) {
+        if (unread != null) {
+          unread.close();
+        }
+      }
+    }
+  }
+
+  /** Whether a block is missing that {@link #stream} would ask for beside the range's first one. */
+  public boolean needsReadAhead(Version version, long offset, long length) {
+    int first = (int) (offset / version.blockBytes());
+    long last = Math.min((offset + length - 1) / version.blockBytes(), (long) first + aheadBlocks);
+    for (int block = first + 1; block <= last; block++) {
+      if (!readPath.isResident(version.block(block))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Null when the process is too busy to do more than it is asked. */
+  private @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
+    TrafficClass trafficClass =
+        scope.trafficClass() == TrafficClass.READ ? TrafficClass.READ_AHEAD : scope.trafficClass();
+    ReadScope own = new ReadScope(scope.traceId(), trafficClass, scope.deadlineNanos());
+    Prefetch prefetch = readPath.prefetch(range, own);
+    return prefetch != null ? prefetch : ReadAhead.start(readPath, range, budget, own);
+  }
+
+  /**
+   * Fills the rest of a buffer from {@code offset} on, many blocks at once, each straight into its
+   * place.
+   *
+   * @return the deepest tier that was needed
+   * @throws ReadException the first failure; the buffer's contents are then undefined, its position
+   *     unchanged
+   */
+  public TierName bulk(Version version, long offset, ByteBuffer target, ReadScope scope)
+      throws ReadException {
+    BulkRead read =
+        new BulkRead(
+            (range, place) -> {
+              CountedSink counted = new CountedSink(place);
+              deliver(range, counted, scope);
+              return counted.deepest();
+            },
+            parallelBlocks);
+    TierName deepest = read.run(cut(version, offset, target.remaining()), target, scope.traceId());
+    target.position(target.limit());
+    return deepest;
+  }
+
+  /**
+   * A reader who comes back for the bytes behind this range should not find each block cold. The
+   * first byte of a block is asked for: its owner brings in all of it, and nothing is kept here.
+   * Never waits.
+   */
+  public void fetchAhead(Version version, long offset, long length, ReadScope scope) {
+    // Nothing follows the last block, so small objects need not be remembered.
+    boolean endsInLastBlock =
+        (offset + length - 1) / version.blockBytes() + 1 == version.blockCount();
+    if (length == 0 || endsInLastBlock || scope.trafficClass() != TrafficClass.READ) {
+      return;
+    }
+    SequentialReads.Coming coming = sequences.begins(version, offset, length);
+    for (int block = coming.first(); block < coming.end(); block++) {
+      if (!readPath.isResident(version.block(block)) && fetches.tryAcquire()) {
+        BlockRange first = new BlockRange(version, block, 0, 1);
+        ReadScope own =
+            new ReadScope(scope.traceId(), TrafficClass.READ_AHEAD, scope.deadlineNanos());
+        Thread.ofVirtual().name("fetch-ahead-" + scope.traceId()).start(() -> fetch(first, own));
+      }
+    }
+  }
+
+  private void fetch(BlockRange first, ReadScope scope) {
+    try {
+      readPath.read(first, new ByteSink.IntoBuffer(ByteBuffer.allocate(1)), scope);
+    } catch (IOException e) {
+      throw new IllegalStateException("bytes that nobody reads are never refused", e);
+    } finally {
+      fetches.release();
+    }
+  }
+
+  private void deliver(BlockRange range, Prefetch ahead, CountedSink sink, ReadScope scope)
+      throws ReadException, IOException {
+    long before = sink.delivered();
+    try (ahead) {
+      Answer answer = ahead.copyTo(sink, scope);
+      if (answer instanceof Answer.Complete) {
+        return;
+      }
+    }
+    // Whatever went wrong ahead of the reader: the reader itself asks for the rest, and gets the
+    // true answer.
+    deliver(range.after((int) (sink.delivered() - before)), sink, scope);
+  }
+
+  private void deliver(BlockRange range, CountedSink sink, ReadScope scope)
+      throws ReadException, IOException {
+    long before = sink.delivered();
+    for (int attempt = 1; ; attempt++) {
+      Answer answer = readPath.read(range.after((int) (sink.delivered() - before)), sink, scope);
+      if (sink.delivered() - before == range.length()) {
+        return;
+      }
+      pauseOrThrow(attempt, range, answer, scope);
+    }
+  }
+
+  private static List<BlockRange> cut(Version version, long offset, long length) {
+    if (offset < 0 || length < 0 || offset > version.size() - length) {
+      throw new IllegalArgumentException(
+          "bytes " + offset + "+" + length + " are not in " + version);
+    }
+    List<BlockRange> ranges = new ArrayList<>();
+    long end = offset + length;
+    for (long at = offset; at < end; at += ranges.getLast().length()) {
+      ranges.add(BlockRange.first(version, at, end - at));
+    }
+    return ranges;
+  }
+
+  /**
+   * Returns when it is time to ask again.
+   *
+   * @param attempt that got the answer, counted from 1
+   * @throws ReadException the answer, when another attempt would not help or not be in time
+   */
+  private static void pauseOrThrow(int attempt, BlockRange range, Answer answer, ReadScope scope)
+      throws ReadException {
+    ReadException refusal = refusal(range, answer);
+    long pause = pauseMillis(attempt, refusal);
+    if (attempt == MOST_ATTEMPTS || pause < 0 || pause >= scope.remainingMillis()) {
+      throw refusal;
+    }
+    try {
+      Thread.sleep(pause);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw refusal;
+    }
+  }
+
+  /** How long to wait before asking again; negative when that would not help. */
+  private static long pauseMillis(int attempt, ReadException refusal) {
+    if (refusal.kind() != ReadException.Kind.BUSY
+        && refusal.kind() != ReadException.Kind.THROTTLED) {
+      return -1;
+    }
+    if (refusal.retryAfter().compareTo(LONGEST_WAIT) > 0) {
+      return -1; // The day's budget is spent, or the bucket is closed for a while.
+    }
+    long most = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << attempt);
+    return Math.max(
+        Math.min(refusal.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS),
+        ThreadLocalRandom.current().nextLong(most));
+  }
+
+  /** What readers catch. */
+  private static ReadException refusal(BlockRange range, Answer answer) {
+    return switch (answer) {
+      case Answer.Complete complete ->
+          unavailable(range + ": a tier reported success but sent too few bytes");
+      case Answer.Absent absent -> unavailable(range + ": " + absent.reason());
+      case Answer.Failed failed -> unavailable(failed.reason());
+      case Answer.Changed changed ->
+          new ReadException(ReadException.Kind.CHANGED, range + " is gone: " + changed.reason());
+      case Answer.Busy busy ->
+          new ReadException(
+              ReadException.Kind.BUSY, range + ": " + busy.reason(), busy.retryAfter(), null);
+      case Answer.OriginTrouble trouble ->
+          new ReadException(
+              switch (trouble.kind()) {
+                case DENIED -> ReadException.Kind.DENIED;
+                case ARCHIVED -> ReadException.Kind.ARCHIVED;
+                case THROTTLED -> ReadException.Kind.THROTTLED;
+                case NOT_FOUND, CHANGED -> ReadException.Kind.CHANGED;
+                case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;
+              },
+              range + ": " + trouble.reason(),
+              trouble.retryAfter(),
+              null);
+    };
+  }
+
+  private static ReadException unavailable(String reason) {
+    return new ReadException(ReadException.Kind.UNAVAILABLE, reason);
+  }
+}

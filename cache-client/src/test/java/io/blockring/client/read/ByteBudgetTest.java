@@ -1,0 +1,60 @@
+package io.blockring.client.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(120)
+class ByteBudgetTest {
+  private static final int BUFFER = 4_096;
+  private final ByteBudget budget = new ByteBudget(8L * BUFFER, BUFFER);
+
+  @Test
+  void refuses_when_no_buffer_comes_free_and_counts_it() {
+    List<ByteBudget.Loan> loans = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      loans.add(Objects.requireNonNull(budget.borrow(0)));
+    }
+    assertThat(budget.borrow(1)).isNull();
+    assertThat(budget.refusals()).isEqualTo(1);
+    loans.get(0).close();
+    loans.get(0).close();
+    assertThat(budget.bytesInFlight()).as("closed twice, free once").isEqualTo(7L * BUFFER);
+    assertThatThrownBy(loans.get(0)::buffer).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void the_last_quarter_is_for_work_that_must_have_a_buffer_however_many_ask_at_once()
+      throws Exception {
+    int asking = 8;
+    try (var executor = Executors.newFixedThreadPool(asking)) {
+      for (int round = 0; round < 20_000; round++) {
+        CyclicBarrier start = new CyclicBarrier(asking);
+        Callable<ByteBudget.Loan> ask =
+            () -> {
+              start.await();
+              return budget.borrowIfQuiet();
+            };
+        List<ByteBudget.Loan> loans = new ArrayList<>();
+        for (Future<ByteBudget.Loan> answer :
+            executor.invokeAll(Collections.nCopies(asking, ask))) {
+          if (answer.get() != null) {
+            loans.add(answer.get());
+          }
+        }
+        assertThat(loans).as("round " + round).hasSize(6);
+        loans.forEach(ByteBudget.Loan::close);
+      }
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.units.ByteSize;
+import io.blockring.node.admin.http.Percent;
+import io.blockring.ring.MemberLoad;
+import io.blockring.ring.Ring;
+import io.blockring.ring.RingMember;
+import io.blockring.store.BlockStore;
+import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.PlannedShare;
+import io.blockring.wire.v1.RingPlan;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * What it costs to go from one ring to another, from what the members have now. Pure arithmetic.
+ *
+ * <p>What a member has is taken to be spread evenly over the slots that it owns or holds; the slots
+ * of one that does not answer have the mean of the others. Local copies never count. Full disks are
+ * normal for a cache, so only pins without room make a change impossible.
+ */
+final class Forecast {
+
+  static final String NO_OWNER =
+      "no member would have weight: every read would go to the bucket. Check the"
+          + " weights with cachectl nodes. First add a node, undrain one, or give one a"
+          + " weight";
+
+  private static final String PINS_ADVICE =
+      ". The pins without room would be lost, and their readers would wait for the"
+          + " bucket. Check what is pinned with cachectl warmup list and cachectl status."
+          + " First add a node, or free room with cachectl unpin or cachectl warmup remove";
+
+  private final Ring before;
+  private final Ring after;
+  private final Map<String, FigureSample> stores;
+  private final Map<String, Integer> slotsBefore;
+  private final Map<String, Integer> slotsAfter;
+
+  /** By member, those that do not occur have none. */
+  private final Map<String, Double> out = new HashMap<>();
+
+  private final Map<String, Double> in = new HashMap<>();
+  private final Map<String, Double> pinsIn = new HashMap<>();
+  private double toMove;
+  private double toFetch;
+  private int movedSlots;
+
+  private Forecast(
+      Ring before, Ring after, Map<String, FigureSample> stores, Map<String, RoaringBitmap> held) {
+    this.before = before;
+    this.after = after;
+    this.stores = stores;
+    this.slotsBefore = slots(before);
+    this.slotsAfter = slots(after);
+    move(densities(held));
+  }
+
+  /**
+   * @param stores of the members that answer, and of those that are new
+   * @param held slots that members have blocks of without owning them, by member
+   * @param rateBytes at which each member gives away, a second
+   */
+  static RingPlan of(
+      Ring before,
+      Ring after,
+      Map<String, FigureSample> stores,
+      Map<String, RoaringBitmap> held,
+      long rateBytes) {
+    return new Forecast(before, after, stores, held).plan(rateBytes);
+  }
+
+  private static Map<String, Integer> slots(Ring ring) {
+    Map<String, Integer> slots = new HashMap<>();
+    for (MemberLoad load : ring.loads()) {
+      slots.put(load.member().id(), load.slots());
+    }
+    return slots;
+  }
+
+  /** Bytes of a slot, by the index of its owner before. */
+  private double[] densities(Map<String, RoaringBitmap> held) {
+    List<RingMember> owners = before.owningMembers();
+    double[] densities = new double[owners.size()];
+    double allBytes = 0;
+    long allSlots = 0;
+    for (int i = 0; i < densities.length; i++) {
+      String id = owners.get(i).id();
+      FigureSample store = stores.get(id);
+      if (store != null) {
+        int heldSlots = held.getOrDefault(id, new RoaringBitmap()).getCardinality();
+        int slots = slotsBefore.getOrDefault(id, 0) + heldSlots;
+        densities[i] = (double) ownedBytes(store) / Math.max(1, slots);
+        allBytes += ownedBytes(store);
+        allSlots += slots;
+      }
+    }
+    for (int i = 0; i < densities.length; i++) {
+      if (!stores.containsKey(owners.get(i).id())) {
+        densities[i] = allBytes / Math.max(1, allSlots);
+      }
+    }
+    return densities;
+  }
+
+  private void move(double[] densities) {
+    for (int slot = 0; slot < before.parameters().slotCount() && !before.isEmpty(); slot++) {
+      int owner = before.ownerIndex(slot);
+      String from = before.owningMembers().get(owner).id();
+      String to = after.ownerOf(slot).map(RingMember::id).orElse("");
+      if (from.equals(to)) {
+        continue;
+      }
+      movedSlots++;
+      if (stores.containsKey(from)) {
+        toMove += densities[owner];
+        out.merge(from, densities[owner], Double::sum);
+        FigureSample store = stores.get(from);
+        double pins =
+            densities[owner] * store.getStorePinnedBytes() / Math.max(1, ownedBytes(store));
+        pinsIn.merge(from, -pins, Double::sum);
+        pinsIn.merge(to, pins, Double::sum);
+      } else {
+        toFetch += densities[owner];
+      }
+      in.merge(to, densities[owner], Double::sum);
+    }
+  }
+
+  private RingPlan plan(long rateBytes) {
+    TreeSet<String> ids = new TreeSet<>(slotsBefore.keySet());
+    ids.addAll(slotsAfter.keySet());
+    List<PlannedShare> members = ids.stream().map(this::share).toList();
+    double most = out.values().stream().mapToDouble(Double::doubleValue).max().orElse(0);
+    return RingPlan.newBuilder()
+        .setSlots(before.parameters().slotCount())
+        .setMovedSlots(movedSlots)
+        .setBytesToMove(Math.round(toMove))
+        .setBytesToFetch(Math.round(toFetch))
+        .setRateBytesPerSecond(rateBytes)
+        .setMillis(Math.round(most / rateBytes * 1000))
+        .setBytesToEvict(members.stream().mapToLong(this::evictedBytes).sum())
+        .setRefusal(refusal(members))
+        .addAllMembers(members)
+        .build();
+  }
+
+  private PlannedShare share(String id) {
+    int slots = before.parameters().slotCount();
+    FigureSample store = stores.get(id);
+    PlannedShare.Builder share =
+        PlannedShare.newBuilder()
+            .setId(id)
+            .setWeight(weight(before, id))
+            .setWeightAfter(weight(after, id))
+            .setOwnedPercent(Percent.of(slotsBefore.getOrDefault(id, 0), slots))
+            .setOwnedPercentAfter(Percent.of(slotsAfter.getOrDefault(id, 0), slots))
+            .setBytesIn(bytes(in, id))
+            .setBytesOut(bytes(out, id));
+    if (store != null) {
+      share
+          .setFigures(store)
+          .setFillPercentAfter(
+              Math.min(100, Percent.of(bytesAfter(id, store), store.getStoreCapacityBytes())));
+    }
+    return share.build();
+  }
+
+  private static int weight(Ring ring, String id) {
+    return ring.members().stream()
+        .filter(member -> member.id().equals(id))
+        .mapToInt(RingMember::weight)
+        .findFirst()
+        .orElse(0);
+  }
+
+  private long bytesAfter(String id, FigureSample store) {
+    return ownedBytes(store) - bytes(out, id) + bytes(in, id);
+  }
+
+  static long ownedBytes(FigureSample store) {
+    return store.getStoreUsedBytes() - store.getStoreCopyBytes();
+  }
+
+  private long evictedBytes(PlannedShare member) {
+    FigureSample store = member.getFigures();
+    return member.hasFigures()
+        ? Math.max(0, bytesAfter(member.getId(), store) - store.getStoreCapacityBytes())
+        : 0;
+  }
+
+  private static long bytes(Map<String, Double> moved, String id) {
+    return Math.round(moved.getOrDefault(id, 0.0));
+  }
+
+  /** Empty when the pins have room, or their new owners do not answer. */
+  private String refusal(List<PlannedShare> members) {
+    if (after.isEmpty() && !before.isEmpty()) {
+      return NO_OWNER;
+    }
+    List<String> overfull = new ArrayList<>();
+    for (PlannedShare member : members) {
+      long capacity = member.getFigures().getStoreCapacityBytes();
+      long room = capacity - capacity / BlockStore.KeepAction.LEAST_UNPINNED_SHARE;
+      long coming = bytes(pinsIn, member.getId());
+      long pins = member.getFigures().getStorePinnedBytes() + coming;
+      if (member.hasFigures() && coming > 0 && pins > room) {
+        overfull.add(
+            "%s would pin %s and can pin %s"
+                .formatted(member.getId(), ByteSize.rounded(pins), ByteSize.rounded(room)));
+      }
+    }
+    return overfull.isEmpty()
+        ? ""
+        : "pinned blocks would have no room: " + shortened(overfull) + PINS_ADVICE;
+  }
+
+  private static String shortened(List<String> texts) {
+    int shown = Math.min(5, texts.size());
+    String more = shown < texts.size() ? ", and %d more".formatted(texts.size() - shown) : "";
+    return String.join(", ", texts.subList(0, shown)) + more;
+  }
+}

@@ -1,0 +1,104 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.Namespace;
+import io.blockring.node.admin.http.BucketEvents.ChangedObject;
+import io.blockring.node.admin.http.ListingOperations;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.config.MountSettings;
+import io.blockring.node.config.security.EventSecret;
+import io.blockring.node.metadata.KnownVersions;
+import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.node.warm.Imports;
+import io.blockring.origin.OriginLocation;
+import io.blockring.wire.v1.Import;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the admin API asks of this node's listing indexes, imports and known versions.
+ *
+ * @param secret that events are signed with
+ */
+public record NodeListings(
+    ListingIndexes indexes,
+    Imports imports,
+    MountTable mounts,
+    Function<String, @Nullable MountSettings> settingsOf,
+    KnownVersions versions,
+    EventSecret secret)
+    implements ListingOperations {
+
+  @Override
+  public Import startImport(Namespace.Mount mount) throws OperationException {
+    return imports.start(mount);
+  }
+
+  @Override
+  public List<Import> lastImports() {
+    return imports.all();
+  }
+
+  @Override
+  public Import cancelImport(String id) throws OperationException {
+    return imports.cancel(id);
+  }
+
+  @Override
+  public @Nullable ListPage list(
+      Namespace.Mount mount, String prefix, String delimiter, String startAfter, int limit) {
+    return indexes.known(mount.id(), prefix, delimiter, startAfter, limit);
+  }
+
+  @Override
+  public boolean mustBeSigned() {
+    return secret.isGiven();
+  }
+
+  @Override
+  public boolean isSigned(byte[] body, String signature) {
+    return secret.isSigned(body, signature);
+  }
+
+  @Override
+  public void changed(List<ChangedObject> objects) throws OperationException {
+    Set<ObjectName> names = new LinkedHashSet<>();
+    for (ChangedObject object : objects) {
+      names.addAll(names(object));
+    }
+    names.forEach(versions::announceReplaced);
+  }
+
+  /**
+   * The names that an object of a bucket has in mounts; none when it is outside of their prefix.
+   */
+  private Set<ObjectName> names(ChangedObject object) throws OperationException {
+    Set<ObjectName> names = new HashSet<>();
+    Set<String> buckets = new TreeSet<>();
+    for (MountTable.Bound bound : mounts.all()) {
+      MountSettings settings = settingsOf.apply(bound.mount().name());
+      if (settings != null
+          && settings.truth().location() instanceof OriginLocation.Bucket(var bucket, var prefix)) {
+        buckets.add(bucket);
+        if (bucket.equals(object.bucket())
+            && object.key().startsWith(prefix)
+            && object.key().length() > prefix.length()) {
+          names.add(new ObjectName(bound.mount().id(), object.key().substring(prefix.length())));
+        }
+      }
+    }
+    if (!buckets.contains(object.bucket())) {
+      throw new OperationException(
+          OperationException.Kind.NOT_FOUND,
+          "no mount is of bucket '" + object.bucket() + "'; there are mounts of " + buckets);
+    }
+    return names;
+  }
+}

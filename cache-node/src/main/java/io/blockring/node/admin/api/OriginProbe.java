@@ -1,0 +1,126 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.OriginException;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.config.AllowedOrigins;
+import io.blockring.node.config.DeclaredMount;
+import io.blockring.node.config.SettingsException;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.providers.Origins;
+import io.blockring.wire.v1.OriginFindings;
+import io.blockring.wire.v1.OriginFindings.Finding;
+import io.blockring.wire.v1.OriginFindings.Verdict;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Lists a page of a location and reads a range of one object there, as a mount does, with this
+ * node's own credentials.
+ */
+public final class OriginProbe {
+  private static final int NAMES = 1000;
+  private static final int RANGE_BYTES = 64 * 1024;
+
+  private OriginProbe() {}
+
+  static OriginFindings answer(Call call, AllowedOrigins allowed) throws OperationException {
+    Call.Fields fields = call.fields(Set.of("url", "endpoint", "region", "pathStyle"));
+    String url = fields.text("url");
+    if (!url.startsWith("s3://") && !url.startsWith("file:///")) {
+      throw OperationException.badInput("url", url, "s3://BUCKET/PREFIX or file:///DIRECTORY");
+    }
+    requireAllowed(url, fields.text("endpoint", ""), allowed);
+    try {
+      return probe(url, settings(url, fields), call.deadlineNanos());
+    } catch (IllegalArgumentException e) {
+      throw new OperationException(
+          OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Returns a finding for each step, up to the first that fails.
+   *
+   * @throws IllegalArgumentException when the location cannot be opened with these settings
+   */
+  public static OriginFindings probe(String url, OriginSettings settings, long deadlineNanos) {
+    return probe(url, settings, new OriginCounters(), deadlineNanos);
+  }
+
+  /** The same, and counts the requests and their outcomes. */
+  public static OriginFindings probe(
+      String url, OriginSettings settings, OriginCounters counters, long deadlineNanos) {
+    OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
+    try (Origin origin = Origins.open(settings, counters)) {
+      String check = "list";
+      try {
+        ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, deadlineNanos);
+        findings.addFindings(
+            finding(check, Verdict.PASS, page.entries().size() + " names on the first page"));
+        check = "read";
+        for (ListPage.Entry entry : page.entries()) {
+          if (entry.size() > 0) {
+            findings.addFindings(finding(check, Verdict.PASS, read(origin, entry, deadlineNanos)));
+            break;
+          }
+        }
+      } catch (OriginException e) {
+        findings.addFindings(finding(check, Verdict.FAIL, String.valueOf(e.getMessage())));
+      }
+    }
+    return findings.build();
+  }
+
+  /** A probe may read what a declared mount with the default credentials may read. */
+  private static void requireAllowed(String url, String endpoint, AllowedOrigins allowed)
+      throws OperationException {
+    try {
+      Map<String, String> mount = Map.of("origin.url", url, "origin.endpoint", endpoint);
+      String refusal = allowed.refusal(DeclaredMount.read("probe", mount).origin());
+      if (refusal != null) {
+        throw new OperationException(OperationException.Kind.FORBIDDEN, refusal);
+      }
+    } catch (SettingsException e) {
+      throw new OperationException(
+          OperationException.Kind.INVALID, String.join("; ", e.problems()));
+    }
+  }
+
+  private static OriginSettings settings(String url, Call.Fields fields) throws OperationException {
+    return OriginSettings.at(url)
+        .withEndpoint(
+            fields.text("endpoint", ""),
+            fields.text("region", ""),
+            fields.flag("pathStyle", false));
+  }
+
+  private static Finding finding(String check, Verdict verdict, String message) {
+    return Finding.newBuilder().setCheck(check).setVerdict(verdict).setMessage(message).build();
+  }
+
+  private static String read(Origin origin, ListPage.Entry entry, long deadlineNanos)
+      throws OriginException {
+    ObjectMetadata object = origin.head(entry.name(), deadlineNanos);
+    Identity identity = object.identity();
+    if (identity == null) {
+      return "'%s' can be read. It has no ETag, so it is not cached while it is new (docs/operate/buckets.md)"
+          .formatted(entry.name());
+    }
+    int length = (int) Math.min(RANGE_BYTES, object.size());
+    ByteBuffer bytes = ByteBuffer.allocate(length);
+    try (Origin.Body body =
+        origin.getRange(entry.name(), identity, object.size(), 0, length, deadlineNanos)) {
+      while (bytes.hasRemaining() && body.read(bytes) >= 0) {
+        // until it is full
+      }
+    }
+    return "%d of %d bytes of '%s'".formatted(bytes.position(), object.size(), entry.name());
+  }
+}

@@ -1,0 +1,109 @@
+package io.blockring.node.admin.doctor;
+
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.node.admin.api.OriginProbe;
+import io.blockring.node.config.MountOrigin;
+import io.blockring.node.config.MountSettings;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
+import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.OriginFindings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Lists and reads the buckets of each mount with the mount's credentials, and compares the clocks.
+ *
+ * @param mounts the mounts that are open now, by name
+ * @param access how this node reaches one place of a mount
+ */
+public record BucketChecks(
+    Supplier<Map<String, MountSettings>> mounts,
+    BiFunction<MountOrigin, MountSettings, OriginSettings> access)
+    implements Callable<List<Finding>> {
+  private static final int AT_ONCE = 16;
+
+  /** A Date header has whole seconds. */
+  private static final long DATE_STEP_MILLIS = 1_000;
+
+  @Override
+  public List<Finding> call() throws InterruptedException, ExecutionException {
+    long deadlineNanos = System.nanoTime() + OwnChecks.NETWORK_TIME.toNanos();
+    List<Finding> findings = new ArrayList<>();
+    List<Callable<List<Finding>>> probes = new ArrayList<>();
+    for (var entry : mounts.get().entrySet()) {
+      String name = "/" + entry.getKey();
+      MountSettings mount = entry.getValue();
+      for (MountOrigin place : mount.places()) {
+        String subject = name + " (" + place.url() + ")";
+        probes.add(() -> probe(subject, access.apply(place, mount), deadlineNanos));
+      }
+      if (mount.writable()
+          || (mount.isMirror() && mount.origin().isGiven() && mount.mirror().replicate())) {
+        findings.add(
+            Diagnosis.BUCKET_WRITE_UNTRIED.of(
+                name, name + " writes to its bucket, and the doctor tries no write"));
+      }
+    }
+    OwnChecks.inParallel(AT_ONCE, probes).forEach(findings::addAll);
+    return findings;
+  }
+
+  private static List<Finding> probe(String subject, OriginSettings place, long deadlineNanos) {
+    if (System.nanoTime() - deadlineNanos >= 0) {
+      return List.of(
+          Diagnosis.CHECK_INCOMPLETE.of(
+              "buckets", "the time ran out before all buckets were tried"));
+    }
+    OriginCounters counters = new OriginCounters();
+    long beginMillis = System.currentTimeMillis();
+    OriginFindings.Finding last;
+    try {
+      last = OriginProbe.probe(subject, place, counters, deadlineNanos).getFindingsList().getLast();
+    } catch (IllegalArgumentException e) {
+      return List.of(Diagnosis.BUCKET_UNUSABLE.of(subject, subject + ": " + e.getMessage()));
+    }
+    List<Finding> findings = new ArrayList<>();
+    if (last.getVerdict() == OriginFindings.Verdict.FAIL) {
+      String step = last.getCheck() + " " + subject;
+      findings.add(diagnosis(counters).of(step, "cannot " + step + ": " + last.getMessage()));
+    } else if (last.getCheck().equals("list")) {
+      findings.add(
+          Diagnosis.BUCKET_READ_UNTRIED.of(
+              subject, subject + " has no object to read among its first names"));
+    }
+    long bucketMillis = counters.lastListingEpochMillis.get();
+    if (bucketMillis > 0) {
+      new ClockOffset(
+              beginMillis - bucketMillis - DATE_STEP_MILLIS,
+              System.currentTimeMillis() - bucketMillis)
+          .finding(Diagnosis.CLOCK_DIFFERS_FROM_BUCKET, store(place))
+          .ifPresent(findings::add);
+    }
+    return findings;
+  }
+
+  private static String store(OriginSettings place) {
+    return place.endpoint().url().isEmpty()
+        ? "Amazon S3"
+        : "the store at " + place.endpoint().url();
+  }
+
+  private static Diagnosis diagnosis(OriginCounters counters) {
+    Predicate<Kind> hasFailed = kind -> counters.failed(kind).sum() > 0;
+    if (hasFailed.test(Kind.DENIED)) {
+      return Diagnosis.BUCKET_DENIED;
+    }
+    boolean isAboutOneObject =
+        counters.succeeded.sum() > 0
+            && Stream.of(Kind.ARCHIVED, Kind.CHANGED, Kind.NOT_FOUND).anyMatch(hasFailed);
+    return isAboutOneObject ? Diagnosis.BUCKET_READ_UNTRIED : Diagnosis.BUCKET_UNUSABLE;
+  }
+}

@@ -1,0 +1,92 @@
+package io.blockring.node.admin.doctor;
+
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.node.config.security.NodeSecurity;
+import io.blockring.wire.v1.Finding;
+import java.net.InetAddress;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
+
+/** Looks at the certificates that the node uses now, which may be older than their files. */
+public final class CertificateChecks {
+  private static final Duration NOTICE = Duration.ofDays(30);
+  private static final String TLS = "security.tls.certificate";
+
+  private CertificateChecks() {}
+
+  /**
+   * @param host the address that the node publishes
+   */
+  public static List<Finding> run(NodeSecurity security, String host, Instant now)
+      throws CertificateParsingException {
+    List<Finding> findings = new ArrayList<>();
+    TlsIdentity tls = security.tls();
+    if (tls != null) {
+      X509Certificate[] chain = tls.getCertificateChain("");
+      checkDates(TLS, List.of(chain), now, findings);
+      checkHost(chain[0], host, findings);
+    }
+    if (security.admission() instanceof PeerAdmission.ByCertificate(PeerTls peers)) {
+      List<X509Certificate> chain = List.of(peers.identity().getCertificateChain(""));
+      checkDates("security.mtls.certificate", chain, now, findings);
+      // During a rotation the file also has an authority that this node's certificate does not
+      // need.
+      X500Principal issuer = chain.getLast().getIssuerX500Principal();
+      Stream.of(peers.authority().getAcceptedIssuers())
+          .filter(authority -> authority.getSubjectX500Principal().equals(issuer))
+          .max(Comparator.comparing(X509Certificate::getNotAfter))
+          .ifPresent(
+              authority -> checkDates("security.mtls.ca", List.of(authority), now, findings));
+    }
+    return findings;
+  }
+
+  private static void checkDates(
+      String setting, List<X509Certificate> certificates, Instant now, List<Finding> findings) {
+    for (X509Certificate certificate : certificates) {
+      Instant from = certificate.getNotBefore().toInstant();
+      Instant until = certificate.getNotAfter().toInstant();
+      String name = setting + " (" + certificate.getSubjectX500Principal() + ")";
+      // Tools such as cert-manager renew a short-lived certificate when a third of its time is
+      // left.
+      Duration notice =
+          Collections.min(List.of(NOTICE, Duration.between(from, until).dividedBy(4)));
+      if (now.isBefore(from)) {
+        findings.add(
+            Diagnosis.CERTIFICATE_INVALID.of(setting, name + " is not valid before " + from));
+      } else if (now.isAfter(until)) {
+        findings.add(Diagnosis.CERTIFICATE_INVALID.of(setting, name + " expired at " + until));
+      } else if (now.plus(notice).isAfter(until)) {
+        findings.add(Diagnosis.CERTIFICATE_EXPIRING.of(setting, name + " expires at " + until));
+      }
+    }
+  }
+
+  private static void checkHost(X509Certificate certificate, String host, List<Finding> findings)
+      throws CertificateParsingException {
+    Collection<List<?>> entries =
+        Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.of());
+    List<String> names = entries.stream().map(entry -> String.valueOf(entry.get(1))).toList();
+    // Java writes a certificate's IPv6 addresses in their long form.
+    String exact = host.contains(":") ? InetAddress.ofLiteral(host).getHostAddress() : host;
+    String wildcard = host.replaceFirst("^[^.]+", "*");
+    if (names.stream()
+        .noneMatch(name -> name.equalsIgnoreCase(exact) || name.equalsIgnoreCase(wildcard))) {
+      findings.add(
+          Diagnosis.CERTIFICATE_LACKS_HOST.of(
+              TLS, "%s is for %s, not for the node's address %s".formatted(TLS, names, host)));
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.blockring.node.admin.doctor;
+
+import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.Finding.Severity;
+import java.util.Locale;
+
+/** All that the doctor can find, with what to do. The names in lower case are the stable codes. */
+enum Diagnosis {
+  NODE_SILENT(
+      Severity.FAILURE,
+      "Start the node, or read its log. If it runs, cachectl doctor --address HOST shows"
+          + " its own view. If it is gone for good, run cachectl node remove NODE."),
+  NODE_OLD(Severity.WARNING, "Finish the upgrade, and run the doctor again."),
+  CHECK_INCOMPLETE(
+      Severity.WARNING,
+      "Mend the other findings, look for a hung disk or an overloaded host, and run the"
+          + " doctor again."),
+  CLOCK_DIFFERS(
+      Severity.WARNING,
+      "Turn on time synchronization (timedatectl set-ntp true), with the same time servers"
+          + " on all nodes."),
+  CLOCK_DIFFERS_FROM_BUCKET(
+      Severity.WARNING,
+      "Turn on time synchronization (timedatectl set-ntp true). If the nodes have the right"
+          + " time, set the store's clock."),
+  PORT_UNREACHABLE(
+      Severity.FAILURE,
+      "Check that the target runs, and that its node.host and ports.host are right. Open"
+          + " the port between all nodes in the firewall, security group or NetworkPolicy."),
+  HAZELCAST_PORT_UNREACHABLE(
+      Severity.WARNING,
+      "A node opens this port some seconds after it has joined. If the finding stays, open"
+          + " cluster.port between all nodes, and look for Hazelcast in the target's log."),
+  OUTER_PORT_UNREACHABLE(
+      Severity.NOTE,
+      "Nodes do not need this port of each other. Open it if readers or cachectl on these"
+          + " hosts use other nodes."),
+  SEED_UNREACHABLE(
+      Severity.WARNING,
+      "Start that node, open its control port and give it this cluster's credentials, or"
+          + " take it out of cluster.join."),
+  BUCKET_DENIED(
+      Severity.FAILURE,
+      "Check the mount's credentials on these nodes. They need s3:ListBucket and"
+          + " s3:GetObject, and s3:GetObjectVersion in a bucket with versions. A directory must be"
+          + " readable for the node's user."),
+  BUCKET_UNUSABLE(
+      Severity.FAILURE,
+      "Check the mount's url, endpoint, region and pathStyle, and these nodes' way to the"
+          + " store: DNS, proxy, firewall, its certificate."),
+  BUCKET_READ_UNTRIED(
+      Severity.NOTE, "Check the prefix in the mount's url, or read a file with cachectl cat."),
+  BUCKET_WRITE_UNTRIED(
+      Severity.NOTE,
+      "Check that the credentials allow s3:PutObject, s3:DeleteObject and"
+          + " s3:AbortMultipartUpload."),
+  MOUNT_NOT_OPEN(
+      Severity.FAILURE,
+      "Give these nodes what the message names, or change the mount with cachectl apply."),
+  DISK_FAILING(
+      Severity.FAILURE,
+      "Look at dmesg, smartctl and findmnt. Mount the disk again, or drain the node and"
+          + " replace the disk."),
+  DISK_FULL(
+      Severity.WARNING, "Delete other programs' files there, or lower the budget in store.disks."),
+  DISK_OVERCOMMITTED(
+      Severity.WARNING,
+      "Lower the budget in store.disks, or free space. The node's weight counts on the"
+          + " whole budget."),
+  DISK_NOT_LOCAL(
+      Severity.WARNING,
+      "Use a directory on a local SSD with ext4 or XFS; in a container, a volume of the"
+          + " host."),
+  STATE_UNWRITABLE(
+      Severity.FAILURE, "Free space in node.stateDir, and make it writable for the node's user."),
+  OPEN_FILES_LOW(
+      Severity.WARNING,
+      "Raise LimitNOFILE or the container's ulimit, or lower limits.connections."),
+  MEMORY_LOW(
+      Severity.WARNING, "Give the node's container or unit more memory, or lower limits.memory."),
+  PROCESSORS_LOW(Severity.WARNING, "Lower limits.cpu, or raise the node's CPU quota."),
+  KERNEL_OLD(
+      Severity.NOTE,
+      "Upgrade hosts that run cachectl mount to Linux 6.9 or later. Nodes do not need that."),
+  KERNEL_BACKLOG_LOW(
+      Severity.WARNING,
+      "Run sysctl -w net.core.somaxconn=4096, keep it in /etc/sysctl.d, and restart the"
+          + " node."),
+  CERTIFICATE_INVALID(
+      Severity.FAILURE,
+      "Check the node's clock. Then replace the file (cachectl ca issue); the node needs no"
+          + " restart."),
+  CERTIFICATE_EXPIRING(
+      Severity.WARNING,
+      "Replace the file before then (cachectl ca issue); the node needs no restart. For an"
+          + " authority, see Rotation in docs/operate/security.md."),
+  CERTIFICATE_LACKS_HOST(
+      Severity.NOTE,
+      "Clients must use one of the certificate's names. Otherwise issue it again with"
+          + " --host.");
+
+  private final Severity severity;
+  private final String remedy;
+
+  Diagnosis(Severity severity, String remedy) {
+    this.severity = severity;
+    this.remedy = remedy;
+  }
+
+  /**
+   * @param subject must be equal on nodes that have the same fault
+   * @param message may have one node's own figures
+   */
+  Finding of(String subject, String message) {
+    return Finding.newBuilder()
+        .setSeverity(severity)
+        .setCode(name().toLowerCase(Locale.ROOT))
+        .setSubject(subject)
+        .setMessage(message)
+        .setRemedy(remedy)
+        .build();
+  }
+}

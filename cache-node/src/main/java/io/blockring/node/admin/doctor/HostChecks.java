@@ -1,0 +1,88 @@
+package io.blockring.node.admin.doctor;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.blockring.client.units.ByteSize;
+import io.blockring.node.config.MemoryPlan;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.serve.http.HttpPort;
+import io.blockring.wire.v1.Finding;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Compares what the kernel grants this process with what the node's settings need. */
+public final class HostChecks {
+  private static final Path MAX_BACKLOG = Path.of("/proc/sys/net/core/somaxconn");
+  private static final Pattern RELEASE = Pattern.compile("(\\d+)\\.(\\d+)");
+  private static final int[] RELEASE_FOR_MOUNTS = {6, 9};
+
+  private HostChecks() {}
+
+  /** Open files, memory and processors. The JVM takes cgroups into account. */
+  public static List<Finding> limits(NodeSettings settings, MemoryPlan memory) {
+    UnixOperatingSystemMXBean system =
+        ManagementFactory.getPlatformMXBean(UnixOperatingSystemMXBean.class);
+    List<Finding> findings = new ArrayList<>();
+    long allowedFiles = system.getMaxFileDescriptorCount();
+    long neededFiles = settings.openFilesNeeded();
+    if (allowedFiles >= 0 && allowedFiles < neededFiles) {
+      findings.add(
+          Diagnosis.OPEN_FILES_LOW.of(
+              "",
+              "the node may open %d files, but may need %d".formatted(allowedFiles, neededFiles)));
+    }
+    long hostBytes = system.getTotalMemorySize();
+    long nodeBytes = memory.totalBytes(Runtime.getRuntime().maxMemory());
+    if (nodeBytes > hostBytes / 4 * 3) {
+      findings.add(
+          Diagnosis.MEMORY_LOW.of(
+              "limits.memory",
+              "the node may take %s of %s, which leaves the page cache less than a quarter"
+                  .formatted(ByteSize.rounded(nodeBytes), ByteSize.rounded(hostBytes))));
+    }
+    int processors = system.getAvailableProcessors();
+    if (settings.limits().cpu() > processors) {
+      findings.add(
+          Diagnosis.PROCESSORS_LOW.of(
+              "limits.cpu",
+              "limits.cpu is %d, but the node gets only %d"
+                  .formatted(settings.limits().cpu(), processors)));
+    }
+    return findings;
+  }
+
+  /** The kernel's release and settings. */
+  public static List<Finding> kernel() throws IOException {
+    // Files.readString gets only the first byte of a sysctl.
+    int backlog = Integer.parseInt(Files.readAllLines(MAX_BACKLOG).getFirst().strip());
+    return kernel(System.getProperty("os.version"), backlog);
+  }
+
+  static List<Finding> kernel(String release, int backlog) {
+    List<Finding> findings = new ArrayList<>();
+    Matcher numbers = RELEASE.matcher(release);
+    if (numbers.lookingAt()) {
+      int[] version = {Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2))};
+      if (Arrays.compare(version, RELEASE_FOR_MOUNTS) < 0) {
+        findings.add(
+            Diagnosis.KERNEL_OLD.of(
+                "",
+                "on Linux " + release + " a mount has no passthrough, and ends with its daemon"));
+      }
+    }
+    if (backlog < HttpPort.BACKLOG) {
+      findings.add(
+          Diagnosis.KERNEL_BACKLOG_LOW.of(
+              "net.core.somaxconn",
+              "net.core.somaxconn is %d, but the ports ask for %d waiting connections"
+                  .formatted(backlog, HttpPort.BACKLOG)));
+    }
+    return findings;
+  }
+}

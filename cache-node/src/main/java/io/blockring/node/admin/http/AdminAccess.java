@@ -1,0 +1,189 @@
+package io.blockring.node.admin.http;
+
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.config.security.EventSecret;
+import io.blockring.node.serve.http.FailedLogins;
+import io.blockring.node.serve.http.HostNames;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.net.HostAndPort;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who may ask what at the admin port. A web page that somebody has open may send requests here too:
+ * what it can do without a key is stopped by the names in Host and Origin. Safe for many threads.
+ */
+public final class AdminAccess {
+  private static final String BEARER = "bearer ";
+  private static final String BASIC = "basic ";
+
+  /** The routes for a key with paths. Their answers show only what the paths allow. */
+  private static final Set<String> FOR_LIMITED =
+      Set.of(
+          "/api/v1/status",
+          "/api/v1/nodes",
+          "/api/v1/mounts",
+          "/api/v1/list",
+          "/api/v1/find",
+          "/api/v1/usage",
+          "/api/v1/stat",
+          "/api/v1/gate",
+          "/api/v1/object");
+
+  private final Supplier<ApiKeys> keys;
+  private final boolean areMetricsOpen;
+  private final HostNames hostNames;
+  private final FailedLogins failedLogins = new FailedLogins("admin", System::nanoTime);
+
+  /**
+   * @param keys as they are now; without any, everybody may do everything
+   * @param areMetricsOpen whether metrics need no token
+   * @param hostNames checked while there are no keys
+   */
+  public AdminAccess(Supplier<ApiKeys> keys, boolean areMetricsOpen, HostNames hostNames) {
+    this.keys = keys;
+    this.areMetricsOpen = areMetricsOpen;
+    this.hostNames = hostNames;
+  }
+
+  /** Returns the caller's key; throws when the request is not allowed. */
+  ApiKey admit(HttpServerRequest request, Route route) throws OperationException {
+    requireSameOrigin(request);
+    if (!needsLogin(request, route)) {
+      return ApiKey.ANYONE;
+    }
+    ApiKeys now = keys.get();
+    if (now.isEmpty()) {
+      requireKnownHost(request);
+      return ApiKey.ANYONE;
+    }
+    ApiKey asker = login(request, now);
+    requireAllowed(asker, route);
+    return asker;
+  }
+
+  /**
+   * What a sender of events shows in place of a key; the handler checks it. SNS, EventBridge and
+   * Pub/Sub cannot sign with a secret, so they send it as a password or in the address.
+   *
+   * @return as {@link EventSecret#isSigned} takes it; null when there is none
+   */
+  static @Nullable String eventProof(HttpServerRequest request, Route route) {
+    if (!route.template().equals(ListingApi.EVENTS)) {
+      return null;
+    }
+    String secret = request.getParam("token");
+    String authorization = String.valueOf(request.getHeader("authorization"));
+    if (secret == null && authorization.toLowerCase(Locale.ROOT).startsWith(BASIC)) {
+      secret = password(authorization.substring(BASIC.length()).strip());
+    }
+    String signature = request.getHeader(AdminExchange.SIGNATURE_HEADER);
+    return signature != null || secret == null ? signature : EventSecret.PLAIN + secret;
+  }
+
+  private static String password(String base64) {
+    try {
+      String pair = new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
+      return pair.substring(pair.indexOf(':') + 1);
+    } catch (IllegalArgumentException e) {
+      return ""; // No secret is empty.
+    }
+  }
+
+  /** Whether {@link #admit} checks the request's token or, without keys, its {@code Host}. */
+  boolean needsLogin(HttpServerRequest request, Route route) {
+    boolean isOpenMetrics =
+        route.template().equals("/metrics") && areMetricsOpen && !keys.get().isEmpty();
+    return !isPublic(route) && !isOpenMetrics && eventProof(request, route) == null;
+  }
+
+  /**
+   * Whether anyone may ask. These answers hold nothing of the cluster and never wait. The event
+   * loop gives them, so strangers cannot use up the places of other requests.
+   */
+  static boolean isPublic(Route route) {
+    String template = route.template();
+    return template.equals("/readyz")
+        || template.equals("/")
+        || template.equals("/ui")
+        || template.startsWith("/ui/");
+  }
+
+  private ApiKey login(HttpServerRequest request, ApiKeys now) throws OperationException {
+    String authorization = request.getHeader("authorization");
+    if (authorization == null) {
+      throw new OperationException(
+          OperationException.Kind.UNAUTHORIZED,
+          "this node has keys: send the token of one as Authorization: Bearer TOKEN");
+    }
+    ApiKey found =
+        authorization.toLowerCase(Locale.ROOT).startsWith(BEARER)
+            ? now.ofToken(authorization.substring(BEARER.length()).strip())
+            : null;
+    if (found == null) {
+      // Only now: wrong guesses must not lock out other callers at the same address.
+      throw failedLogin(
+          request,
+          new OperationException(
+              OperationException.Kind.UNAUTHORIZED, "no key of this node has this token"));
+    }
+    return found;
+  }
+
+  /** Counts a wrong token or signature, and returns the error to answer with. */
+  OperationException failedLogin(HttpServerRequest request, OperationException refusal) {
+    String address = request.remoteAddress().hostAddress();
+    Duration wait = failedLogins.add(address);
+    return wait.isZero()
+        ? refusal
+        : new OperationException(
+            OperationException.Kind.TOO_MANY_LOGINS, "too many wrong tokens from " + address, wait);
+  }
+
+  private static void requireAllowed(ApiKey asker, Route route) throws OperationException {
+    if (!route.method().equals("GET") && !asker.mayChange()) {
+      throw new OperationException(
+          OperationException.Kind.FORBIDDEN,
+          "key " + asker.name() + " may not do this; use a key with the role operator");
+    }
+    if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
+      throw new OperationException(
+          OperationException.Kind.FORBIDDEN,
+          "key %s reads %s only; this request needs a key without paths"
+              .formatted(asker.name(), String.join(", ", asker.paths())));
+    }
+  }
+
+  /** A page of another site may send requests that change things, but says where it is from. */
+  private static void requireSameOrigin(HttpServerRequest request) throws OperationException {
+    String origin = request.getHeader("origin");
+    boolean isRead = request.method().name().equals("GET");
+    if (origin == null || isRead) {
+      return;
+    }
+    HostAndPort here = request.authority();
+    int scheme = origin.indexOf("://");
+    if (here == null
+        || scheme < 0
+        || !origin
+            .substring(scheme + 3)
+            .equalsIgnoreCase(String.valueOf(request.getHeader("host")))) {
+      throw new OperationException(
+          OperationException.Kind.FORBIDDEN,
+          "pages of " + origin + " may not change anything here");
+    }
+  }
+
+  private void requireKnownHost(HttpServerRequest request) throws OperationException {
+    String refusal = hostNames.refusal(request.getHeader("host"));
+    if (refusal != null) {
+      throw new OperationException(OperationException.Kind.BAD_HOST, refusal);
+    }
+  }
+}

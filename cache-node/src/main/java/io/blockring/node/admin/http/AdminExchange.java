@@ -1,0 +1,356 @@
+package io.blockring.node.admin.http;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.EnumFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.serve.http.ConnectionLimit;
+import io.blockring.node.serve.http.ReadHealth;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One request and its answer. The response is touched on the connection's event loop only; {@link
+ * #isAnswered} too, so the first of the handler's thread and the deadline's timer answers, once.
+ */
+final class AdminExchange {
+  static final String DEADLINE_HEADER = "x-blockring-deadline-millis";
+
+  /** HMAC-SHA256 of the body, {@code sha256=} and hex digits: in place of a key. */
+  static final String SIGNATURE_HEADER = "x-blockring-signature";
+
+  static final String TRACE_HEADER = "x-blockring-trace-id";
+
+  private static final Logger LOG = LoggerFactory.getLogger(AdminExchange.class);
+  private static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
+          .addModule(new SimpleModule().addSerializer(new MessageJson()))
+          .build();
+
+  private final Vertx vertx;
+  private final AdminAccess access;
+  private final Context eventLoop;
+  private final HttpServerRequest request;
+  private final HttpServerResponse response;
+  private final String traceId = ReadScope.newTraceId();
+  private final Buffer body = Buffer.buffer();
+  private boolean isAnswered;
+  private @Nullable Thread handlerThread;
+
+  /** Call it on the request's event loop. */
+  AdminExchange(Vertx vertx, HttpServerRequest request, AdminAccess access) {
+    this.access = access;
+    this.vertx = vertx;
+    this.eventLoop = vertx.getOrCreateContext();
+    this.request = request;
+    this.response = request.response();
+  }
+
+  /**
+   * Finds the route and the caller's key, reads the body, takes a place among the requests of the
+   * route's kind, starts the handler.
+   */
+  void begin(
+      List<Route> routes,
+      Map<RequestLimit.Kind, RequestLimit> limits,
+      ConnectionLimit connections,
+      ReadHealth health) {
+    if (HttpServers.isBackedUp(request.connection())) {
+      HttpServers.reset(request.connection());
+      return;
+    }
+    if (request.path() != null && request.path().equals("/healthz")) {
+      String problem = health.problem();
+      String text = Objects.requireNonNullElse(problem, "ok") + "\n";
+      send(
+          new Reply.Text(
+              problem == null ? 200 : 503, "text/plain; charset=utf-8", text, List.of()));
+      return;
+    }
+    try {
+      Found found = find(routes);
+      ApiKey asker = access.admit(request, found.route);
+      if (access.needsLogin(request, found.route)
+          && found.route.kind() != RequestLimit.Kind.PROBES
+          && !HttpServers.admit(request.connection(), connections)) {
+        throw new OperationException(OperationException.Kind.BUSY, connections.refusal());
+      }
+      Duration deadline = deadline();
+      long deadlineNanos = System.nanoTime() + deadline.toNanos();
+      RequestLimit limit = Objects.requireNonNull(limits.get(found.route.kind()));
+      guard(deadline);
+      readBody(() -> run(found, asker, limit, deadlineNanos));
+    } catch (OperationException e) {
+      send(e.reply(traceId));
+    }
+  }
+
+  private record Found(Route route, Map<String, String> variables, Map<String, String> query) {}
+
+  private Found find(List<Route> routes) throws OperationException {
+    TreeSet<String> otherMethods = new TreeSet<>();
+    for (Route route : routes) {
+      Map<String, String> variables = route.match(Objects.requireNonNullElse(request.path(), ""));
+      if (variables == null) {
+        continue;
+      }
+      if (route.method().equals(request.method().name())) {
+        checkBodyIsJson(route);
+        return new Found(route, variables, query(route));
+      }
+      otherMethods.add(route.method());
+    }
+    if (otherMethods.isEmpty()) {
+      throw new OperationException(
+          OperationException.Kind.NOT_FOUND, "there is no " + request.path() + " here");
+    }
+    throw new OperationException(
+        OperationException.Kind.METHOD_NOT_ALLOWED,
+        request.path() + " takes " + String.join(", ", otherMethods) + ", not " + request.method());
+  }
+
+  /** A web page of another site may send a form here, but not this type. */
+  private void checkBodyIsJson(Route route) throws OperationException {
+    String type = request.getHeader("content-type");
+    boolean hasBody = route.method().equals("POST") || route.method().equals("PUT");
+    if (hasBody && !isFromSns() && (type == null || !type.startsWith("application/json"))) {
+      throw new OperationException(
+          OperationException.Kind.NOT_JSON,
+          "content-type is '" + type + "', but must be application/json");
+    }
+  }
+
+  /** SNS sends its JSON as text/plain. A page of another site cannot set this header either. */
+  private boolean isFromSns() {
+    return ListingApi.EVENTS.equals(request.path())
+        && request.getHeader("x-amz-sns-message-type") != null;
+  }
+
+  private Map<String, String> query(Route route) throws OperationException {
+    Map<String, String> query = new LinkedHashMap<>();
+    try {
+      for (Map.Entry<String, String> entry : request.params()) {
+        Call.onlyKnown("parameter", entry.getKey(), route.parameters());
+        if (query.put(entry.getKey(), entry.getValue()) != null) {
+          throw OperationException.badInput(
+              "parameter " + entry.getKey(), "given twice", "given once");
+        }
+      }
+    } catch (IllegalArgumentException e) {
+      throw OperationException.badInput(
+          "query", String.valueOf(request.query()), "percent-encoded UTF-8");
+    }
+    return query;
+  }
+
+  private Duration deadline() throws OperationException {
+    String millis = request.getHeader(DEADLINE_HEADER);
+    if (millis == null) {
+      return AdminLimits.DEFAULT_DEADLINE;
+    }
+    long most = AdminLimits.MAX_DEADLINE.toMillis();
+    return Duration.ofMillis(Call.number("header " + DEADLINE_HEADER, millis, 1, most));
+  }
+
+  /** Answers and interrupts when the handler does not come to an end by itself. */
+  private void guard(Duration deadline) {
+    long timer =
+        vertx.setTimer(
+            deadline.toMillis(),
+            fired -> {
+              OperationException late =
+                  new OperationException(
+                      OperationException.Kind.DEADLINE,
+                      "no answer within the deadline of " + deadline.toMillis() + " ms");
+              if (send(late.reply(traceId))) {
+                interruptHandler();
+              }
+            });
+    response.endHandler(ended -> vertx.cancelTimer(timer));
+    response.closeHandler(closed -> interruptHandler());
+  }
+
+  private void interruptHandler() {
+    if (handlerThread != null) {
+      handlerThread.interrupt();
+    }
+  }
+
+  private void readBody(Runnable whenWhole) {
+    request.handler(
+        part -> {
+          if (body.length() + part.length() > AdminLimits.MAX_BODY_BYTES) {
+            response.putHeader("connection", "close");
+            send(
+                new OperationException(
+                        OperationException.Kind.TOO_LARGE,
+                        "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes")
+                    .reply(traceId));
+          } else {
+            body.appendBuffer(part);
+          }
+        });
+    request.endHandler(
+        ended -> {
+          if (!isAnswered) {
+            whenWhole.run();
+          }
+        });
+  }
+
+  private void run(Found found, ApiKey asker, RequestLimit limit, long deadlineNanos) {
+
+    Call call =
+        new Call(
+            found.variables,
+            found.query,
+            body.getBytes(),
+            request.getHeader("range"),
+            AdminAccess.eventProof(request, found.route),
+            traceId,
+            deadlineNanos,
+            asker);
+    if (AdminAccess.isPublic(found.route)) {
+      send(Objects.requireNonNull(replyOf(found.route, call)));
+      return;
+    }
+    try {
+      limit.enter();
+    } catch (OperationException e) {
+      send(e.reply(traceId));
+      return;
+    }
+    // The signature of an event is not checked yet, so a stranger could fill the log here.
+    if (!found.route.method().equals("GET") && !found.route.template().equals(ListingApi.EVENTS)) {
+      LOG.info(
+          "{} {} by {} from {}, trace {}",
+          request.method(),
+          request.path(),
+          asker.name(),
+          request.remoteAddress().hostAddress(),
+          traceId);
+    }
+    // The kernel preempts a platform thread, so operators' work cannot occupy the readers'
+    // carriers.
+    boolean isRead = found.route.kind() == RequestLimit.Kind.OBJECTS;
+    Thread.Builder threads = isRead ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
+    handlerThread = threads.name("admin-request").start(() -> answer(found.route, limit, call));
+  }
+
+  /** Runs on the handler's thread, which has a place within the limit. */
+  private void answer(Route route, RequestLimit limit, Call call) {
+    try {
+      Reply reply = replyOf(route, call);
+      if (reply != null) {
+        eventLoop.runOnContext(now -> send(reply));
+      }
+    } finally {
+      limit.leave();
+    }
+  }
+
+  /** Null when nothing is left to be sent. */
+  private @Nullable Reply replyOf(Route route, Call call) {
+    try {
+      Object answer = route.handler().answer(call);
+      if (answer instanceof Reply.Bytes bytes) {
+        new ObjectStream(this, call).send(bytes);
+        return null;
+      }
+      return answer instanceof Reply reply ? reply : Reply.ok(answer);
+    } catch (OperationException e) {
+      boolean isLogin =
+          e.kind() == OperationException.Kind.UNAUTHORIZED && call.signature() != null;
+      return (isLogin ? access.failedLogin(request, e) : e).reply(traceId);
+    } catch (ReadException e) {
+      return OperationException.of(e).reply(traceId);
+    } catch (InterruptedException e) {
+      return null; // The deadline has been answered, or nobody waits any more.
+    } catch (Exception e) {
+      LOG.error(
+          "admin request {} {} failed, trace {}", route.method(), route.template(), traceId, e);
+      return new OperationException(
+              OperationException.Kind.INTERNAL,
+              "the node failed; its log has it under this trace id")
+          .reply(traceId);
+    }
+  }
+
+  /** On the event loop. What comes after the first answer is dropped. */
+  private boolean send(Reply reply) {
+    if (!claimAnswer()) {
+      return false;
+    }
+    response.putHeader(TRACE_HEADER, traceId).putHeader("x-content-type-options", "nosniff");
+    switch (reply) {
+      case Reply.Json json -> {
+        put(json.headers());
+        if (json.status() == 401 && isFromSns()) { // SNS sends its password only when challenged.
+          response.putHeader("www-authenticate", "Basic realm=\"blockring\"");
+        }
+        response
+            .setStatusCode(json.status())
+            .putHeader("content-type", "application/json")
+            .end(Buffer.buffer(encoded(json.body())));
+      }
+      case Reply.Text text -> {
+        put(text.headers());
+        response
+            .setStatusCode(text.status())
+            .putHeader("content-type", text.contentType())
+            .end(Buffer.buffer(text.text().getBytes(StandardCharsets.UTF_8)));
+      }
+      case Reply.Bytes bytes -> throw new IllegalStateException("sent by ObjectStream: " + bytes);
+    }
+    return true;
+  }
+
+  private void put(List<Reply.Header> headers) {
+    headers.forEach(header -> response.putHeader(header.name(), header.value()));
+  }
+
+  static byte[] encoded(Object document) {
+    try {
+      return JSON.writeValueAsBytes(document);
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("not JSON: " + document, e);
+    }
+  }
+
+  /**
+   * On the event loop.
+   *
+   * @return whether the caller is the one who answers
+   */
+  boolean claimAnswer() {
+    boolean isFirst = !isAnswered && !response.ended() && !response.closed();
+    isAnswered = true;
+    return isFirst;
+  }
+
+  HttpServerResponse response() {
+    return response;
+  }
+
+  Context eventLoop() {
+    return eventLoop;
+  }
+}

@@ -1,0 +1,179 @@
+package io.blockring.node.admin.http;
+
+import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.node.serve.http.ConnectionLimit;
+import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.ui.ConsoleFiles;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the admin API on one address. Event loops only move bytes; every request runs on a thread
+ * of its own, within the limits of {@link AdminLimits}. Safe for many threads.
+ */
+public final class AdminServer implements AutoCloseable {
+  private static final long START_SECONDS = 10;
+  private static final long STOP_SECONDS = 5;
+
+  private final Vertx vertx;
+  private final @Nullable TlsIdentity tls;
+  private final AdminAccess access;
+  private final String host;
+  private final int port;
+  private final Map<RequestLimit.Kind, RequestLimit> limits =
+      new EnumMap<>(RequestLimit.Kind.class);
+  private final List<Route> routes;
+  private final ConnectionLimit connections =
+      new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
+
+  /**
+   * @param host address to listen on
+   * @param port 0 for any free one
+   * @param tls null for plain HTTP
+   * @param access who may ask what
+   * @param api the endpoints, besides those for probes
+   * @param metrics the text of {@code /metrics}, in Prometheus' format
+   */
+  public AdminServer(
+      String host,
+      int port,
+      @Nullable TlsIdentity tls,
+      AdminAccess access,
+      List<Route> api,
+      Supplier<String> metrics) {
+    this.tls = tls;
+    this.access = access;
+    this.vertx = HttpServers.start(1, connections); // People and tools are few.
+    this.host = host;
+    this.port = port;
+    this.routes = new ArrayList<>(api);
+    routes.addAll(ConsolePages.routes());
+    routes.add(
+        probe(
+            "/metrics",
+            () ->
+                new Reply.Text(
+                    200, "text/plain; version=0.0.4; charset=utf-8", metrics.get(), List.of())));
+    for (RequestLimit.Kind kind : RequestLimit.Kind.values()) {
+      limits.put(kind, new RequestLimit(kind));
+    }
+  }
+
+  /** {@code /readyz}: 200 while the node should get readers, else 503. */
+  public static Route readiness(BooleanSupplier isReady) {
+    Reply notReady = new Reply.Text(503, "application/json", "{\"ready\":false}", List.of());
+    return probe(
+        "/readyz", () -> isReady.getAsBoolean() ? Reply.ok(Map.of("ready", true)) : notReady);
+  }
+
+  private static Route probe(String path, Supplier<Reply> reply) {
+    return new Route("GET", path, Set.of(), RequestLimit.Kind.PROBES, call -> reply.get());
+  }
+
+  List<Route> routes() {
+    return routes;
+  }
+
+  /**
+   * Begins to listen.
+   *
+   * @param health what {@code /healthz} reports
+   * @return the port
+   * @throws IOException when the address cannot be listened on; names it and why
+   */
+  public int start(ReadHealth health) throws IOException {
+    HttpServer starting = vertx.createHttpServer(options());
+
+    starting.requestHandler(
+        request ->
+            new AdminExchange(vertx, request, access).begin(routes, limits, connections, health));
+    try {
+      starting.listen().await(START_SECONDS, TimeUnit.SECONDS);
+    } catch (Exception e) {
+      throw new IOException(
+          "admin port " + port + " on " + host + " cannot be opened: " + e.getMessage(), e);
+    }
+    return starting.actualPort();
+  }
+
+  /** For metrics. */
+  public List<RequestLimit.Statistics> statistics() {
+    return limits.values().stream().map(RequestLimit::statistics).toList();
+  }
+
+  /** Stops listening and breaks what is under way. Closing twice is harmless. */
+  @Override
+  public void close() {
+    try {
+      vertx.close().await(STOP_SECONDS, TimeUnit.SECONDS);
+    } catch (TimeoutException e) {
+      throw new IllegalStateException(
+          "admin port " + port + " did not close within " + STOP_SECONDS + " s", e);
+    }
+  }
+
+  private HttpServerOptions options() {
+    return HttpServers.options(tls, AdminLimits.MAX_HEADER_BYTES)
+        .setHost(host)
+        .setPort(port)
+        .setIdleTimeoutUnit(TimeUnit.SECONDS)
+        // A request may be silent until its deadline, so a connection may be a little longer.
+        .setIdleTimeout((int) AdminLimits.MAX_DEADLINE.plusSeconds(10).toSeconds());
+  }
+
+  /**
+   * The console's files below {@code /ui/}: some hundred KiB in memory, the same for everyone. They
+   * hold no figures, so they need no token; what they show they ask the API for.
+   */
+  private static final class ConsolePages {
+    /** Only files of this node are loaded and asked, none may frame the page. */
+    private static final List<Reply.Header> HEADERS =
+        List.of(
+            new Reply.Header(
+                "content-security-policy",
+                "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src"
+                    + " 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"),
+            new Reply.Header("x-frame-options", "DENY"),
+            new Reply.Header("referrer-policy", "no-referrer"),
+            new Reply.Header("cross-origin-opener-policy", "same-origin"),
+            // A node may have been upgraded since.
+            new Reply.Header("cache-control", "no-store"));
+
+    private ConsolePages() {}
+
+    static List<Route> routes() {
+      List<Route> routes = new ArrayList<>();
+      for (ConsoleFiles.File file : ConsoleFiles.all()) {
+        String text = new String(file.bytes(), StandardCharsets.UTF_8);
+        Reply page = new Reply.Text(200, file.contentType(), text, HEADERS);
+        routes.add(route("/ui/" + file.name(), page));
+        if (file.name().equals("index.html")) {
+          routes.add(route("/ui/", page));
+        }
+      }
+      Reply there =
+          new Reply.Text(302, "text/plain", "", List.of(new Reply.Header("location", "/ui/")));
+      routes.add(route("/", there));
+      routes.add(route("/ui", there));
+      return routes;
+    }
+
+    private static Route route(String path, Reply reply) {
+      return new Route("GET", path, Set.of(), RequestLimit.Kind.REQUESTS, call -> reply);
+    }
+  }
+}

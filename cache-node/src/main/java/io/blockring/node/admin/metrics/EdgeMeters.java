@@ -1,0 +1,56 @@
+package io.blockring.node.admin.metrics;
+
+import io.blockring.node.admin.http.RequestLimit;
+import io.blockring.node.serve.s3.S3Code;
+import io.blockring.node.serve.s3.S3Counters;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** The two HTTP ports that people and their tools speak to. */
+public final class EdgeMeters {
+  private EdgeMeters() {}
+
+  public static void bindS3(Metrics metrics, S3Counters counters) {
+    metrics.counter(NodeMeter.S3_REQUESTS, counters.requests::sum);
+    for (S3Code code : S3Code.values()) {
+      metrics.counter(
+          NodeMeter.S3_ERRORS, () -> counters.errors(code), code.text(), "" + code.status());
+    }
+    metrics.gauge(NodeMeter.S3_CONNECTIONS, counters.connections::get);
+    metrics.gauge(NodeMeter.S3_IN_FLIGHT, counters.active::sum);
+    metrics.gauge(NodeMeter.S3_QUEUED, counters.queued::sum);
+    metrics.counter(NodeMeter.S3_SHED, counters.shedRequests::sum, "request");
+    metrics.counter(NodeMeter.S3_SHED, counters.shedConnections::sum, "connection");
+    metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.resets::sum, "reset");
+    metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.stalledReaders::sum, "stalled");
+    metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.disconnects::sum, "disconnect");
+    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesDone::sum, "ok");
+    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesRefused::sum, "refused");
+    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesFailed::sum, "failed");
+  }
+
+  public static void bindWrites(
+      Metrics metrics, LongSupplier markedKeys, LongSupplier spooledBytes, LongSupplier uncached) {
+    metrics.gauge(NodeMeter.WRITE_MARKED_KEYS, markedKeys::getAsLong);
+    metrics.gauge(NodeMeter.WRITE_SPOOL, spooledBytes::getAsLong);
+    metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
+  }
+
+  /**
+   * Shows the requests of the admin port.
+   *
+   * @param statistics asked at every scrape; the kinds never change
+   */
+  public static void bindAdmin(
+      Metrics metrics, Supplier<List<RequestLimit.Statistics>> statistics) {
+    List<RequestLimit.Statistics> kinds = statistics.get();
+    for (int i = 0; i < kinds.size(); i++) {
+      int kind = i;
+      String name = kinds.get(i).label();
+      metrics.gauge(NodeMeter.ADMIN_IN_FLIGHT, () -> statistics.get().get(kind).underWay(), name);
+      metrics.gauge(NodeMeter.ADMIN_LIMIT, () -> statistics.get().get(kind).limit(), name);
+      metrics.counter(NodeMeter.ADMIN_SHED, () -> statistics.get().get(kind).refused(), name);
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package io.blockring.node.admin.metrics;
+
+import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.metadata.VersionHandover;
+import io.blockring.node.warm.Imports;
+import io.blockring.node.warm.Warmups;
+import io.blockring.warmup.WarmSetRecords;
+import io.blockring.wire.v1.Import;
+import io.blockring.wire.v1.Warmup;
+import io.blockring.wire.v1.WarmupAmount;
+import java.util.List;
+import java.util.function.ToLongFunction;
+
+/** The warm sets that run at this node, and the listings that they are made of. */
+public final class WarmupMeters {
+  private WarmupMeters() {}
+
+  public static void bind(Metrics metrics, Warmups warmups) {
+    metrics.gauge(NodeMeter.WARMUPS_RUNNING, () -> warmups.runningHere().size());
+    metrics.gauge(NodeMeter.WARM_SETS_INCOMPLETE, () -> warmups.problems().size());
+    for (Warmup.State state : Warmup.State.values()) {
+      if (WarmSetRecords.isEnd(state) && state != Warmup.State.PARTIAL) {
+        metrics.counter(NodeMeter.WARMUPS, () -> warmups.ended(state), ReadMeters.label(state));
+      }
+    }
+    bytes(metrics, warmups, "total", WarmupAmount::getTotal);
+    bytes(metrics, warmups, "resident", WarmupAmount::getResident);
+    bytes(metrics, warmups, "failed", WarmupAmount::getFailed);
+  }
+
+  private static void bytes(
+      Metrics metrics, Warmups warmups, String part, ToLongFunction<WarmupAmount> amount) {
+    metrics.gauge(
+        NodeMeter.WARMUP_RUNNING_BYTES,
+        () -> warmups.runningHere().stream().map(Warmup::getBytes).mapToLong(amount).sum(),
+        part);
+  }
+
+  /** Shows listing indexes, imports and changed keys on this node. */
+  public static void bindListings(
+      Metrics metrics, ListingIndexes indexes, Imports imports, VersionHandover changed) {
+    metrics.gauge(NodeMeter.LISTING_INDEX_BYTES, indexes::bytes);
+    metrics.gauge(NodeMeter.LISTING_INDEXES_MISSING, indexes::missing);
+    for (Import.State state :
+        List.of(Import.State.DONE, Import.State.FAILED, Import.State.CANCELLED)) {
+      metrics.counter(NodeMeter.IMPORTS, () -> imports.ended(state), ReadMeters.label(state));
+    }
+    metrics.gauge(NodeMeter.CHANGED_KEYS_WAITING, changed::waiting);
+    metrics.counter(NodeMeter.CHANGED_KEYS, changed::sent);
+  }
+}

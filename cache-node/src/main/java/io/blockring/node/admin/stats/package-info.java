@@ -1,0 +1,8 @@
+/**
+ * What this node counted over the last hour, and what all nodes counted together. Knows neither
+ * HTTP nor who shows the figures.
+ */
+@NullMarked
+package io.blockring.node.admin.stats;
+
+import org.jspecify.annotations.NullMarked;

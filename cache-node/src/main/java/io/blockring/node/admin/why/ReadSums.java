@@ -1,0 +1,191 @@
+package io.blockring.node.admin.why;
+
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.TierName;
+import io.blockring.node.admin.http.MountPath;
+import io.blockring.node.admin.why.ReadHistory.Began;
+import io.blockring.node.admin.why.ReadHistory.Event;
+import io.blockring.node.admin.why.ReadHistory.Waited;
+import io.blockring.node.serve.http.ReadTrace.Reader;
+import io.blockring.node.serve.http.ReadTrace.Step;
+import io.blockring.wire.v1.BlockRead;
+import io.blockring.wire.v1.PathTraffic;
+import io.blockring.wire.v1.ReadsQuery;
+import io.blockring.wire.v1.SampledReader;
+import io.blockring.wire.v1.SampledReads;
+import io.blockring.wire.v1.SampledWait;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+
+/** Adds up the events of one node that match one query. */
+final class ReadSums {
+  static final int MOST_BLOCKS = 200;
+  private static final int MOST_PATHS = 50;
+
+  /** A smaller difference between two clocks may be the time that the query travelled. */
+  private static final long LEAST_SKEW_MILLIS = ReadsApi.PATIENCE.toMillis();
+
+  private record Listed(Reader reader, Began read) {}
+
+  private record WaitSum(BitSet ticks, LongSummaryStatistics readMillis) {}
+
+  private final String self;
+  private final ReadsQuery query;
+  private final Map<MountId, MountPath> wanted = new HashMap<>();
+  private final long nowMillis;
+  private final long skewMillis;
+  private final Window window;
+  private final SampledReads.Builder report = SampledReads.newBuilder();
+  private final BitSet stalled = new BitSet();
+  private final List<Listed> blocks = new ArrayList<>();
+  private final Map<String, Long> bytesByPath = new HashMap<>();
+  private final Map<String, Long> bytesByTier = new HashMap<>();
+
+  ReadSums(String self, ReadsQuery query, List<Namespace.Mount> mounts, long nowMillis) {
+    this.self = self;
+    this.query = query;
+    for (Namespace.Mount mount : mounts) {
+      if (query.getMount().isEmpty() || query.getMount().equals(mount.name())) {
+        wanted.put(mount.id(), new MountPath(mount, query.getKey()));
+      }
+    }
+    this.nowMillis = nowMillis;
+    long ahead = nowMillis - query.getNowEpochMillis();
+    this.skewMillis = Math.abs(ahead) > LEAST_SKEW_MILLIS ? ahead : 0;
+    this.window = new Window(query.getUntilEpochMillis() + skewMillis);
+  }
+
+  void addStall(long fromMillis, long toMillis) {
+    window.mark(stalled, fromMillis, toMillis);
+  }
+
+  void add(Reader reader, ReadHistory.Log log) {
+    if (!reader.isMember()
+        && !query.getClient().isEmpty()
+        && !query.getClient().equals(reader.id())) {
+      return;
+    }
+    SampledReader.Builder sum =
+        SampledReader.newBuilder().setClient(reader.id()).setIsMember(reader.isMember());
+    BitSet active = new BitSet();
+    Map<Wait, WaitSum> waits = new HashMap<>();
+    // The totals of a reader whose history begins within the window are projected to all of it.
+    long known =
+        Math.clamp(window.untilMillis() - log.sinceMillis(), Window.TICK_MILLIS, Window.MILLIS);
+    double scale = (double) Window.MILLIS / known;
+    for (Event event : log.events()) {
+      Step step = event.step();
+      if (!isWanted(step.name)) {
+        continue;
+      }
+      long end = event instanceof Began ? step.endMillis(nowMillis) : event.atMillis();
+      if (!reader.isMember()) {
+        report.setLastReadEpochMillis(Math.max(report.getLastReadEpochMillis(), end - skewMillis));
+      }
+      if (window.mark(active, event instanceof Began ? step.begunMillis : end, end)) {
+        sum.setPath(pathOf(step.name));
+        switch (event) {
+          case Began read -> addRead(reader, read, scale, sum);
+          case Waited wait -> addWait(wait, waits);
+        }
+      }
+    }
+    if (!active.isEmpty()) {
+      waits.forEach((wait, waitSum) -> sum.addWaits(wire(wait, waitSum)));
+      report.addReaders(sum.setActiveTicks(Window.wire(active)));
+    }
+  }
+
+  private void addRead(Reader reader, Began read, double scale, SampledReader.Builder sum) {
+    blocks.add(new Listed(reader, read));
+    TierName tier = read.step().tier();
+    if (tier == null) {
+      return;
+    }
+    long bytes = Math.round(read.step().bytes() * read.weight());
+    sum.setBytes(sum.getBytes() + bytes);
+    sum.setBlockReads(sum.getBlockReads() + Math.round(read.weight()));
+    if (tier.compareTo(TierName.ORIGIN) >= 0) {
+      sum.setBucketBytes(sum.getBucketBytes() + bytes);
+    }
+    bytesByTier.merge(tier.label(), Math.round(bytes * scale), Long::sum);
+    bytesByPath.merge(sum.getPath(), Math.round(bytes * scale), Long::sum);
+  }
+
+  private void addWait(Waited wait, Map<Wait, WaitSum> waits) {
+    WaitSum sum =
+        waits.computeIfAbsent(
+            wait.what(), _ -> new WaitSum(new BitSet(), new LongSummaryStatistics()));
+    window.mark(sum.ticks, wait.atMillis(), wait.atMillis());
+    sum.readMillis.accept(millisOf(wait.step()));
+  }
+
+  SampledReads build() {
+    blocks.sort(Comparator.comparingLong(listed -> listed.read.step().begunMillis));
+    blocks.reversed().stream().limit(MOST_BLOCKS).map(this::wire).forEach(report::addBlocks);
+    return report
+        .setStalledTicks(Window.wire(stalled))
+        .putAllBytesByTier(bytesByTier)
+        .addAllPaths(hottest(bytesByPath))
+        .build();
+  }
+
+  /** The paths with the most bytes, the hottest first. */
+  static List<PathTraffic> hottest(Map<String, Long> bytesByPath) {
+    return bytesByPath.entrySet().stream()
+        .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+        .limit(MOST_PATHS)
+        .map(
+            path ->
+                PathTraffic.newBuilder().setPath(path.getKey()).setBytes(path.getValue()).build())
+        .toList();
+  }
+
+  private boolean isWanted(ObjectName name) {
+    MountPath path = wanted.get(name.mount());
+    return path != null && path.holds(name.key());
+  }
+
+  private String pathOf(ObjectName name) {
+    return Objects.requireNonNull(wanted.get(name.mount())).pathOf(name.key());
+  }
+
+  private long millisOf(Step step) {
+    return step.endMillis(nowMillis) - step.begunMillis;
+  }
+
+  private static SampledWait wire(Wait wait, WaitSum sum) {
+    return SampledWait.newBuilder()
+        .setCause(wait.cause())
+        .setNode(wait.node())
+        .setDetail(wait.detail())
+        .setTicks(Window.wire(sum.ticks))
+        .setReadMillis(Math.round(sum.readMillis.getAverage()))
+        .build();
+  }
+
+  private BlockRead wire(Listed listed) {
+    Step step = listed.read.step();
+    TierName tier = step.tier();
+    return BlockRead.newBuilder()
+        .setClient(listed.reader.id())
+        .setPath(pathOf(step.name))
+        .setBlock(step.block)
+        .setNode(self)
+        .setTier(tier == null ? "" : tier.label())
+        .setPeer(tier == TierName.MEMORY || tier == TierName.SSD ? "" : step.peer)
+        .setBytes(step.bytes())
+        .setBegunEpochMillis(step.begunMillis - skewMillis)
+        .setMillis(millisOf(step))
+        .setRunning(step.isRunning())
+        .build();
+  }
+}

@@ -1,0 +1,223 @@
+package io.blockring.node.admin.why;
+
+import io.blockring.client.read.TierName;
+import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.wire.v1.BlockRead;
+import io.blockring.wire.v1.Figures;
+import io.blockring.wire.v1.NodeTraffic;
+import io.blockring.wire.v1.Problem;
+import io.blockring.wire.v1.ReadCause;
+import io.blockring.wire.v1.ReadReport;
+import io.blockring.wire.v1.ReaderVerdict;
+import io.blockring.wire.v1.SampledReads;
+import io.blockring.wire.v1.TimeShare;
+import io.blockring.wire.v1.Unanswered;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+
+/**
+ * Joins the answers of all nodes, and puts the slowest reader's verdict into words. A pure
+ * function.
+ */
+final class Reports {
+  private static final int MOST_READERS = 50;
+  private static final int MOST_PROBLEMS = 3;
+
+  /**
+   * @param meanwhile what went on during the cause's share of the time
+   */
+  private record Words(String verdict, String meanwhile, String nextStep) {}
+
+  private Reports() {}
+
+  /**
+   * @param path as the user gave it; empty for all paths
+   * @param ageMillis how long ago the reads ended; 0 while they run
+   */
+  static ReadReport of(String path, Gatherer.Gathered gathered, long ageMillis) {
+    List<ReaderVerdict> readers = Verdicts.of(gathered.byNode(), ageMillis);
+    ReadReport.Builder report =
+        ReadReport.newBuilder()
+            .setWindowMillis(Window.MILLIS)
+            .setAgeMillis(ageMillis)
+            .addAllReaders(readers.stream().limit(MOST_READERS).toList())
+            .addAllUnanswered(gathered.unanswered());
+    addTraffic(gathered.byNode(), report);
+    ReaderVerdict slowest =
+        readers.isEmpty() ? ReaderVerdict.getDefaultInstance() : readers.getFirst();
+    explain(path.isEmpty() ? slowest.getPath() : path, slowest, gathered.byNode(), report);
+    return report.build();
+  }
+
+  private static void addTraffic(Map<String, Figures> byNode, ReadReport.Builder report) {
+    List<NodeTraffic> nodes = new ArrayList<>();
+    List<BlockRead> blocks = new ArrayList<>();
+    Map<String, Long> bytesByPath = new HashMap<>();
+    byNode.forEach(
+        (node, figures) -> {
+          if (!figures.hasReads()) {
+            report.addUnanswered(
+                Unanswered.newBuilder().setNode(node).setReason("its version records no reads"));
+            return;
+          }
+          SampledReads reads = figures.getReads();
+          nodes.add(traffic(node, reads));
+          blocks.addAll(reads.getBlocksList());
+          reads
+              .getPathsList()
+              .forEach(path -> bytesByPath.merge(path.getPath(), path.getBytes(), Long::sum));
+        });
+    nodes.sort(Comparator.comparingLong(NodeTraffic::getBytes).reversed());
+    blocks.sort(Comparator.comparingLong(BlockRead::getBegunEpochMillis).reversed());
+    report
+        .addAllNodes(nodes)
+        .addAllBlocks(blocks.stream().limit(ReadSums.MOST_BLOCKS).toList())
+        .addAllPaths(ReadSums.hottest(bytesByPath));
+  }
+
+  private static NodeTraffic traffic(String node, SampledReads reads) {
+    ToLongFunction<TierName> bytes = tier -> reads.getBytesByTierOrDefault(tier.label(), 0);
+    return NodeTraffic.newBuilder()
+        .setNode(node)
+        .setReaders(
+            (int) reads.getReadersList().stream().filter(reader -> !reader.getIsMember()).count())
+        .setBytes(Arrays.stream(TierName.values()).mapToLong(bytes).sum())
+        .setMemoryBytes(bytes.applyAsLong(TierName.MEMORY))
+        .setSsdBytes(bytes.applyAsLong(TierName.SSD))
+        .setPeerBytes(bytes.applyAsLong(TierName.PEER))
+        .setBucketBytes(
+            bytes.applyAsLong(TierName.ORIGIN) + bytes.applyAsLong(TierName.SOURCE_REGION))
+        .build();
+  }
+
+  private static void explain(
+      String path, ReaderVerdict reader, Map<String, Figures> byNode, ReadReport.Builder report) {
+    List<TimeShare> shares =
+        reader.getSharesList().stream()
+            .filter(share -> share.getCause() == reader.getCause())
+            .toList();
+    TimeShare worst = shares.isEmpty() ? TimeShare.getDefaultInstance() : shares.getFirst();
+    Words words = words(path, reader, worst);
+    String node = worst.getNode();
+    boolean hasSamples = byNode.getOrDefault(node, Figures.getDefaultInstance()).hasReads();
+    if (reader.getCause() == ReadCause.SLOW_NODE && !hasSamples) {
+      words =
+          new Words(
+              words.verdict,
+              "the reader waited for " + node + ", which did not say what it waited for",
+              "Check with `cachectl status` that "
+                  + node
+                  + " runs. If so, check its CPU, disks and link, and that the path is warm.");
+    }
+    report.setCause(reader.getCause()).setVerdict(words.verdict).setNextStep(words.nextStep);
+    if (!shares.isEmpty()) {
+      report.addEvidence(
+          "For %.0f %% of the time, %s.".formatted(worst.getPercent(), words.meanwhile));
+    }
+    if (shares.size() > 1) {
+      report.addEvidence(
+          "This cause took %.0f %% of the time, in %d places together."
+              .formatted(Verdicts.percentOf(reader.getCause(), shares), shares.size()));
+    }
+    if (worst.getReadMillis() > 0) {
+      report.addEvidence(
+          "Such a read of a block took %d ms on average.".formatted(worst.getReadMillis()));
+    }
+    if (reader.getBucketBytes() > reader.getBytes() / 100) {
+      report.addEvidence(
+          "%d %% of the bytes came from the bucket."
+              .formatted(100 * reader.getBucketBytes() / reader.getBytes()));
+    }
+    addHealth(node, byNode, report);
+  }
+
+  /** Adds what is known of the blamed node, and the problems that readers notice. */
+  private static void addHealth(
+      String node, Map<String, Figures> byNode, ReadReport.Builder report) {
+    SampledReads reads = byNode.getOrDefault(node, Figures.getDefaultInstance()).getReads();
+    int stalled = Window.count(reads.getStalledTicks());
+    if (stalled > 0 && report.getCause() == ReadCause.SLOW_NODE) {
+      report.addEvidence(
+          "The process of %s stood still for %d ms.".formatted(node, stalled * Window.TICK_MILLIS));
+    }
+    byNode.values().stream()
+        .flatMap(figures -> figures.getProblemsList().stream())
+        .filter(
+            problem ->
+                problem.getSubject().equals(node)
+                    || problem.getSeverity() == Problem.Health.READERS_AFFECTED)
+        .map(
+            problem ->
+                "%s: %s (%s)"
+                    .formatted(problem.getSubject(), problem.getMessage(), problem.getCode()))
+        .distinct()
+        .limit(MOST_PROBLEMS)
+        .forEach(report::addEvidence);
+    if (report.getUnansweredCount() > 0) {
+      report.addEvidence(
+          "This verdict may be wrong: a reader may wait for a node that did not answer.");
+    }
+  }
+
+  /** People paste the next step into a shell, and anyone who writes to a bucket chooses names. */
+  private static String shellWord(String path) {
+    return path.matches("[\\w/.=+-]*") ? path : "'" + path.replace("'", "'\\''") + "'";
+  }
+
+  private static Words words(String path, ReaderVerdict reader, TimeShare worst) {
+    String node = worst.getNode();
+    String detail = worst.getDetail();
+    String isolate = "`cachectl node isolate " + node + "` sends readers to other nodes.";
+    String warmup = "`cachectl warmup " + shellWord(path) + " --wait`";
+    return switch (reader.getCause()) {
+      case NO_READS, UNRECOGNIZED ->
+          new Words(
+              "No reads seen.",
+              "",
+              "Check the path and the address, and ask while the job reads. Nodes do not see what a mount serves from its page cache or its local copies.");
+      case NOT_SLOW -> new Words("Nothing is slow.", "", "");
+      case SLOW_READER ->
+          new Words(
+              "The reader " + reader.getClient() + " is slow itself.",
+              "the reader left bytes in its socket or asked for none of this path",
+              "The cache keeps up. If the job should read faster, check its CPU use and CPU limit (`pidstat 1`). Let the job read in more threads, apart from its computing.");
+      case SLOW_LINK ->
+          new Words(
+              "The network from " + node + " to " + detail + " is slow.",
+              "bytes were ready at " + node + " and waited for the network",
+              "Check speed, load and losses of the link at both ends (`ss -ti`, `ethtool`, `iperf3`).");
+      case SLOW_DISK ->
+          new Words(
+              (detail.isEmpty() ? "A disk" : "The disk " + detail) + " of " + node + " is slow.",
+              "the reader waited for blocks of this disk",
+              "Run `iostat -x 1` on " + node + ". " + isolate);
+      case SLOW_NODE ->
+          new Words(
+              "The node " + node + " is slow.",
+              "the reader waited for " + node + ", and no disk, link or bucket explains it",
+              "Check CPU, CPU limit and swap on " + node + ". " + isolate);
+      case SLOW_BUCKET ->
+          new Words(
+              "The bucket is slow.",
+              "the reader waited for the bucket",
+              "Check the bucket with `cachectl origin probe`, and the mount's budget. "
+                  + warmup
+                  + " before the job hides the wait.");
+      case NOT_WARM ->
+          new Words(
+              path + " was not warm.",
+              "the reader waited for the bucket",
+              "Run " + warmup + " before the job starts.");
+      case SLOW_OPENS ->
+          new Words(
+              "Opening the files is slow.",
+              "the reader waited for " + node + " to name the current version of a file",
+              "Raise the mount's `freshness`, or let the job open more files at once.");
+    };
+  }
+}

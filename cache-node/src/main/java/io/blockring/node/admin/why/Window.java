@@ -1,0 +1,40 @@
+package io.blockring.node.admin.why;
+
+import com.google.protobuf.ByteString;
+import java.util.BitSet;
+
+/**
+ * The 10 s that one report covers, cut into ticks.
+ *
+ * @param untilMillis the end, since the epoch; the tick that has this moment is left out
+ */
+record Window(long untilMillis) {
+  static final long TICK_MILLIS = 100;
+  static final int TICKS = 100;
+  static final long MILLIS = TICKS * TICK_MILLIS;
+
+  /**
+   * Adds the ticks of a span of time, as far as they lie in this window.
+   *
+   * @return whether any does
+   */
+  boolean mark(BitSet ticks, long fromMillis, long toMillis) {
+    long first = untilMillis / TICK_MILLIS - TICKS;
+    int from = Math.clamp(fromMillis / TICK_MILLIS - first, 0, TICKS);
+    int to = Math.clamp(toMillis / TICK_MILLIS - first + 1, from, TICKS);
+    ticks.set(from, to);
+    return to > from;
+  }
+
+  static ByteString wire(BitSet ticks) {
+    return ByteString.copyFrom(ticks.toByteArray());
+  }
+
+  static int count(ByteString ticks) {
+    return BitSet.valueOf(ticks.toByteArray()).cardinality();
+  }
+
+  static boolean has(ByteString ticks, int tick) {
+    return tick / 8 < ticks.size() && (ticks.byteAt(tick / 8) >> (tick % 8) & 1) == 1;
+  }
+}

@@ -1,0 +1,460 @@
+package io.blockring.node.cluster.handoff;
+
+import static io.blockring.client.cluster.ControlWire.key;
+
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.units.Durations;
+import io.blockring.node.cluster.handoff.Targets.Mounts;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.ring.Ring;
+import io.blockring.store.BlockStore;
+import io.blockring.store.BlockStore.KeepAction;
+import io.blockring.store.BlockWalk;
+import io.blockring.store.StoreStatistics;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.HandoffProgress;
+import io.blockring.wire.v1.HandoffProgress.Phase;
+import io.blockring.wire.v1.OfferedBlock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.RoaringBitmap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands blocks over to their owners: blocks that this node no longer owns, and missing replicas.
+ * After each change of the members it walks its store and offers, until a walk finds nothing to
+ * give; then it says in the cluster state that the slots are handed over. A block that all its
+ * owners have confirmed stays as a local copy. A local copy that the ring gives to this node
+ * becomes owned.
+ *
+ * <p>One thread of its own. Which slots are held is in the cluster state, so that a restart goes
+ * on.
+ */
+public final class Handoff implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Handoff.class);
+  private static final Duration CREDIT = Duration.ofMillis(100);
+  private static final Duration LONGEST_SLEEP = Duration.ofMillis(100);
+  private static final int MOST_WALKS = 4;
+  private static final int MOST_DOUBLINGS = 6;
+  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
+
+  /** Offers blocks to the member that should have them. */
+  @FunctionalInterface
+  public interface Offers {
+    /** As {@link io.blockring.client.cluster.ControlClient#offer}. */
+    BlockOfferReply offer(Member member, List<OfferedBlock> blocks) throws ControlException;
+  }
+
+  /**
+   * How it goes about it.
+   *
+   * @param bytesPerSecond on average, unless the member's record says otherwise
+   * @param settling between a change of the members and the first offer: the others hear of it too
+   * @param retry between a walk that left something and the next one, when nothing changes
+   */
+  public record Limits(long bytesPerSecond, Duration settling, Duration retry) {
+    /** Usual pauses. */
+    public static Limits of(long bytesPerSecond) {
+      return new Limits(bytesPerSecond, Duration.ofSeconds(2), Duration.ofSeconds(10));
+    }
+  }
+
+  /**
+   * What a walk depends on.
+   *
+   * @param isDraining and the ring knows it: that follows the record within half a second
+   */
+  private record Situation(
+      long epoch, boolean isDraining, boolean isIsolated, Map<String, Integer> replicas) {
+    static Situation of(ClusterView view, Mounts mounts) {
+      Member self = view.member(view.selfId()).orElse(null);
+      boolean ownsNothing =
+          view.ring().owningMembers().stream().noneMatch(one -> one.id().equals(view.selfId()));
+      return new Situation(
+          view.epoch(),
+          self != null && self.isDraining() && ownsNothing,
+          self == null || self.isIsolated(),
+          mounts.replicated());
+    }
+  }
+
+  private final Cluster cluster;
+  private final BlockStore store;
+  private final Mounts mounts;
+  private final Offers offers;
+  private final Consumer<ClusterView> versions;
+  private final Limits limits;
+  private final Counters counters = new Counters();
+  private final TokenBucket rate;
+  private final Semaphore wake = new Semaphore(0);
+  private final Thread thread = Thread.ofPlatform().name("handoff").daemon().unstarted(this::run);
+
+  /**
+   * By this one all had what this node keeps of theirs; taken for granted at the start: others may
+   * have evicted copies since, and a restart is to move nothing.
+   */
+  private volatile ClusterView settled;
+
+  private volatile boolean isClosed;
+  private volatile Account account = new Account(0);
+
+  /**
+   * @param mounts this node's
+   * @param versions sends the known versions of keys to their new resolvers
+   */
+  public Handoff(
+      Cluster cluster,
+      BlockStore store,
+      Supplier<List<Namespace.Mount>> mounts,
+      Offers offers,
+      Consumer<ClusterView> versions,
+      Limits limits) {
+    this.cluster = cluster;
+    this.store = store;
+    this.mounts = new Mounts(mounts);
+    this.settled = cluster.view();
+    this.offers = offers;
+    this.versions = versions;
+    this.limits = limits;
+    this.rate = new TokenBucket(this::bytesPerSecond, CREDIT, System::nanoTime);
+  }
+
+  /** Begins to follow the cluster; to be called once, after it was started. */
+  public void start() {
+    cluster.onChange(view -> wake.release());
+    thread.start();
+  }
+
+  public Counters counters() {
+    return counters;
+  }
+
+  public HandoffProgress progress() {
+    return account.progress();
+  }
+
+  ClusterView view() {
+    return cluster.view();
+  }
+
+  /**
+   * Takes these bytes' part of the rate and returns when they may move. The wait goes by the rate
+   * of each moment: that of a drain ends with it.
+   */
+  void throttle(long bytes) throws InterruptedException {
+    for (long pause = rate.pauseNanos(0); pause > 0 && !isStopped(); pause = rate.pauseNanos(0)) {
+      TimeUnit.NANOSECONDS.sleep(Math.min(pause, LONGEST_SLEEP.toNanos()));
+    }
+    rate.take(bytes);
+  }
+
+  /** Gives back what was taken and did not move. */
+  void unmoved(long bytes) {
+    rate.giveBack(bytes);
+  }
+
+  BlockOfferReply offer(Member member, List<OfferedBlock> blocks) throws ControlException {
+    return offers.offer(member, blocks);
+  }
+
+  /** What left the store meanwhile need not be given to anybody. */
+  boolean isHere(OfferedBlock block) {
+    return store.contains(key(block));
+  }
+
+  /** The block is where it belongs; one pin in the cluster is enough. */
+  void given(OfferedBlock block, BlockOfferReply.Outcome outcome) {
+    if (outcome == BlockOfferReply.Outcome.MOVED) {
+      counters.givenBlocks.increment();
+      counters.givenBytes.add(block.getLength());
+    } else {
+      counters.hadBlocks.increment();
+    }
+    Namespace.Mount mount = mounts.of(block.getMount());
+    if (block.getPinned() && mount != null) {
+      store.keep(KeepAction.UNPIN, key(block), mount.id());
+    }
+  }
+
+  /**
+   * All owners of that epoch have confirmed the block. A later ring may have an owner that lacks
+   * it, so the block then stays owned for the next walk.
+   */
+  void keepAsCopy(OfferedBlock block, long epoch) {
+    ClusterView view = view();
+    if (view.epoch() == epoch
+        && !Targets.isOwn(view, block.getPlacementHash(), replicasOf(block.getMount()))) {
+      store.setCopy(key(block), true);
+    }
+  }
+
+  boolean hasMount(long mount) {
+    return mounts.of(mount) != null;
+  }
+
+  /** How many members keep a block of a mount. */
+  int replicasOf(long mount) {
+    return mounts.replicasOf(mount);
+  }
+
+  /** Whether somebody keeps the slot now who did not when all had what is theirs. */
+  boolean hasNewOwner(Ring now, int slot, int replicas) {
+    Ring before = settled.ring();
+    return before != now
+        && !Targets.owners(before, slot, replicas).containsAll(Targets.owners(now, slot, replicas));
+  }
+
+  private double bytesPerSecond() {
+    ClusterView view = view();
+    long asked = view.member(view.selfId()).map(Member::drainRateBytes).orElse(0L);
+    return asked > 0 ? asked : limits.bytesPerSecond();
+  }
+
+  private void run() {
+    Situation known = null;
+    Phase phase = Phase.IDLE;
+    int waits = 0;
+    while (!isClosed) {
+      try {
+        Situation now = Situation.of(view(), mounts);
+        if (!now.equals(known)) {
+          account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
+          ownCopies();
+          known = now;
+          phase = Phase.IDLE;
+          account = new Account(expectedBytes());
+        }
+        if (isWork(now) && phase != Phase.SAFE_TO_STOP) {
+          phase = handOver(now, phase);
+          account.enter(phase);
+        }
+        waits = awaitChange(now, phase, waits) ? 0 : waits + 1;
+      } catch (InterruptedException e) {
+        return;
+      } catch (RuntimeException e) {
+        LOG.error("handing blocks over failed; trying again", e);
+        LockSupport.parkNanos(limits.retry().toNanos());
+      }
+    }
+  }
+
+  /** Runs before the handoff, which offers these blocks to their other owners. */
+  private void ownCopies() {
+    if (store.statistics().copyBlocks() == 0) {
+      return;
+    }
+    BlockWalk walk = store.walk();
+    for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
+      if (block.isCopy()
+          && Targets.isOwnByRing(
+              view(), block.home().placementHash(), replicasOf(block.home().mount()))) {
+        store.setCopy(block.key(), false);
+      }
+    }
+  }
+
+  private boolean isWork(Situation now) {
+    return !now.isIsolated()
+        && (now.isDraining() || !cluster.heldSlots().isEmpty() || mayLackCopies());
+  }
+
+  private boolean mayLackCopies() {
+    return settled.ring() != view().ring() && !mounts.replicated().isEmpty();
+  }
+
+  /** Nothing is taken from an isolated member. */
+  private boolean isStopped() {
+    ClusterView view = view();
+    return isClosed || view.member(view.selfId()).map(Member::isIsolated).orElse(true);
+  }
+
+  private Phase handOver(Situation now, Phase before) throws InterruptedException {
+    // One that has just started with empty disks holds nothing for anybody, and says so at once.
+    if (before == Phase.IDLE && store.statistics().blocks() > 0) {
+      TimeUnit.NANOSECONDS.sleep(limits.settling().toNanos());
+      versions.accept(view());
+    }
+    ClusterView begun = view();
+    HandoffWalk walk;
+    boolean isLast;
+    int walks = 0;
+    do {
+      RoaringBitmap held = cluster.heldSlots();
+      walk = new HandoffWalk(this, held);
+      account.begin(walk);
+      walk.run(store.walk(), this::isStopped);
+      if (isClosed || !now.equals(Situation.of(view(), mounts))) {
+        return Phase.MOVING;
+      }
+      // Blocks may have come in behind it: by readers who did not know the new ring yet. But full
+      // receivers evict what they have for what they get, so that this would go on for ever.
+      isLast = walk.movedBlocks() == 0 || ++walks == MOST_WALKS;
+      if (isLast && walk.knowsAll()) {
+        settled = walk.leftBlocks() == 0 ? begun : settled;
+        cluster.handedOver(walk.withoutLeft(held), now.epoch());
+      }
+    } while (!isLast);
+    HandoffProgress progress = account.progress();
+    LOG.info(
+        "handed over {} of {} bytes in {} ms, {} blocks are left {}",
+        progress.getDoneBytes(),
+        progress.getExpectedBytes(),
+        progress.getElapsedMillis(),
+        progress.getLeftBlocks(),
+        progress.getTrouble());
+    if (walk.isWorthRetrying() || (walk.leftBlocks() > 0 && !now.isDraining())) {
+      return Phase.WAITING;
+    }
+    return now.isDraining() ? Phase.SAFE_TO_STOP : Phase.IDLE;
+  }
+
+  /**
+   * @param waits in a row that nothing ended: each is twice as long as the one before
+   * @return whether something has changed
+   */
+  private boolean awaitChange(Situation now, Phase phase, int waits) throws InterruptedException {
+    long pause =
+        switch (phase) {
+          case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> Long.MAX_VALUE;
+          case MOVING -> 0;
+          case WAITING -> limits.retry().toNanos() << Math.min(waits, MOST_DOUBLINGS);
+        };
+    Set<String> asked = view().asked();
+    long began = System.nanoTime();
+    while (!isClosed
+        && now.equals(Situation.of(view(), mounts))
+        && (phase != Phase.WAITING || asked.equals(view().asked()))
+        && System.nanoTime() - began < pause) {
+      // A change of the mounts does not wake this thread.
+      long left = pause - (System.nanoTime() - began);
+      wake.tryAcquire(Math.min(left, limits.retry().toNanos()), TimeUnit.NANOSECONDS);
+      wake.drainPermits();
+    }
+    return !now.equals(Situation.of(view(), mounts)) || !asked.equals(view().asked());
+  }
+
+  /** As if the blocks lay evenly over the slots that this node holds and owns. */
+  private long expectedBytes() {
+    ClusterView view = view();
+    long held = cluster.heldSlots().getLongCardinality();
+    long own = view.ring().slotsOf(view.selfId()).getLongCardinality();
+    StoreStatistics stored = store.statistics();
+    double copies = (double) stored.copyBytes() / Math.max(1, stored.usedBytes());
+    long bytes = Math.round(stored.bytes() * (1 - copies));
+    return held + own == 0 ? bytes : Math.round((double) bytes * held / (held + own));
+  }
+
+  /** Begins no further walk and gives the one that runs up. */
+  @Override
+  public void close() {
+    isClosed = true;
+    thread.interrupt();
+    try {
+      thread.join(CLOSE_PATIENCE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** What the walks since the last change came to. */
+  private static final class Account {
+    private final long estimate;
+    private final long startNanos = System.nanoTime();
+    // All guarded by this.
+    private Phase phase = Phase.IDLE;
+    private long endNanos;
+    private long doneBefore;
+    private long movedBefore;
+    private int walks;
+    private @Nullable HandoffWalk walk;
+
+    Account(long estimate) {
+      this.estimate = estimate;
+    }
+
+    synchronized void begin(HandoffWalk next) {
+      HandoffWalk last = walk;
+      if (last != null) {
+        doneBefore = done(last);
+        movedBefore += last.movedBytes();
+      }
+      walks++;
+      walk = next;
+      phase = Phase.MOVING;
+    }
+
+    synchronized void enter(Phase next) {
+      phase = next;
+      endNanos = System.nanoTime();
+    }
+
+    synchronized HandoffProgress progress() {
+      HandoffWalk now = walk;
+      if (now == null) {
+        return HandoffProgress.newBuilder().setPhase(Phase.IDLE).build();
+      }
+      long done = done(now);
+      long known = done + now.leftBytes();
+      boolean isEstimated = walks == 1 && phase == Phase.MOVING;
+      long end = phase == Phase.MOVING ? System.nanoTime() : endNanos;
+      long expected = isEstimated ? Math.max(estimate, known) : known;
+      long moved = movedBefore + now.movedBytes();
+      long millis = TimeUnit.NANOSECONDS.toMillis(end - startNanos);
+      long rate = moved / Math.max(1, millis / 1000);
+      HandoffProgress.Builder progress =
+          HandoffProgress.newBuilder()
+              .setPhase(phase)
+              .setExpectedBytes(expected)
+              .setDoneBytes(done)
+              .setMovedBytes(moved)
+              .setLeftBytes(now.leftBytes())
+              .setLeftBlocks(now.leftBlocks())
+              .setElapsedMillis(millis)
+              .setBytesPerSecond(rate)
+              .setTrouble(now.trouble());
+      if (phase == Phase.MOVING) {
+        Durations.millisLeft(millis, known, expected - known).ifPresent(progress::setEtaMillis);
+      }
+      return progress.build();
+    }
+
+    /** Later walks meet what the first one gave. */
+    private long done(HandoffWalk last) {
+      return walks == 1 ? last.doneBytes() : doneBefore + last.movedBytes();
+    }
+  }
+
+  /** What moved since the process started. Only grows. */
+  public static final class Counters {
+    /** Blocks that others took over from this node. */
+    public final LongAdder givenBlocks = new LongAdder();
+
+    public final LongAdder givenBytes = new LongAdder();
+
+    /** Offers of blocks that the other one had already. */
+    public final LongAdder hadBlocks = new LongAdder();
+
+    /** Offers that the other one had no room for. */
+    public final LongAdder refusedBlocks = new LongAdder();
+
+    /** Offers that came to nothing and are made again. */
+    public final LongAdder failedBlocks = new LongAdder();
+
+    /** Of blocks that this node took over from others. */
+    public final LongAdder takenBytes = new LongAdder();
+  }
+}

@@ -1,0 +1,297 @@
+package io.blockring.node.cluster.handoff;
+
+import static io.blockring.client.cluster.ControlWire.key;
+
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.BlockKey;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.store.BlockWalk;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.OfferedBlock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.roaringbitmap.RoaringBitmap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One walk over what this node keeps: offers each block that is not its own, and waits until all
+ * offers are answered. Each batch goes by the members as they are when it is made. One thread
+ * walks; offers are made on threads of their own.
+ */
+final class HandoffWalk {
+  private static final Logger LOG = LoggerFactory.getLogger(HandoffWalk.class);
+  private static final int BATCH_BLOCKS = Takeover.MOST_BLOCKS;
+  private static final long BATCH_BYTES = 16L << 20;
+
+  /** To all members together. */
+  private static final int OFFERS_AT_ONCE = 4;
+
+  private final Handoff handoff;
+  private final RoaringBitmap held;
+  private final long epoch;
+  private final Map<String, Batch> batches = new HashMap<>();
+  private final Semaphore permits = new Semaphore(OFFERS_AT_ONCE);
+
+  /** Members that answered badly: not asked again in this walk. */
+  private final Set<String> failing = ConcurrentHashMap.newKeySet();
+
+  /**
+   * For each block on offer, how many owners have yet to confirm it. A failure removes the block.
+   */
+  private final Map<BlockKey, AtomicInteger> unconfirmed = new ConcurrentHashMap<>();
+
+  private final AtomicLong doneBytes = new AtomicLong();
+  private final AtomicLong movedBytes = new AtomicLong();
+  private final AtomicLong movedBlocks = new AtomicLong();
+  private final AtomicLong leftBytes = new AtomicLong();
+  private final AtomicLong leftBlocks = new AtomicLong();
+  private final AtomicLong retriableBlocks = new AtomicLong();
+
+  /** Of blocks that are left; guarded by itself. */
+  private final RoaringBitmap leftSlots = new RoaringBitmap();
+
+  private volatile boolean isWhole;
+  private volatile String trouble = "";
+
+  private static final class Batch {
+    private final Member target;
+    private final List<OfferedBlock> blocks = new ArrayList<>();
+    private long bytes;
+
+    Batch(Member target) {
+      this.target = target;
+    }
+  }
+
+  /**
+   * @param held slots that this node may have blocks of and does not own
+   */
+  HandoffWalk(Handoff handoff, RoaringBitmap held) {
+    this.handoff = handoff;
+    this.held = held;
+    this.epoch = handoff.view().epoch();
+  }
+
+  /** Returns early when it is stopped. */
+  void run(BlockWalk blocks, BooleanSupplier isStopped) throws InterruptedException {
+    for (BlockWalk.KeptBlock block = blocks.next();
+        block != null && !isStopped.getAsBoolean();
+        block = blocks.next()) {
+      if (!block.isCopy()) {
+        offer(block);
+      }
+    }
+    for (Batch batch : batches.values()) {
+      send(batch);
+    }
+    permits.acquire(OFFERS_AT_ONCE);
+    isWhole = blocks.hasReadAll();
+    if (!isWhole) {
+      explain("a disk cannot be read");
+    }
+  }
+
+  /** Whether the walk has seen every block. */
+  boolean knowsAll() {
+    return isWhole;
+  }
+
+  /** That others have now, had they it before or not. */
+  long doneBytes() {
+    return doneBytes.get();
+  }
+
+  long movedBytes() {
+    return movedBytes.get();
+  }
+
+  long movedBlocks() {
+    return movedBlocks.get();
+  }
+
+  long leftBytes() {
+    return leftBytes.get();
+  }
+
+  long leftBlocks() {
+    return leftBlocks.get();
+  }
+
+  /** Whether another walk may find a taker for what is left. */
+  boolean isWorthRetrying() {
+    return retriableBlocks.get() > 0 || !isWhole;
+  }
+
+  String trouble() {
+    return trouble;
+  }
+
+  /** Takes out of some slots those that blocks are left of. */
+  RoaringBitmap withoutLeft(RoaringBitmap slots) {
+    synchronized (leftSlots) {
+      return RoaringBitmap.andNot(slots, leftSlots);
+    }
+  }
+
+  private void offer(BlockWalk.KeptBlock block) throws InterruptedException {
+    ClusterView view = handoff.view();
+    long hash = block.home().placementHash();
+
+    int slot = view.ring().slotOf(hash);
+    long mount = block.home().mount();
+    int replicas = handoff.replicasOf(mount);
+    List<String> owners = Targets.owners(view.ring(), slot, replicas);
+    boolean isKept = owners.contains(view.selfId());
+    if ((isKept && replicas == 1) || !isDue(view, slot, replicas)) {
+      return;
+    }
+    List<Member> targets = Targets.of(view, hash, replicas);
+    int others = owners.size() - (isKept ? 1 : 0);
+    if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
+      left(offered(block, false), true, "an owner of block " + block.key() + " is away");
+    } else if (!targets.isEmpty()) {
+      unconfirmed.put(block.key(), new AtomicInteger(targets.size()));
+    }
+    for (Member target : targets) {
+      // One pin in the cluster is enough.
+      boolean isPinned = block.isPinned() && !isKept && target.equals(targets.getFirst());
+      if (failing.contains(target.id())) {
+        left(offered(block, isPinned), true, "");
+      } else {
+        add(offered(block, isPinned), target);
+      }
+    }
+  }
+
+  /**
+   * What was handed over long ago is not offered again: only what others lack by the cluster state,
+   * or may lack because the ring has changed; and everything of a member that leaves.
+   */
+  private boolean isDue(ClusterView view, int slot, int replicas) {
+    return held.contains(slot)
+        || handoff.hasNewOwner(view.ring(), slot, replicas)
+        || Targets.isLeaving(view);
+  }
+
+  private static OfferedBlock offered(BlockWalk.KeptBlock block, boolean isPinned) {
+    return ControlWire.offered(block.key())
+        .setLength(block.length())
+        .setPlacementHash(block.home().placementHash())
+        .setMount(block.home().mount())
+        .setPinned(isPinned)
+        .build();
+  }
+
+  private void add(OfferedBlock block, Member target) throws InterruptedException {
+    Batch batch = batches.computeIfAbsent(target.id(), id -> new Batch(target));
+    batch.blocks.add(block);
+    batch.bytes += block.getLength();
+    if (batch.blocks.size() == BATCH_BLOCKS || batch.bytes >= BATCH_BYTES) {
+      batches.remove(target.id());
+      send(batch);
+    }
+  }
+
+  private void send(Batch batch) throws InterruptedException {
+    permits.acquire();
+    handoff.throttle(batch.bytes);
+    Thread.ofVirtual()
+        .name("handoff-to-" + batch.target.id())
+        .start(
+            () -> {
+              long moved = 0;
+              try {
+                moved = settle(batch);
+              } catch (ControlException | RuntimeException e) {
+                if (e instanceof RuntimeException) {
+                  LOG.error("an offer to {} broke", batch.target.id(), e);
+                }
+                failing.add(batch.target.id());
+                batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
+              } finally {
+                handoff.unmoved(batch.bytes - moved);
+                permits.release();
+              }
+            });
+  }
+
+  /** Returns the bytes that moved. */
+  private long settle(Batch batch) throws ControlException {
+    BlockOfferReply answer = handoff.offer(batch.target, batch.blocks);
+    long moved = 0;
+    boolean isAnySettled = false;
+    for (int i = 0; i < batch.blocks.size(); i++) {
+      OfferedBlock block = batch.blocks.get(i);
+      Outcome outcome = answer.getOutcomesList().get(i);
+      settle(block, outcome, answer.getReason());
+      moved += outcome == Outcome.MOVED ? block.getLength() : 0;
+      isAnySettled |= isThere(outcome) || isOfRemovedMount(block, outcome);
+    }
+    if (!isAnySettled) {
+      // It has no time, no buffers or another ring; at the next walk it may.
+      failing.add(batch.target.id());
+    }
+    return moved;
+  }
+
+  static boolean isThere(Outcome outcome) {
+    return outcome == Outcome.HAD || outcome == Outcome.MOVED;
+  }
+
+  /** This node no longer has the block's mount, and the owner does not want the block. */
+  private boolean isOfRemovedMount(OfferedBlock block, Outcome outcome) {
+    return outcome == Outcome.REFUSED && !handoff.hasMount(block.getMount());
+  }
+
+  private void settle(OfferedBlock block, Outcome outcome, String reason) {
+    if (isThere(outcome)) {
+      doneBytes.addAndGet(block.getLength());
+      if (outcome == Outcome.MOVED) {
+        movedBlocks.incrementAndGet();
+        movedBytes.addAndGet(block.getLength());
+      }
+      handoff.given(block, outcome);
+      AtomicInteger owners = unconfirmed.get(key(block));
+      if (owners != null && owners.decrementAndGet() == 0) {
+        unconfirmed.remove(key(block));
+        handoff.keepAsCopy(block, epoch);
+      }
+    } else if (handoff.isHere(block) && !isOfRemovedMount(block, outcome)) {
+      left(block, outcome != Outcome.REFUSED, reason);
+    } else {
+      unconfirmed.remove(key(block));
+    }
+  }
+
+  private void left(OfferedBlock block, boolean isRetriable, String reason) {
+    unconfirmed.remove(key(block));
+    leftBlocks.incrementAndGet();
+    leftBytes.addAndGet(block.getLength());
+    if (isRetriable) {
+      retriableBlocks.incrementAndGet();
+      handoff.counters().failedBlocks.increment();
+    } else {
+      handoff.counters().refusedBlocks.increment();
+    }
+    synchronized (leftSlots) {
+      leftSlots.add(handoff.view().ring().slotOf(block.getPlacementHash()));
+    }
+    explain(reason);
+  }
+
+  private void explain(String reason) {
+    trouble = trouble.isEmpty() ? reason : trouble;
+  }
+}

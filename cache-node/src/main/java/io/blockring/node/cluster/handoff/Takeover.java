@@ -1,0 +1,290 @@
+package io.blockring.node.cluster.handoff;
+
+import static io.blockring.client.cluster.ControlWire.key;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.MountId;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.handoff.Targets.Mounts;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.store.BlockStore;
+import io.blockring.store.BlockStore.KeepAction;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.OfferedBlock;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes blocks over that their previous owners offer: what this node should have and lacks it reads
+ * from the previous owner's block port, and keeps under the same key. Asks nobody else, so nothing
+ * loops, and has a lower priority than readers. Safe for many threads; calls block.
+ */
+public final class Takeover {
+  /** Of one offer. */
+  static final int MOST_BLOCKS = 256;
+
+  /** Offers that are worked on at once; others wait in order. */
+  private static final int AT_ONCE = 8;
+
+  /** Of an offer's time at most: who waits longer has none left to take anything. */
+  private static final int WAITING_PART = 3;
+
+  private static final long PAUSE_MILLIS = 10;
+
+  /** For one block: writes that a queue refuses are tried again. */
+  private static final int MOST_WRITES = 3;
+
+  /** Reads a block from its previous owner. */
+  @FunctionalInterface
+  public interface HeldReads {
+    /** Reads all of a block, as {@link io.blockring.client.peer.PeerClient#readHeld}. */
+    Answer read(
+        Routes.Member previousOwner, BlockKey key, int length, ByteSink sink, ReadScope scope)
+        throws IOException;
+  }
+
+  private final Supplier<ClusterView> view;
+  private final BlockStore store;
+  private final Mounts mounts;
+  private final HeldReads previousOwners;
+  private final ByteBudget budget;
+  private final Handoff.Counters counters;
+  private final Duration patience;
+  private final Semaphore permits = new Semaphore(AT_ONCE, true);
+
+  /** On their way in: several members may offer one block, and its bytes should come once. */
+  private final Set<BlockKey> arriving = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param mounts this node's
+   * @param patience for one offer; less than its previous owner has
+   */
+  public Takeover(
+      Supplier<ClusterView> view,
+      BlockStore store,
+      Supplier<List<Namespace.Mount>> mounts,
+      HeldReads previousOwners,
+      ByteBudget budget,
+      Handoff.Counters counters,
+      Duration patience) {
+    this.view = view;
+    this.store = store;
+    this.mounts = new Mounts(mounts);
+    this.previousOwners = previousOwners;
+    this.budget = budget;
+    this.counters = counters;
+    this.patience = patience;
+  }
+
+  /**
+   * Takes the blocks that this node owns and lacks.
+   *
+   * @throws IllegalArgumentException when there are too many, or nobody knows who offers them
+   */
+  public BlockOfferReply take(String fromMember, List<OfferedBlock> blocks) {
+    if (blocks.size() > MOST_BLOCKS) {
+      throw new IllegalArgumentException(
+          blocks.size() + " blocks in one offer, at most " + MOST_BLOCKS);
+    }
+    for (OfferedBlock block : blocks) {
+      if (block.getLength() <= 0 || block.getIndex() < 0) {
+        throw new IllegalArgumentException(
+            "block " + block.getIndex() + " with " + block.getLength() + " bytes");
+      }
+    }
+    Routes.Member previousOwner =
+        view.get()
+            .member(fromMember)
+            .filter(Member::isAsked)
+            .orElseThrow(
+                () -> new IllegalArgumentException("no member '" + fromMember + "' to take from"))
+            .route();
+    Offer offer = new Offer(previousOwner);
+    try {
+      offer.take(blocks);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return offer.answer(blocks.size());
+  }
+
+  /** One offer while it is worked on. */
+  private final class Offer {
+    private final Routes.Member previousOwner;
+    private final ReadScope scope =
+        new ReadScope(
+            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + patience.toNanos());
+    private final List<Outcome> outcomes = new ArrayList<>();
+    private String reason = "";
+
+    Offer(Routes.Member previousOwner) {
+      this.previousOwner = previousOwner;
+    }
+
+    BlockOfferReply answer(int blocks) {
+      while (outcomes.size() < blocks) {
+        outcomes.add(no(Outcome.FAILED, "no time was left for it"));
+      }
+      return BlockOfferReply.newBuilder().addAllOutcomes(outcomes).setReason(reason).build();
+    }
+
+    void take(List<OfferedBlock> blocks) throws InterruptedException {
+      long wait = scope.remainingMillis() / WAITING_PART;
+      if (!permits.tryAcquire(wait, TimeUnit.MILLISECONDS)) {
+        reason = "%d other offers were worked on for %d ms".formatted(AT_ONCE, wait);
+        return;
+      }
+      try {
+        for (OfferedBlock block : blocks) {
+          if (scope.isExpired()) {
+            return;
+          }
+          outcomes.add(take(block));
+        }
+      } finally {
+        permits.release();
+      }
+    }
+
+    private Outcome take(OfferedBlock block) throws InterruptedException {
+      Namespace.Mount mount = mounts.of(block.getMount());
+      if (mount == null) {
+        return no(Outcome.REFUSED, "block " + key(block) + " is of a mount that is not here");
+      }
+      if (!Targets.isOwn(view.get(), block.getPlacementHash(), mount.replicas())) {
+        return no(
+            Outcome.NOT_MINE, "block " + key(block) + ": by this node's ring it has another owner");
+      }
+      Outcome outcome = bringIn(block, mount.id());
+      return HandoffWalk.isThere(outcome) && block.getPinned()
+          ? pin(block, mount.id(), outcome)
+          : outcome;
+    }
+
+    private Outcome bringIn(OfferedBlock block, MountId mount) throws InterruptedException {
+      while (!arriving.add(key(block))) {
+        if (scope.isExpired()) {
+          return no(Outcome.FAILED, "block " + key(block) + " is on its way from another member");
+        }
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      }
+      try {
+        Outcome outcome = store.contains(key(block)) ? Outcome.HAD : move(block, mount);
+        // The previous owner relies on this node from now on, even for a copy that came meanwhile.
+        store.setCopy(key(block), false);
+        return outcome;
+      } finally {
+        arriving.remove(key(block));
+      }
+    }
+
+    private Outcome pin(OfferedBlock block, MountId mount, Outcome outcome) {
+      var pinned = store.keep(KeepAction.PIN, key(block), mount);
+      return pinned.done() > 0 ? outcome : no(Outcome.REFUSED, pinned.reason());
+    }
+
+    private Outcome move(OfferedBlock block, MountId mount) throws InterruptedException {
+      try (ByteBudget.Loan loan = budget.borrowSpare(scope.remainingMillis())) {
+        if (loan == null) {
+          return no(Outcome.FAILED, "no buffer was free");
+        }
+        if (block.getLength() > loan.buffer().capacity()) {
+          return no(Outcome.REFUSED, "block " + key(block) + " is larger than any here");
+        }
+        BlockStore.Reservation room = reserve(block, mount);
+        if (room == null) {
+          return unstored(block);
+        }
+        try (room) {
+          Outcome read = read(block, loan.buffer().clear().limit(block.getLength()));
+          return read == Outcome.MOVED ? keep(block, mount, loan.buffer().flip(), room) : read;
+        }
+      }
+    }
+
+    /** Waits while the disks are only behind; null when the store takes none. */
+    private BlockStore.@Nullable Reservation reserve(OfferedBlock block, MountId mount)
+        throws InterruptedException {
+      BlockStore.Reservation room = null;
+      // They may fall behind between the look and the question, but hardly twice.
+      for (int tries = 0; tries < 2 && room == null && !store.contains(key(block)); tries++) {
+        while (store.isBehind() && !scope.isExpired()) {
+          TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+        }
+        room = store.reserve(key(block), mount, block.getPlacementHash(), block.getLength());
+      }
+      return room;
+    }
+
+    /** What it means that the store took none: only a store that is full is not asked again. */
+    private Outcome unstored(OfferedBlock block) {
+      if (store.contains(key(block))) {
+        return Outcome.HAD;
+      }
+      return store.isBehind()
+          ? no(Outcome.FAILED, "block " + key(block) + ": the disks are behind with writing")
+          : no(Outcome.REFUSED, "block " + key(block) + ": the store takes none now");
+    }
+
+    private Outcome read(OfferedBlock block, ByteBuffer buffer) {
+      Answer answer;
+      try {
+        answer =
+            previousOwners.read(
+                previousOwner,
+                key(block),
+                block.getLength(),
+                new ByteSink.IntoBuffer(buffer),
+                scope);
+      } catch (IOException e) {
+        throw new IllegalStateException("a buffer never refuses bytes", e);
+      }
+      return answer instanceof Answer.Complete
+          ? Outcome.MOVED
+          : no(Outcome.FAILED, answer.toString());
+    }
+
+    private Outcome keep(
+        OfferedBlock block, MountId mount, ByteBuffer bytes, BlockStore.Reservation first)
+        throws InterruptedException {
+      BlockStore.Reservation room = first;
+      for (int tries = 1; room != null; tries++) {
+        try (BlockStore.Reservation taken = room) {
+          // Waited for without end, as fills do: the buffer is the store's until then.
+          if (taken.commit(bytes.duplicate()).join()) {
+            counters.takenBytes.add(block.getLength());
+            return Outcome.MOVED;
+          }
+        }
+        if (tries == MOST_WRITES) {
+          return no(Outcome.REFUSED, "block " + key(block) + ": the store did not keep it");
+        }
+        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+        room = reserve(block, mount);
+      }
+      return unstored(block);
+    }
+
+    private Outcome no(Outcome outcome, String why) {
+      reason = reason.isEmpty() ? why : reason;
+      return outcome;
+    }
+  }
+}

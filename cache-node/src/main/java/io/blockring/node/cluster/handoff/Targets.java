@@ -1,0 +1,93 @@
+package io.blockring.node.cluster.handoff;
+
+import io.blockring.client.read.Namespace;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.ring.Ring;
+import io.blockring.ring.RingMember;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who should have a block. The previous owner asks when it offers, the other one when it is
+ * offered.
+ */
+final class Targets {
+  private Targets() {}
+
+  /**
+   * Whether this node keeps the block for itself: as one of its owners, or while one of them is
+   * away.
+   */
+  static boolean isOwn(ClusterView view, long placementHash, int replicas) {
+    return isOwnByRing(view, placementHash, replicas)
+        || asked(view, placementHash, replicas).anyMatch(Member::isSelf);
+  }
+
+  /** Whether the ring names this node as an owner, no matter which members are alive. */
+  static boolean isOwnByRing(ClusterView view, long placementHash, int replicas) {
+    return owners(view.ring(), view.ring().slotOf(placementHash), replicas).contains(view.selfId());
+  }
+
+  /**
+   * To whom this node offers a block; none while nobody may be asked. What belongs to an away
+   * member waits for its return, unless this node is about to leave: then the next candidate takes
+   * it.
+   */
+  static List<Member> of(ClusterView view, long placementHash, int replicas) {
+    List<String> owners = owners(view.ring(), view.ring().slotOf(placementHash), replicas);
+    boolean isLeaving = isLeaving(view);
+    return asked(view, placementHash, replicas)
+        .filter(member -> !member.isSelf() && (isLeaving || owners.contains(member.id())))
+        .toList();
+  }
+
+  /** The ids of the members that keep a slot's blocks, be they away, the first owner first. */
+  static List<String> owners(Ring ring, int slot, int replicas) {
+    return replicas == 1
+        ? ring.ownerOf(slot).map(RingMember::id).stream().toList()
+        : ring.owners(slot, replicas).stream().map(RingMember::id).toList();
+  }
+
+  /** Whether this node is drained: what it has may soon be nowhere else. */
+  static boolean isLeaving(ClusterView view) {
+    return view.member(view.selfId()).map(Member::isDraining).orElse(false);
+  }
+
+  private static Stream<Member> asked(ClusterView view, long placementHash, int replicas) {
+    return replicas == 1
+        ? view.owner(placementHash).stream()
+        : view.candidates(placementHash, replicas).stream().limit(replicas);
+  }
+
+  /** This node's mounts, as far as blocks on their way know them. */
+  record Mounts(Supplier<List<Namespace.Mount>> all) {
+
+    /** By the first 8 bytes of its id; null when this node has no such mount. */
+    Namespace.@Nullable Mount of(long firstBytes) {
+      for (Namespace.Mount mount : all.get()) {
+        if (mount.id().digest().high() == firstBytes) {
+          return mount;
+        }
+      }
+      return null;
+    }
+
+    /** How many members keep a block of it; 1 when this node has no such mount. */
+    int replicasOf(long firstBytes) {
+      Namespace.Mount mount = of(firstBytes);
+      return mount == null ? 1 : mount.replicas();
+    }
+
+    /** The replicas of the mounts that have more than one, by name. */
+    Map<String, Integer> replicated() {
+      return all.get().stream()
+          .filter(mount -> mount.replicas() > 1)
+          .collect(Collectors.toMap(Namespace.Mount::name, Namespace.Mount::replicas, Math::max));
+    }
+  }
+}

@@ -1,0 +1,580 @@
+package io.blockring.node.cluster.membership;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.names.Digest;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.StateExchanger;
+import io.blockring.node.config.ClusterSettings;
+import io.blockring.ring.Ring;
+import io.blockring.ring.RingMember;
+import io.blockring.ring.RingParameters;
+import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.StateExchange;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.RoaringBitmap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link ClusterView} current from the cluster state, the group and the exchanges, and
+ * writes what operators decide into the cluster state. Serves from the cluster state on disk before
+ * any other node is heard of.
+ *
+ * <p>One thread updates the view; operators' calls update it themselves before they return. Both
+ * hold {@code updateLock}; the cluster state's own lock is taken inside it, never the other way
+ * round.
+ */
+public final class Cluster implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
+  private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration UPDATES_APART = Duration.ofMillis(20);
+  private static final Duration MERGES_APART = Duration.ofSeconds(1);
+  private static final long LAST_UPDATE = Duration.ofSeconds(5).toMillis();
+
+  /** They take about a fifth of {@link ClusterState#MAX_BYTES}. */
+  static final int MOST_TOMBSTONES = 10_000;
+
+  private final String nodeId;
+  private final MemberRecords records;
+  private final ClusterState clusterState;
+  private final Membership membership;
+  private final Supplier<Collection<ControlAddress>> seeds;
+  private final StateExchanger exchanger;
+  private final Presence presence;
+  private final RingHistory rings;
+  private final HeldRecords held;
+  private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
+  private final Object updateLock = new Object();
+  private final Semaphore wake = new Semaphore(0);
+  private final AtomicLong mergedNanos;
+  private final LongSupplier nanoTime;
+  private final LongSupplier wallMillis;
+  private final Thread thread;
+  private @Nullable OwnRecord ownRecord;
+
+  /** By which the cluster state says what is held here; guarded by updateLock, as its file. */
+  private Ring heldUnder;
+
+  private final BooleanSupplier hasBlocks;
+  private volatile ClusterView view;
+  private volatile boolean isClosed;
+
+  /**
+   * @param clusterState this node's; nobody else may write records of kind member, held and bypass
+   * @param membership not started; belongs to the cluster from now on
+   * @param courier carries the cluster state to peers
+   * @param seeds control addresses to try besides those of known members; asked every 2 s
+   * @param callDeadline of each exchange
+   * @param hasBlocks whether anything is stored here. A node without a block holds no slots: one
+   *     that starts with an empty cluster state takes itself for the only owner until it has heard
+   *     of the others
+   * @param wallMillis only says when maintenance and bypasses end: operators gave a time of day
+   */
+  public Cluster(
+      ClusterSettings settings,
+      ClusterState clusterState,
+      Membership membership,
+      StateExchanger.Courier courier,
+      Supplier<Collection<ControlAddress>> seeds,
+      Duration callDeadline,
+      BooleanSupplier hasBlocks,
+      LongSupplier nanoTime,
+      LongSupplier wallMillis) {
+    this.nanoTime = nanoTime;
+    this.wallMillis = wallMillis;
+    this.mergedNanos = new AtomicLong(nanoTime.getAsLong() - MERGES_APART.toNanos());
+    this.nodeId = clusterState.nodeId();
+    this.clusterState = clusterState;
+    this.hasBlocks = hasBlocks;
+    this.records = new MemberRecords(clusterState);
+    this.membership = membership;
+    this.seeds = seeds;
+    this.presence = new Presence(settings.grace());
+    RingParameters parameters =
+        new RingParameters(settings.slotBits(), settings.epsilonPpm(), settings.seed());
+    this.exchanger =
+        new StateExchanger(
+            clusterState,
+            settings.name(),
+            () -> view().ring().fingerprint(),
+            this::peers,
+            courier,
+            callDeadline,
+            nanoTime);
+    SortedMap<String, MemberRecord> living = records.living();
+    this.held = new HeldRecords(clusterState, nodeId);
+    this.rings = new RingHistory(nodeId, parameters, ringMembers(living), nanoTime.getAsLong());
+    this.heldUnder = held.ringBefore(rings.ring());
+    this.view = snapshot(living, updatePresence(living, nanoTime.getAsLong()));
+    this.thread = Thread.ofPlatform().name("cluster").daemon().unstarted(this::run);
+  }
+
+  /**
+   * Becomes a member: writes this node's record if it changed, joins the group in the background,
+   * begins to exchange the cluster state. To be called once, when the control port answers.
+   *
+   * @param weight share of the ring unless an operator pinned one; asked again every few seconds
+   */
+  public void start(IntSupplier weight, String zone, MemberAddress address) {
+    join(weight, zone, address);
+    clusterState.onChange(changed -> wake.release());
+    membership.onChange(this::peersChanged);
+    membership.start(
+        nodeId,
+        () -> view.members().stream().collect(Collectors.toMap(Member::id, Member::address)));
+    exchanger.start();
+    thread.start();
+  }
+
+  /** The part of {@link #start} that needs no threads. */
+  void join(IntSupplier weight, String zone, MemberAddress address) {
+    synchronized (updateLock) {
+      ownRecord = new OwnRecord(clusterState, nodeId, weight, zone, address);
+    }
+    update();
+  }
+
+  /** What the threads would do by now: for tests with a clock of their own. */
+  void tick(boolean isExchanging) {
+    update();
+    if (isExchanging) {
+      exchanger.exchangeNow();
+    }
+  }
+
+  /**
+   * Asks the others for their cluster states: something was seen that this one does not explain.
+   * Cheap, and of many calls one a second has an effect, so every request that saw another ring may
+   * call it.
+   */
+  public void mergeSoon() {
+    long now = nanoTime.getAsLong();
+    long last = mergedNanos.get();
+    if (now - last >= MERGES_APART.toNanos() && mergedNanos.compareAndSet(last, now)) {
+      exchanger.poke();
+    }
+  }
+
+  private void peersChanged() {
+    wake.release();
+    exchanger.poke();
+  }
+
+  /** The cluster now. Never blocks. */
+  public ClusterView view() {
+    return view;
+  }
+
+  /** Calls back with every new view, in order, on the thread that made it; must not block. */
+  public void onChange(Consumer<ClusterView> listener) {
+    listeners.add(listener);
+  }
+
+  /** Milliseconds since a member was last heard of; 0 for this node. */
+  public long unseenMillis(String memberId) {
+    long now = nanoTime.getAsLong();
+    return memberId.equals(nodeId)
+        ? 0
+        : Math.max(0, now - presence.of(memberId, now).seenNanos()) / 1_000_000;
+  }
+
+  /** See {@link Membership#admit}. */
+  public boolean admit(String challenge) {
+    return membership.admit(challenge);
+  }
+
+  /** Waits, in the first seconds after the start, until the view has what the seeds answered. */
+  public void awaitSeeds() throws InterruptedException {
+    if (exchanger.awaitFirstTalks(seeds.get())) {
+      update();
+    }
+  }
+
+  /**
+   * The seeds that have not answered since the start and were never members, each with its last
+   * error.
+   */
+  public Map<ControlAddress, String> silentSeeds() {
+    Map<ControlAddress, String> silent = exchanger.neverAnswered(seeds.get());
+    if (!silent.isEmpty()) {
+      silent.keySet().removeAll(records.controlAddresses());
+    }
+    return silent;
+  }
+
+  /**
+   * The {@link #silentSeeds}, or none while the known members outnumber them: {@code cluster.join}
+   * may name servers that are not installed yet.
+   */
+  public Map<ControlAddress, String> unreachableSeeds() {
+    Map<ControlAddress, String> silent = silentSeeds();
+    return silent.size() < view.members().size() ? Map.of() : silent;
+  }
+
+  /** Talks about the cluster state that ended well. */
+  public long exchanges() {
+    return exchanger.exchanges();
+  }
+
+  /** Talks about the cluster state that failed. */
+  public long failedExchanges() {
+    return exchanger.failures();
+  }
+
+  /**
+   * Answers a peer's message about the cluster state.
+   *
+   * @throws IllegalArgumentException when it comes from another cluster or is malformed
+   */
+  public StateExchange answer(StateExchange request) {
+    return exchanger.answer(request);
+  }
+
+  /**
+   * Pins a member's weight; it survives restarts of that member.
+   *
+   * @param weight 0 to {@link RingMember#MAX_WEIGHT}
+   * @return false when there is no such member
+   */
+  public boolean setWeight(String memberId, int weight) {
+    if (weight < 0 || weight > RingMember.MAX_WEIGHT) {
+      throw new IllegalArgumentException(
+          "weight " + weight + " is not between 0 and " + RingMember.MAX_WEIGHT);
+    }
+    return edit(memberId, member -> member.setWeight(weight).setWeightIsPinned(true));
+  }
+
+  /**
+   * Lets a member be away until then without counting as gone; 0 ends it.
+   *
+   * @return false when there is no such member
+   */
+  public boolean setMaintenance(String memberId, long untilEpochMillis) {
+    return edit(memberId, member -> member.setMaintenanceUntilEpochMillis(untilEpochMillis));
+  }
+
+  /**
+   * Lets a member own nothing, so that it gives its blocks away, or own its weight again.
+   *
+   * @param rateBytes how fast, a second; 0: as its settings say
+   * @return false when there is no such member
+   */
+  public boolean setDraining(String memberId, boolean isDraining, long rateBytes) {
+    return edit(memberId, member -> member.setDraining(isDraining).setDrainRateBytes(rateBytes));
+  }
+
+  /**
+   * Takes back a member's new weight or drain when no member has weight any more. Two nodes may
+   * each have counted on the member that the other one changed. Both write first and ask all
+   * members here, so at least one of them sees both changes.
+   *
+   * @param before the member before the change
+   * @return whether the change was taken back
+   */
+  public boolean undoIfNoOwnerIsLeft(Member before) {
+    if (before.ringWeight() == 0
+        || view.member(before.id()).map(Member::ringWeight).orElse(0) > 0) {
+      return false;
+    }
+    exchanger.exchangeWith(
+        view.members().stream()
+            .filter(member -> member.isAlive() && !member.isSelf())
+            .map(Member::control)
+            .toList());
+    return ringMembers(records.living()).stream().allMatch(member -> member.weight() == 0)
+        && edit(
+            before.id(),
+            member ->
+                member
+                    .setWeight(before.weight())
+                    .setWeightIsPinned(before.isWeightPinned())
+                    .clearDraining()
+                    .clearDrainRateBytes());
+  }
+
+  /**
+   * Lets nobody read from a member, which keeps its slots and blocks, or lets them again.
+   *
+   * @param because the operator's reason; may be empty
+   * @return false when there is no such member
+   */
+  public boolean setIsolated(String memberId, boolean isIsolated, String because) {
+    return edit(memberId, member -> member.setIsolated(isIsolated).setIsolatedBecause(because));
+  }
+
+  /**
+   * Waits no longer for members that are away or gone, however many vanished together: they are
+   * removed once they are gone.
+   *
+   * @return who they are
+   */
+  public List<String> startRepair() {
+    List<String> missing =
+        view.members().stream().filter(member -> !member.isAlive()).map(Member::id).toList();
+    missing.forEach(id -> edit(id, member -> member.setNotAwaited(true)));
+    return missing;
+  }
+
+  /** Slots that this node may have blocks of and does not own; the caller's own. */
+  public RoaringBitmap heldSlots() {
+    return held.of(nodeId);
+  }
+
+  /**
+   * Nothing of these slots is left here that their owners lack: others need not ask this node for
+   * them any more.
+   *
+   * @param epoch of the view under which they were handed over; once the ring has changed, a slot
+   *     may have come and gone again, and nothing is done
+   */
+  public void handedOver(RoaringBitmap slots, long epoch) {
+    synchronized (updateLock) {
+      if (epoch == rings.epoch()) {
+        held.handedOver(slots);
+      }
+    }
+    update();
+  }
+
+  private boolean edit(String memberId, UnaryOperator<MemberRecord.Builder> change) {
+    if (!records.living().containsKey(memberId)) {
+      return false;
+    }
+    records.edit(memberId, member -> change.apply(member.toBuilder()).build());
+    update();
+    return true;
+  }
+
+  /**
+   * Removes a member's record, so that others own its slots. A node that runs under that id, now or
+   * later, joins as a new member.
+   *
+   * @return false when there is no such member
+   */
+  public boolean remove(String memberId) {
+    boolean isRemoved = records.remove(memberId, MemberRecords.OPERATOR);
+    update();
+    return isRemoved;
+  }
+
+  /** Sends every node's reads of a mount straight to the bucket until then; 0 ends it. */
+  public void setBypass(String mount, long untilEpochMillis) {
+    records.setBypass(mount, untilEpochMillis);
+    update();
+  }
+
+  private void run() {
+    while (!isClosed) {
+      try {
+        if (wake.tryAcquire(TICK.toMillis(), TimeUnit.MILLISECONDS)) {
+          Thread.sleep(UPDATES_APART);
+          wake.drainPermits();
+        }
+        if (!isClosed) {
+          update();
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      } catch (RuntimeException e) {
+        LOG.error("the cluster view could not be updated; trying again", e);
+      }
+    }
+  }
+
+  private void update() {
+    synchronized (updateLock) {
+      long now = nanoTime.getAsLong();
+      if (ownRecord != null) {
+        ownRecord.assertIt(now);
+      }
+      SortedMap<String, MemberRecord> living = records.living();
+      Map<String, Presence.State> states = updatePresence(living, now);
+      if (removeGone(living, states)) {
+        living = records.living();
+        states = updatePresence(living, now);
+      }
+      if (clusterState.tombstones() >= MOST_TOMBSTONES) {
+        clearState(living, states);
+      }
+      // When it is too early for the next ring, the next tick makes it.
+      rings.follow(ringMembers(living), now);
+      publishHeldSlots();
+      ClusterView next = snapshot(living, states);
+      if (!next.saysTheSameAs(view)) {
+        view = next;
+        listeners.forEach(listener -> listener.accept(next));
+      }
+    }
+  }
+
+  private void publishHeldSlots() {
+    Ring now = rings.ring();
+    if (now == heldUnder) {
+      return;
+    }
+    if (hasBlocks.getAsBoolean()) {
+      held.ringChanged(heldUnder, now);
+    }
+    heldUnder = now;
+    held.saveRing(now.members());
+  }
+
+  private Map<String, Presence.State> updatePresence(
+      SortedMap<String, MemberRecord> living, long nowNanos) {
+    Set<String> present = new HashSet<>(Set.of(nodeId));
+    present.addAll(membership.present());
+    List<Presence.Sighting> sightings = new ArrayList<>();
+    living.forEach((id, record) -> sightings.add(sighting(id, record, present.contains(id))));
+    return presence.update(sightings, nowNanos);
+  }
+
+  private Presence.Sighting sighting(String id, MemberRecord record, boolean isPresent) {
+    Long heard = exchanger.heardNanos(id);
+    return new Presence.Sighting(
+        id,
+        MemberRecords.ringMember(id, record).weight(),
+        isPresent,
+        heard != null,
+        heard == null ? 0 : heard,
+        isExcused(record),
+        !record.getNotAwaited());
+  }
+
+  /** By the wall clock: an operator set the end. */
+  private boolean isExcused(MemberRecord record) {
+    return record.getMaintenanceUntilEpochMillis() > wallMillis.getAsLong();
+  }
+
+  /** Of a gone member's record one node takes care; should two, both write the same. */
+  private boolean removeGone(
+      SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
+    boolean isChanged = false;
+    for (String id : living.keySet()) {
+      Presence.State state = states.get(id);
+      if (state != null
+          && state.liveness() == Member.Liveness.GONE
+          && !state.isHeld()
+          && view.isOwner(Digest.of("record", id).high())) {
+        LOG.warn("node {} is gone: its record is removed and its slots get other owners", id);
+        isChanged |= records.remove(id, MemberRecords.GONE);
+      }
+    }
+    return isChanged;
+  }
+
+  /**
+   * Lets go of tombstones when every member has them: who is away might have missed one, and would
+   * bring back what it removed.
+   */
+  private void clearState(
+      SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
+    String fingerprint = clusterState.fingerprint();
+    for (String id : living.keySet()) {
+      Presence.State state = states.get(id);
+      boolean isAlive = state != null && state.liveness() == Member.Liveness.ALIVE;
+      if (!id.equals(nodeId) && !(isAlive && exchanger.wasEqual(id, fingerprint))) {
+        return;
+      }
+    }
+    if (view.isOwner(Digest.of("record", "cluster-state").high())) {
+      int count =
+          clusterState.clear(
+              fingerprint,
+              record -> MemberRecords.isDoneWith(record, living.keySet()),
+              wallMillis.getAsLong());
+      LOG.info(
+          "{} records of what was removed are let go; the cluster state has {}",
+          count,
+          clusterState.size());
+    }
+  }
+
+  private ClusterView snapshot(
+      SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
+    List<Member> members = new ArrayList<>();
+    living.forEach(
+        (id, record) -> {
+          Presence.State state = states.get(id);
+          members.add(
+              new Member(
+                  id,
+                  MemberRecords.weight(record),
+                  record.getWeightIsPinned(),
+                  record.getDraining(),
+                  record.getDrainRateBytes(),
+                  record.getIsolated(),
+                  record.getIsolatedBecause(),
+                  record.getZone(),
+                  MemberRecords.address(record),
+                  record.getMaintenanceUntilEpochMillis(),
+                  state == null ? Member.Liveness.AWAY : state.liveness(),
+                  state != null && state.isHeld() && !isExcused(record),
+                  id.equals(nodeId)));
+        });
+    return new ClusterView(
+        nodeId,
+        rings.ring(),
+        rings.epoch(),
+        rings.previous(nanoTime.getAsLong()),
+        held.all(),
+        members,
+        records.bypasses(wallMillis.getAsLong()));
+  }
+
+  private static List<RingMember> ringMembers(SortedMap<String, MemberRecord> living) {
+    List<RingMember> members = new ArrayList<>();
+    living.forEach((id, record) -> members.add(MemberRecords.ringMember(id, record)));
+    return members;
+  }
+
+  /** Control addresses of all known members and of the seeds. */
+  private Collection<ControlAddress> peers() {
+    Set<ControlAddress> peers = new LinkedHashSet<>(seeds.get());
+    records
+        .living()
+        .forEach(
+            (id, record) -> {
+              if (!id.equals(nodeId)) {
+                peers.add(MemberRecords.address(record).control());
+              }
+            });
+    return peers;
+  }
+
+  /** Leaves the group; the record stays, because a stop is not a departure. */
+  @Override
+  public void close() {
+    isClosed = true;
+    wake.release();
+    exchanger.close();
+    membership.close();
+    try {
+      // Not interrupted: it may be writing a file, and who closes may take the directory away.
+      thread.join(LAST_UPDATE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    clusterState.close();
+  }
+}

@@ -1,0 +1,78 @@
+package io.blockring.node.cluster.membership;
+
+import io.blockring.client.read.Routes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The cluster as the read path asks for it.
+ *
+ * <p>While a member is away the next candidate fills its blocks. So for a while after its start a
+ * member takes the next two for previous owners: what was fetched in its absence need not be
+ * fetched again.
+ */
+public final class ClusterRoutes implements Routes {
+  /** The next candidate may have been away at the same time. */
+  private static final int NEXT_CANDIDATES = 2;
+
+  private final Supplier<ClusterView> view;
+  private final long afterStartNanos;
+  private final LongSupplier nanoTime;
+  private final long startNanos;
+
+  /**
+   * @param view the present one
+   * @param afterStart how long the members that filled in this member's absence are peeked at
+   * @param nanoTime {@link System#nanoTime} outside of tests
+   */
+  public ClusterRoutes(Supplier<ClusterView> view, Duration afterStart, LongSupplier nanoTime) {
+    this.view = view;
+    this.afterStartNanos = afterStart.toNanos();
+    this.nanoTime = nanoTime;
+    this.startNanos = nanoTime.getAsLong();
+  }
+
+  @Override
+  public List<Routes.Member> candidates(long placementHash) {
+    return candidates(placementHash, 1);
+  }
+
+  @Override
+  public List<Routes.Member> candidates(long placementHash, int replicas) {
+    ClusterView now = view.get();
+    return now.candidates(placementHash, replicas).stream()
+        .map(member -> member.route(now.isNear(member)))
+        .toList();
+  }
+
+  @Override
+  public List<Routes.Member> previousOwners(long placementHash) {
+    List<Routes.Member> previousOwners = new ArrayList<>();
+    view.get().previousOwners(placementHash).forEach(member -> previousOwners.add(member.route()));
+    if (nanoTime.getAsLong() - startNanos < afterStartNanos) {
+      candidates(placementHash).stream()
+          .filter(member -> !member.isSelf())
+          .limit(NEXT_CANDIDATES)
+          .filter(member -> !previousOwners.contains(member))
+          .forEach(previousOwners::add);
+    }
+    return previousOwners;
+  }
+
+  @Override
+  public String fingerprint() {
+    return view.get().ring().fingerprint();
+  }
+
+  @Override
+  public Optional<Routes.Member> member(String id) {
+    ClusterView now = view.get();
+    return now.member(id)
+        .filter(member -> member.isAsked())
+        .map(member -> member.route(now.isNear(member)));
+  }
+}

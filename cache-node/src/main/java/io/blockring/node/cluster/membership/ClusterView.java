@@ -1,0 +1,200 @@
+package io.blockring.node.cluster.membership;
+
+import io.blockring.client.read.Routes;
+import io.blockring.ring.Ring;
+import io.blockring.ring.RingMember;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * The cluster at one moment, as this node sees it: the ring that the members' records make, with
+ * who is alive laid over it. Immutable; take one per request and keep to it.
+ */
+public final class ClusterView {
+  private final String selfId;
+  private final Ring ring;
+  private final long epoch;
+  private final List<Ring> previousRings;
+  private final Map<String, RoaringBitmap> held;
+  private final Map<String, Member> members;
+  private final Map<String, Long> bypasses;
+
+  ClusterView(
+      String selfId,
+      Ring ring,
+      long epoch,
+      List<Ring> previousRings,
+      Map<String, RoaringBitmap> held,
+      List<Member> members,
+      Map<String, Long> bypasses) {
+    this.selfId = selfId;
+    this.ring = ring;
+    this.epoch = epoch;
+    this.previousRings = List.copyOf(previousRings);
+    this.held = held;
+    this.members = new LinkedHashMap<>();
+    members.forEach(member -> this.members.put(member.id(), member));
+    this.bypasses = Map.copyOf(bypasses);
+  }
+
+  public Ring ring() {
+    return ring;
+  }
+
+  /** Counts this process's rings; other nodes count differently. */
+  public long epoch() {
+    return epoch;
+  }
+
+  public String selfId() {
+    return selfId;
+  }
+
+  /** All members with a record, by id. */
+  public List<Member> members() {
+    return List.copyOf(members.values());
+  }
+
+  /** This node's weight among all members', 0 to 1; 1 while there is no weight at all. */
+  public double shareOfSelf() {
+    long all = 0;
+    long own = 0;
+    for (Member member : members.values()) {
+      all += member.ringWeight();
+      own += member.isSelf() ? member.ringWeight() : 0;
+    }
+    return all == 0 ? 1 : (double) own / all;
+  }
+
+  /** A member by id. */
+  public Optional<Member> member(String id) {
+    return Optional.ofNullable(members.get(id));
+  }
+
+  /**
+   * Whom to send a {@code read} to, best first: the slot's owner, then along its failover walk;
+   * members that are away or isolated are left out. At most {@link Routes#MOST_CANDIDATES}; none
+   * when nobody with weight is alive.
+   *
+   * @param placementHash see {@link io.blockring.client.names.ObjectName.Placement#hash}
+   */
+  public List<Member> candidates(long placementHash) {
+    List<Member> alive = new ArrayList<>(Routes.MOST_CANDIDATES);
+    for (RingMember next : ring.failoverWalk(ring.slotOf(placementHash))) {
+      Member member = members.get(next.id());
+      if (member != null && member.isAsked()) {
+        alive.add(member);
+        if (alive.size() == Routes.MOST_CANDIDATES) {
+          break;
+        }
+      }
+    }
+    return alive;
+  }
+
+  /**
+   * Like {@link #candidates(long)} for a mount of which several members keep each block: those in
+   * front, the one that fills first, as {@link Ring#owners} names them.
+   */
+  public List<Member> candidates(long placementHash, int replicas) {
+    if (replicas == 1) {
+      return candidates(placementHash);
+    }
+    Set<Member> candidates = new LinkedHashSet<>();
+    for (RingMember owner : ring.owners(ring.slotOf(placementHash), replicas)) {
+      Member member = members.get(owner.id());
+      if (member != null && member.isAsked()) {
+        candidates.add(member);
+      }
+    }
+    candidates.addAll(candidates(placementHash));
+    return candidates.stream().limit(Routes.MOST_CANDIDATES).toList();
+  }
+
+  /** Whether the slot's owner by the ring is another member, be it away. */
+  public boolean belongsToAnother(long placementHash) {
+    Optional<RingMember> first = ring.ownerOf(ring.slotOf(placementHash));
+    return first.isPresent() && !first.get().id().equals(selfId);
+  }
+
+  /** Whether bytes from a member stay in this node's zone. */
+  boolean isNear(Member member) {
+    Member self = members.get(selfId);
+    return self == null || self.zone().equals(member.zone());
+  }
+
+  /** The first of {@link #candidates}: who fills this block and answers for this key now. */
+  public Optional<Member> owner(long placementHash) {
+    Optional<RingMember> first = ring.ownerOf(ring.slotOf(placementHash));
+    Member owner = first.isEmpty() ? null : members.get(first.get().id());
+    return owner != null && owner.isAsked()
+        ? Optional.of(owner)
+        : candidates(placementHash).stream().findFirst();
+  }
+
+  /** Whether this node is the {@link #owner}. */
+  public boolean isOwner(long placementHash) {
+    return owner(placementHash).map(Member::isSelf).orElse(false);
+  }
+
+  /**
+   * Whom to {@code peek} at before the bucket is asked: members that say that they hold blocks of
+   * the slot and do not own it, then those that owned it seconds ago and may not have published
+   * that yet. Alive, not this node.
+   */
+  public List<Member> previousOwners(long placementHash) {
+    Set<Member> previousOwners = new LinkedHashSet<>();
+    int slot = ring.slotOf(placementHash);
+    held.forEach(
+        (id, slots) -> {
+          if (slots.contains(slot)) {
+            addPreviousOwner(id, previousOwners);
+          }
+        });
+    for (Ring previous : previousRings) {
+      previous.ownerOf(slot).ifPresent(owner -> addPreviousOwner(owner.id(), previousOwners));
+    }
+    return List.copyOf(previousOwners);
+  }
+
+  private void addPreviousOwner(String id, Set<Member> previousOwners) {
+    Member member = members.get(id);
+    if (member != null && member.isAsked() && !member.isSelf()) {
+      previousOwners.add(member);
+    }
+  }
+
+  /** Slots that members may have blocks of and do not own, by member; read only. */
+  public Map<String, RoaringBitmap> heldSlots() {
+    return held;
+  }
+
+  /** Mounts whose reads go straight to the bucket, with the wall-clock time until which. */
+  public Map<String, Long> bypasses() {
+    return bypasses;
+  }
+
+  /** Ids of the members that may be asked for blocks, this node's among them. */
+  public Set<String> asked() {
+    return members.values().stream()
+        .filter(Member::isAsked)
+        .map(Member::id)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** Whether two views say the same; rings and held slots are compared by identity. */
+  boolean saysTheSameAs(ClusterView other) {
+    return ring == other.ring
+        && previousRings.equals(other.previousRings)
+        && held == other.held
+        && members.equals(other.members)
+        && bypasses.equals(other.bypasses);
+  }
+}

@@ -1,0 +1,154 @@
+package io.blockring.node.cluster.membership;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.cluster.state.StateRecord;
+import io.blockring.ring.RingMember;
+import io.blockring.wire.v1.BypassRecord;
+import io.blockring.wire.v1.MemberRecord;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The records of the cluster state that say who the members are and which mounts are bypassed. */
+record MemberRecords(ClusterState clusterState) {
+  static final String MEMBER = "member";
+  static final String BYPASS = "bypass";
+
+  /** Why a tombstone was written. */
+  static final String GONE = "gone";
+
+  static final String OPERATOR = "operator";
+
+  private static final Logger LOG = LoggerFactory.getLogger(MemberRecords.class);
+
+  /** Members that are not removed, by id. */
+  SortedMap<String, MemberRecord> living() {
+    SortedMap<String, MemberRecord> members = new TreeMap<>();
+    for (StateRecord record : clusterState.living(MEMBER)) {
+      MemberRecord member = parse(record);
+      if (member != null) {
+        members.put(record.key().id(), member);
+      }
+    }
+    return members;
+  }
+
+  /** Of all members, removed ones included. */
+  Set<ControlAddress> controlAddresses() {
+    Set<ControlAddress> addresses = new HashSet<>();
+    for (StateRecord record : clusterState.all(MEMBER)) {
+      MemberRecord member = parse(record);
+      if (member != null && !member.getHost().isEmpty()) {
+        addresses.add(address(member).control());
+      }
+    }
+    return addresses;
+  }
+
+  /** Changes a member's record in one step, if there is such a member. */
+  void edit(String id, UnaryOperator<MemberRecord> change) {
+    clusterState.edit(
+        key(id),
+        before -> {
+          MemberRecord member = before == null || before.isTombstone() ? null : parse(before);
+          if (member == null) {
+            return null;
+          }
+          MemberRecord after = change.apply(member);
+          return after.equals(member)
+              ? null
+              : new ClusterState.Content(false, after.toByteString());
+        });
+  }
+
+  /** Removes a member; its tombstone keeps the pinned weight for a member that was only gone. */
+  boolean remove(String id, String reason) {
+    return clusterState.edit(
+        key(id),
+        before -> {
+          if (before == null || before.isTombstone()) {
+            return null;
+          }
+          MemberRecord member = parse(before);
+          MemberRecord.Builder last =
+              member == null ? MemberRecord.newBuilder() : member.toBuilder();
+          return new ClusterState.Content(
+              true, last.setRemovedBecause(reason).build().toByteString());
+        });
+  }
+
+  /**
+   * Whether nobody needs a record any more once all members have it: tombstones, and what members
+   * held that were removed.
+   */
+  static boolean isDoneWith(StateRecord record, Set<String> members) {
+    return record.isTombstone()
+        || (record.key().kind().equals(HeldRecords.HELD)
+            && !members.contains(HeldRecords.member(record)));
+  }
+
+  /** Mounts with the wall-clock time until which they are bypassed; ended ones are left out. */
+  Map<String, Long> bypasses(long nowEpochMillis) {
+    SortedMap<String, Long> bypasses = new TreeMap<>();
+    for (StateRecord record : clusterState.living(BYPASS)) {
+      try {
+        long until = BypassRecord.parseFrom(record.body()).getUntilEpochMillis();
+        if (until > nowEpochMillis) {
+          bypasses.put(record.key().id(), until);
+        }
+      } catch (InvalidProtocolBufferException e) {
+        LOG.warn("record {} by {} is not a bypass: ignored", record.key(), record.author());
+      }
+    }
+    return bypasses;
+  }
+
+  void setBypass(String mount, long untilEpochMillis) {
+    ByteString body =
+        BypassRecord.newBuilder().setUntilEpochMillis(untilEpochMillis).build().toByteString();
+    clusterState.put(new RecordKey(BYPASS, mount), body);
+  }
+
+  static RecordKey key(String id) {
+    return new RecordKey(MEMBER, id);
+  }
+
+  static @Nullable MemberRecord parse(StateRecord record) {
+    try {
+      return MemberRecord.parseFrom(record.body());
+    } catch (InvalidProtocolBufferException e) {
+      LOG.warn("record {} by {} is not a member: ignored", record.key(), record.author());
+      return null;
+    }
+  }
+
+  /** The part that the ring is made of. */
+  static RingMember ringMember(String id, MemberRecord record) {
+    return new RingMember(id, record.getDraining() ? 0 : weight(record), record.getZone());
+  }
+
+  /** A weight beyond the ring's limit counts as the limit. */
+  static int weight(MemberRecord record) {
+    return Math.clamp(Integer.toUnsignedLong(record.getWeight()), 0, RingMember.MAX_WEIGHT);
+  }
+
+  static MemberAddress address(MemberRecord record) {
+    return new MemberAddress(
+        record.getHost(),
+        record.getBlockPort(),
+        record.getControlPort(),
+        record.getS3Port(),
+        record.getAdminPort(),
+        record.getClusterPort());
+  }
+}

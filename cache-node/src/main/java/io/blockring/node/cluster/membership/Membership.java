@@ -1,0 +1,32 @@
+package io.blockring.node.cluster.membership;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * A group of processes that notices quickly who comes and goes. A hint: a member it misses may well
+ * be alive, and nothing is stored in it.
+ */
+public interface Membership extends AutoCloseable {
+
+  /**
+   * Joins in the background and keeps trying; returns at once.
+   *
+   * @param members the addresses in the cluster state, by node id; no others are used
+   */
+  void start(String nodeId, Supplier<Map<String, MemberAddress>> members);
+
+  /** The node ids in the group, this node's included once it has joined. Never blocks. */
+  Set<String> present();
+
+  /** Lets in the connection that a member vouched for; false when none has this challenge. */
+  boolean admit(String challenge);
+
+  /** Calls back after {@link #present} has changed; must not block. */
+  void onChange(Runnable listener);
+
+  /** Leaves; others notice at once. */
+  @Override
+  void close();
+}

@@ -1,0 +1,157 @@
+package io.blockring.node.cluster.membership;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Decides who is alive, away or gone from what was last seen of each member. Pure but for what it
+ * remembers; times are on {@link System#nanoTime}'s clock and given by the caller. One writer.
+ *
+ * <p>A mass loss is two or more members, with more than a tenth of the weight, that vanish within a
+ * minute. A cut-off switch is then more likely than their deaths, so these members are held: they
+ * keep their slots until an operator gives them up. When so many have returned that the rest is no
+ * mass loss, the grace of the rest begins anew. See ADR 0033.
+ */
+final class Presence {
+  /** A member that is not heard for this long is away. Below 6 s, so that a hang is seen in 6 s. */
+  static final Duration SILENCE = Duration.ofMillis(5500);
+
+  // Losses are noticed some seconds after they happen.
+  private static final long LOSS_WINDOW_NANOS = SILENCE.plusMinutes(1).toNanos();
+  private static final int LOSS_DIVISOR = 10;
+
+  /**
+   * What is known of a member now.
+   *
+   * @param isPresent whether the group has it (or it is this node)
+   * @param heardNanos its last cluster state exchange; meaningless unless {@code wasHeard}
+   * @param isExcused in maintenance: away for longer is no reason to call it gone
+   * @param isAwaited not given up by an operator: it may be held
+   */
+  record Sighting(
+      String id,
+      int weight,
+      boolean isPresent,
+      boolean wasHeard,
+      long heardNanos,
+      boolean isExcused,
+      boolean isAwaited) {}
+
+  /** The decision about a member. */
+  record State(Member.Liveness liveness, boolean isHeld, long seenNanos) {}
+
+  private final long graceNanos;
+  private final Map<String, State> states = new ConcurrentHashMap<>();
+  private final Map<String, Long> firstNanos = new HashMap<>();
+
+  /** When a member's hold ended without its return. */
+  private final Map<String, Long> releasedNanos = new HashMap<>();
+
+  /** The members of a mass loss that have not returned. */
+  private final Set<String> lostTogether = new HashSet<>();
+
+  Presence(Duration grace) {
+    this.graceNanos = grace.toNanos();
+  }
+
+  /** Takes in what is known of all members; others are forgotten. */
+  Map<String, State> update(Collection<Sighting> sightings, long nowNanos) {
+    states.keySet().retainAll(sightings.stream().map(Sighting::id).collect(Collectors.toSet()));
+    firstNanos.keySet().retainAll(states.keySet());
+    releasedNanos.keySet().retainAll(states.keySet());
+    followMassLoss(sightings, nowNanos);
+    boolean isHolding =
+        isMassLoss(sightings, one -> lostTogether.contains(one.id()) && !one.isExcused());
+    for (Sighting one : sightings) {
+      boolean isHeld = isHolding && lostTogether.contains(one.id()) && one.isAwaited();
+      states.put(one.id(), new State(liveness(one, nowNanos), isHeld, seenNanos(one, nowNanos)));
+    }
+    return Map.copyOf(states);
+  }
+
+  /** The last decision about a member, from any thread. */
+  State of(String id, long nowNanos) {
+    return states.getOrDefault(id, new State(Member.Liveness.AWAY, false, nowNanos));
+  }
+
+  private Member.Liveness liveness(Sighting one, long nowNanos) {
+    if (isAlive(one, nowNanos)) {
+      return Member.Liveness.ALIVE;
+    }
+    // A record that came back through a third member gets a whole grace, as does a released one.
+    long earliest = releasedNanos.getOrDefault(one.id(), firstNanos(one, nowNanos));
+    boolean isOverdue = nowNanos - later(seenNanos(one, nowNanos), earliest) >= graceNanos;
+    return isOverdue && !one.isExcused() ? Member.Liveness.GONE : Member.Liveness.AWAY;
+  }
+
+  private boolean isAlive(Sighting one, long nowNanos) {
+    return nowNanos - heardNanos(one, nowNanos) < SILENCE.toNanos() || one.isPresent();
+  }
+
+  private long firstNanos(Sighting one, long nowNanos) {
+    return firstNanos.computeIfAbsent(one.id(), _ -> nowNanos);
+  }
+
+  /** A member that was never heard counts as heard when its record came: others may see it. */
+  private long heardNanos(Sighting one, long nowNanos) {
+    long first = firstNanos(one, nowNanos);
+    return one.wasHeard() ? one.heardNanos() : first;
+  }
+
+  private long seenNanos(Sighting one, long nowNanos) {
+    State was = states.get(one.id());
+    long heard = one.isPresent() ? nowNanos : heardNanos(one, nowNanos);
+    return was == null ? heard : later(was.seenNanos, heard);
+  }
+
+  private void followMassLoss(Collection<Sighting> sightings, long nowNanos) {
+    Set<String> missing = new HashSet<>();
+    Set<String> recent = new HashSet<>();
+    for (Sighting one : sightings) {
+      if (!isAlive(one, nowNanos)) {
+        missing.add(one.id());
+        State was = states.get(one.id());
+        // The last update may be long ago, when this node was paused.
+        if (was == null
+            || was.liveness == Member.Liveness.ALIVE
+            || nowNanos - was.seenNanos <= LOSS_WINDOW_NANOS) {
+          recent.add(one.id());
+        }
+      }
+    }
+    lostTogether.retainAll(missing);
+    if (isMassLoss(sightings, one -> recent.contains(one.id()))) {
+      lostTogether.addAll(recent);
+    } else if (!isMassLoss(sightings, one -> lostTogether.contains(one.id()))) {
+      sightings.stream()
+          .filter(one -> lostTogether.contains(one.id()) && one.isAwaited())
+          .forEach(one -> releasedNanos.put(one.id(), nowNanos));
+      lostTogether.clear();
+    }
+  }
+
+  /** A member without weight, such as a drained one, is no loss. */
+  private static boolean isMassLoss(Collection<Sighting> all, Predicate<Sighting> isLost) {
+    LongSummaryStatistics lost =
+        all.stream()
+            .filter(isLost)
+            .mapToLong(Sighting::weight)
+            .filter(weight -> weight > 0)
+            .summaryStatistics();
+    return lost.getCount() > 1
+        && lost.getSum() * LOSS_DIVISOR > all.stream().mapToLong(Sighting::weight).sum();
+  }
+
+  /** Compares by difference, because {@link System#nanoTime} may overflow. */
+  private static long later(long one, long other) {
+    return one - other >= 0 ? one : other;
+  }
+}

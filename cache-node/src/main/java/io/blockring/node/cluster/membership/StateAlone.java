@@ -1,0 +1,31 @@
+package io.blockring.node.cluster.membership;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * No group at all, for networks that Hazelcast may not be on: who is alive is known from cluster
+ * state exchanges alone, so a member that dies is noticed after seconds instead of at once.
+ */
+public final class StateAlone implements Membership {
+
+  @Override
+  public void start(String nodeId, Supplier<Map<String, MemberAddress>> members) {}
+
+  @Override
+  public boolean admit(String challenge) {
+    return false;
+  }
+
+  @Override
+  public Set<String> present() {
+    return Set.of();
+  }
+
+  @Override
+  public void onChange(Runnable listener) {}
+
+  @Override
+  public void close() {}
+}

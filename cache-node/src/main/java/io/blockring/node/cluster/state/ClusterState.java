@@ -1,0 +1,462 @@
+package io.blockring.node.cluster.state;
+
+import com.google.protobuf.ByteString;
+import io.blockring.client.names.Digest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The small replicated set of cluster records as this node knows it, kept on its disk. Losing it
+ * never yields wrong bytes: peers give it back. Safe for many threads; reads take no lock.
+ *
+ * <p>Writes hold one lock over merge and file, so that a record is written before a peer receives
+ * it.
+ */
+public final class ClusterState implements AutoCloseable {
+  /** What all records together may take, by {@link StateRecord#bytes}; further ones are refused. */
+  public static final int MAX_BYTES = 16 << 20;
+
+  /**
+   * The last part of {@link #MAX_BYTES} is for members, so servers can join a full cluster state.
+   */
+  private static final int MEMBER_RESERVE_BYTES = 2 << 20;
+
+  private static final long WARNINGS_APART_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /**
+   * Whose version is the time at which tombstones were let go last. Of two cluster states the one
+   * in which it is later stands: see {@link #merge(Collection, Collection)}.
+   */
+  static final RecordKey CLEARED = new RecordKey("cluster-state", "cleared");
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterState.class);
+
+  /** How long a write of this process may be unknown to a peer that was there all the time. */
+  private static final long NEWS_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final StateFile file;
+  private final String author;
+  private final List<Consumer<Set<RecordKey>>> listeners = new CopyOnWriteArrayList<>();
+  private final LongAdder refusedRecords = new LongAdder();
+  private final LongAdder failedSaves = new LongAdder();
+  private final LongSupplier nanoTime;
+  private final Object writeLock = new Object();
+
+  /** When this process wrote what, oldest first, for {@link #NEWS_NANOS}; guarded by writeLock. */
+  private final Map<RecordKey, Long> news = new LinkedHashMap<>();
+
+  /** Guarded by writeLock. */
+  private boolean isClosed;
+
+  private volatile long nextWarningNanos;
+  private volatile Contents contents;
+
+  /** Everything at one moment. */
+  private record Contents(
+      SortedMap<RecordKey, StateRecord> records, int tombstones, long bytes, String fingerprint) {}
+
+  /** What an edit leaves behind. */
+  public record Content(boolean isTombstone, ByteString body) {}
+
+  /** Decides what replaces a record. */
+  @FunctionalInterface
+  public interface Edit {
+    /**
+     * @param before the state that stands, tombstones included; null when there is none
+     * @return null to leave it as it is
+     */
+    @Nullable Content apply(@Nullable StateRecord before);
+  }
+
+  private ClusterState(
+      StateFile file, String author, Collection<StateRecord> records, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    this.nextWarningNanos = nanoTime.getAsLong();
+    this.file = file;
+    this.author = author;
+    TreeMap<RecordKey, StateRecord> map = new TreeMap<>();
+    records.forEach(record -> map.put(record.key(), record));
+    this.contents = contentsOf(map);
+  }
+
+  /**
+   * Reads the cluster state of a node; a missing or damaged file is an empty cluster state.
+   *
+   * @param nodeId the first part of this process's author name
+   */
+  public static ClusterState open(Path path, String nodeId) {
+    return open(path, nodeId, System::nanoTime);
+  }
+
+  /**
+   * @param nanoTime {@link System#nanoTime} outside of tests
+   */
+  public static ClusterState open(Path path, String nodeId, LongSupplier nanoTime) {
+    StateFile file = new StateFile(path);
+    String process = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+    return new ClusterState(file, nodeId + "~" + process, file.load(), nanoTime);
+  }
+
+  /**
+   * Who this process is in records: the node's id, a tilde, 8 hex digits that differ at every
+   * start. So a node that lost its cluster state cannot write a second state of a version it wrote
+   * before.
+   */
+  public String author() {
+    return author;
+  }
+
+  /** The node whose cluster state it is: the first part of {@link #author}. */
+  public String nodeId() {
+    return author.substring(0, author.lastIndexOf('~'));
+  }
+
+  /** Where this node may keep more about the cluster: a file beside the cluster state's. */
+  public Path beside(String ending) {
+    return file.path().resolveSibling(file.path().getFileName() + ending);
+  }
+
+  /** The state that stands, tombstones included; null when there is none. */
+  public @Nullable StateRecord get(RecordKey key) {
+    return contents.records.get(key);
+  }
+
+  /** All records of a kind that are not removed, by id. */
+  public List<StateRecord> living(String kind) {
+    return all(kind).stream().filter(record -> !record.isTombstone()).toList();
+  }
+
+  /** All records of a kind, tombstones included, by id. */
+  public List<StateRecord> all(String kind) {
+    return contents.records.values().stream()
+        .filter(record -> record.key().kind().equals(kind))
+        .toList();
+  }
+
+  /** What the records take of {@link #MAX_BYTES}. */
+  public long bytes() {
+    return contents.bytes;
+  }
+
+  /** How many records there are, tombstones included. */
+  public int size() {
+    return contents.records.size();
+  }
+
+  /** How many of them are tombstones. */
+  public int tombstones() {
+    return contents.tombstones;
+  }
+
+  /** When tombstones were let go last, by the clock of who did it; 0 when they never were. */
+  public long clearedEpochMillis() {
+    StateRecord cleared = contents.records.get(CLEARED);
+    return cleared == null ? 0 : cleared.version();
+  }
+
+  /** Equal on two nodes exactly when every record stands at the same version and author. */
+  public String fingerprint() {
+    return contents.fingerprint;
+  }
+
+  /** Records refused because they were malformed or one too many. */
+  public long refusedRecords() {
+    return refusedRecords.sum();
+  }
+
+  /** Times the file could not be written. */
+  public long failedSaves() {
+    return failedSaves.sum();
+  }
+
+  /**
+   * Calls back after every change with what changed, on the thread that made it; the cluster state
+   * may have changed again by then.
+   */
+  public void onChange(Consumer<Set<RecordKey>> listener) {
+    listeners.add(listener);
+  }
+
+  /**
+   * Writes a record over whatever stands.
+   *
+   * @throws IllegalStateException when there is no room for it
+   */
+  public void put(RecordKey key, ByteString body) {
+    if (!edit(key, before -> new Content(false, body))) {
+      throw new IllegalStateException(noRoom(key, bytes()));
+    }
+  }
+
+  /**
+   * Replaces a record in one step, out-versioning what stands.
+   *
+   * @return whether anything changed; false also when there is no room
+   * @throws IllegalArgumentException when the record is not valid for its kind
+   */
+  public boolean edit(RecordKey key, Edit edit) {
+    synchronized (writeLock) {
+      StateRecord before = get(key);
+      Content after = edit.apply(before);
+      if (after == null) {
+        return false;
+      }
+      long version = before == null ? 1 : before.version() + 1;
+      StateRecord record = new StateRecord(key, version, author, after.isTombstone(), after.body());
+      RecordRules.check(record);
+      if (apply(List.of(record)).isEmpty()) {
+        return false;
+      }
+      noteNews(key);
+    }
+    notifyListeners(Set.of(key));
+    return true;
+  }
+
+  /** Leaves a tombstone where a record stands; no matter if there is none. */
+  public void remove(RecordKey key) {
+    edit(
+        key,
+        before ->
+            before == null || before.isTombstone() ? null : new Content(true, ByteString.EMPTY));
+  }
+
+  private void noteNews(RecordKey key) {
+    long now = nanoTime.getAsLong();
+    news.remove(key);
+    news.put(key, now);
+    news.values().removeIf(written -> now - written > NEWS_NANOS);
+  }
+
+  /**
+   * Lets go of records for good, tombstones above all. Only for a cluster state that all members
+   * have, word for word: a member that was away adopts this state when it returns.
+   *
+   * @param fingerprint of that cluster state; nothing happens when this one is another by now
+   * @param isLetGo also of what nobody will ever write again
+   * @return how many went
+   */
+  public int clear(String fingerprint, Predicate<StateRecord> isLetGo, long nowEpochMillis) {
+    int before;
+    TreeMap<RecordKey, StateRecord> left;
+    synchronized (writeLock) {
+      before = size();
+      left = new TreeMap<>(contents.records);
+      if (!fingerprint.equals(fingerprint()) || !left.values().removeIf(isLetGo)) {
+        return 0;
+      }
+      long version = Math.max(nowEpochMillis, clearedEpochMillis() + 1);
+      left.put(CLEARED, new StateRecord(CLEARED, version, author, false, ByteString.EMPTY));
+      replace(left);
+    }
+    notifyListeners(Set.of(CLEARED));
+    return before - left.size();
+  }
+
+  /**
+   * Takes over every state that stands above what is known here.
+   *
+   * @return the records that changed
+   */
+  public Set<RecordKey> merge(Collection<StateRecord> others) {
+    Set<RecordKey> changed;
+    synchronized (writeLock) {
+      changed = apply(others);
+    }
+    notifyListeners(changed);
+    return changed;
+  }
+
+  /**
+   * The same with what a peer sent, who may have let go of tombstones that are here, or the other
+   * way round. Versions of before and after that cannot be compared: a record may have been
+   * removed, forgotten and begun anew. So nothing is taken from a peer whose cluster state was
+   * cleared earlier; and where it was cleared later, only what it has too stays here, until it has
+   * sent its own state of it, and what this process wrote a moment ago.
+   *
+   * @param digest of all that the peer has
+   */
+  Set<RecordKey> merge(Collection<StateRecord.Stamp> digest, Collection<StateRecord> others) {
+    Map<RecordKey, StateRecord.Stamp> theirs = new HashMap<>();
+    digest.forEach(stamp -> theirs.put(stamp.key(), stamp));
+    StateRecord.Stamp cleared = theirs.get(CLEARED);
+    long clearedEpochMillis = cleared == null ? 0 : cleared.version();
+    Set<RecordKey> changed = new TreeSet<>();
+    synchronized (writeLock) {
+      if (clearedEpochMillis < clearedEpochMillis()) {
+        return changed;
+      }
+      if (cleared != null && clearedEpochMillis > clearedEpochMillis()) {
+        changed.addAll(follow(theirs, cleared));
+      }
+      changed.addAll(apply(others));
+    }
+    notifyListeners(changed);
+    return changed;
+  }
+
+  /** Adopts a peer's later clearing; the caller holds writeLock. Returns what changed. */
+  private Set<RecordKey> follow(
+      Map<RecordKey, StateRecord.Stamp> theirs, StateRecord.Stamp cleared) {
+    long now = nanoTime.getAsLong();
+    Set<RecordKey> changed = new TreeSet<>(Set.of(CLEARED));
+    TreeMap<RecordKey, StateRecord> records = new TreeMap<>();
+    for (StateRecord own : contents.records.values()) {
+      StateRecord.Stamp their = theirs.get(own.key());
+      Long written = news.get(own.key());
+      if (own.stamp().equals(their) || (written != null && now - written <= NEWS_NANOS)) {
+        records.put(own.key(), own);
+      } else {
+        changed.add(own.key());
+        if (their != null) {
+          records.put(own.key(), own.belowAll());
+        }
+      }
+    }
+    StateRecord clearing =
+        new StateRecord(CLEARED, cleared.version(), cleared.author(), false, ByteString.EMPTY);
+    RecordRules.check(clearing);
+    records.put(CLEARED, clearing);
+    replace(records);
+    return changed;
+  }
+
+  /** Keeps the states that win; the caller holds writeLock and notifies the listeners. */
+  private Set<RecordKey> apply(Collection<StateRecord> states) {
+    TreeMap<RecordKey, StateRecord> records = new TreeMap<>(contents.records);
+    Set<RecordKey> changed = new TreeSet<>();
+    long bytes = bytes();
+    for (StateRecord record : states) {
+      StateRecord before = records.get(record.key());
+      if (before != null && !record.supersedes(before)) {
+        continue;
+      }
+      int growth = record.bytes() - (before == null ? 0 : before.bytes());
+      if (growth > 0 && bytes + growth > limitFor(record.key())) {
+        refuse(noRoom(record.key(), bytes));
+      } else {
+        bytes += growth;
+        records.put(record.key(), record);
+        changed.add(record.key());
+      }
+    }
+    if (!changed.isEmpty()) {
+      replace(records);
+    }
+    return changed;
+  }
+
+  private static int limitFor(RecordKey key) {
+    return key.kind().equals("member") ? MAX_BYTES : MAX_BYTES - MEMBER_RESERVE_BYTES;
+  }
+
+  private static String noRoom(RecordKey key, long bytes) {
+    return "no room for %s: the cluster state has %d bytes, limit %d"
+        .formatted(key, bytes, limitFor(key));
+  }
+
+  private void replace(SortedMap<RecordKey, StateRecord> records) {
+    contents = contentsOf(records);
+    if (!isClosed) {
+      save(records.values());
+    }
+  }
+
+  private void save(Collection<StateRecord> records) {
+    try {
+      file.save(records);
+    } catch (IOException e) {
+      failedSaves.increment();
+      LOG.warn(
+          "the cluster state could not be written: {}; it goes on in memory, and is written again"
+              + " with the next change",
+          e.toString());
+    }
+  }
+
+  /**
+   * Lets go of the file: what a talk that still runs brings stays in memory, and is heard again
+   * after the next start.
+   */
+  @Override
+  public void close() {
+    synchronized (writeLock) {
+      isClosed = true;
+    }
+  }
+
+  private void notifyListeners(Set<RecordKey> changed) {
+    if (!changed.isEmpty()) {
+      listeners.forEach(listener -> listener.accept(changed));
+    }
+  }
+
+  void refuse(String reason) {
+    refusedRecords.increment();
+    long now = nanoTime.getAsLong();
+    if (now - nextWarningNanos >= 0) {
+      nextWarningNanos = now + WARNINGS_APART_NANOS;
+      LOG.warn("a record is refused ({} so far; one line a minute): {}", refusedRecords(), reason);
+    }
+  }
+
+  /** Every record's stamp. */
+  List<StateRecord.Stamp> digest() {
+    return contents.records.values().stream().map(StateRecord::stamp).toList();
+  }
+
+  /** What somebody lacks who has these stamps; at most about {@code maxBytes} of bodies. */
+  List<StateRecord> lackedBy(Collection<StateRecord.Stamp> digest, int maxBytes) {
+    SortedMap<RecordKey, StateRecord> missing = new TreeMap<>(contents.records);
+    for (StateRecord.Stamp stamp : digest) {
+      StateRecord own = missing.get(stamp.key());
+      if (own != null && !stamp.isOlderThan(own)) {
+        missing.remove(stamp.key());
+      }
+    }
+    List<StateRecord> chosen = new ArrayList<>();
+    long bytes = 0;
+    for (StateRecord record : missing.values()) {
+      bytes += record.bytes();
+      if (bytes > maxBytes && !chosen.isEmpty()) {
+        break;
+      }
+      chosen.add(record);
+    }
+    return chosen;
+  }
+
+  private static Contents contentsOf(SortedMap<RecordKey, StateRecord> records) {
+    MessageDigest sha256 = Digest.algorithm("SHA-256");
+    records.values().forEach(r -> sha256.update(r.stamp().toWire().toByteArray()));
+    String fingerprint = HexFormat.of().formatHex(sha256.digest(), 0, 16);
+    int tombstones = (int) records.values().stream().filter(StateRecord::isTombstone).count();
+    return new Contents(
+        records,
+        tombstones,
+        records.values().stream().mapToLong(StateRecord::bytes).sum(),
+        fingerprint);
+  }
+}

@@ -1,0 +1,97 @@
+package io.blockring.node.cluster.state;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.node.config.DurableFile;
+import io.blockring.wire.v1.Record;
+import io.blockring.wire.v1.StateExchange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The cluster state on disk: 8 bytes "BRSTATE1", length and CRC32C of what follows (big-endian
+ * ints), then the records as one protobuf message. Replaced as a whole.
+ */
+record StateFile(Path path) {
+  private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
+  private static final byte[] MAGIC = "BRSTATE1".getBytes(StandardCharsets.US_ASCII);
+  private static final int HEADER = MAGIC.length + 2 * Integer.BYTES;
+
+  /** The records; none when there is no file or it is damaged: peers have them. */
+  List<StateRecord> load() {
+    if (!Files.exists(path)) {
+      return List.of();
+    }
+    try {
+      if (Files.size(path) > ClusterState.MAX_BYTES) {
+        throw new IOException(Files.size(path) + " bytes, limit " + ClusterState.MAX_BYTES);
+      }
+      return parse(ByteBuffer.wrap(Files.readAllBytes(path)));
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn(
+          "{} is damaged ({}): starting with an empty cluster state, peers will fill it; the file"
+              + " is kept as .damaged",
+          path,
+          e.getMessage());
+      renameDamaged();
+      return List.of();
+    }
+  }
+
+  private List<StateRecord> parse(ByteBuffer file) throws InvalidProtocolBufferException {
+    if (file.remaining() < HEADER || !file.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
+      throw new IllegalArgumentException("no header in " + file.capacity() + " bytes");
+    }
+    file.position(MAGIC.length);
+    int length = file.getInt();
+    int expected = file.getInt();
+    int found = checksum(file.slice());
+    if (length != file.remaining() || expected != found) {
+      throw new IllegalArgumentException(
+          "header says %d bytes with checksum %08x, found %d with %08x"
+              .formatted(length, expected, file.remaining(), found));
+    }
+    List<StateRecord> records = new ArrayList<>();
+    for (Record wire : StateExchange.parseFrom(file).getRecordsList()) {
+      try {
+        records.add(StateRecord.ofWire(wire));
+      } catch (IllegalArgumentException e) {
+        LOG.warn("{} has a bad record, which is dropped: {}", path, e.getMessage());
+      }
+    }
+    return records;
+  }
+
+  void save(Collection<StateRecord> records) throws IOException {
+    StateExchange.Builder all = StateExchange.newBuilder();
+    records.forEach(record -> all.addRecords(record.toWire()));
+    byte[] content = all.build().toByteArray();
+    ByteBuffer file = ByteBuffer.allocate(HEADER + content.length);
+    file.put(MAGIC).putInt(content.length).putInt(checksum(ByteBuffer.wrap(content))).put(content);
+    DurableFile.replace(path, file.array());
+  }
+
+  private static int checksum(ByteBuffer bytes) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes);
+    return (int) crc.getValue();
+  }
+
+  private void renameDamaged() {
+    try {
+      Path damaged = path.resolveSibling(path.getFileName() + ".damaged");
+      Files.move(path, damaged, StandardCopyOption.REPLACE_EXISTING);
+    } catch (IOException e) {
+      LOG.warn("{} cannot be renamed: {}", path, e.toString());
+    }
+  }
+}

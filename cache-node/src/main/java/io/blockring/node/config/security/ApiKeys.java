@@ -1,0 +1,107 @@
+package io.blockring.node.config.security;
+
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.client.names.Digest;
+import io.blockring.node.config.KeysFileSettings;
+import io.blockring.node.config.Settings;
+import io.blockring.node.config.SettingsException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The keys of a node at one moment. Immutable; without any, nobody is asked who they are. */
+public final class ApiKeys {
+  private static final ApiKeys NONE = new ApiKeys(List.of());
+
+  private record Bearer(byte[] tokenDigest, ApiKey key) {}
+
+  private final Map<String, ApiKey> byAccessKeyId = new HashMap<>();
+  private final List<Bearer> bearers = new ArrayList<>();
+  private final boolean isEmpty;
+
+  private ApiKeys(List<ApiKey> keys) {
+    isEmpty = keys.isEmpty();
+    for (ApiKey key : keys) {
+      if (!key.accessKeyId().isEmpty()) {
+        byAccessKeyId.put(key.accessKeyId(), key);
+      }
+      if (key.token().isGiven()) {
+        bearers.add(new Bearer(digest(key.token().reveal()), key));
+      }
+    }
+  }
+
+  public static ApiKeys none() {
+    return NONE;
+  }
+
+  public static ApiKeys of(ApiKey... keys) {
+    return new ApiKeys(List.of(keys));
+  }
+
+  /**
+   * The keys, always as the file has them now.
+   *
+   * @throws IOException when the file cannot be used; names every problem, and no secret
+   */
+  public static Supplier<ApiKeys> open(Path file) throws IOException {
+    return WatchedFiles.open(List.of(file), () -> read(file));
+  }
+
+  static ApiKeys read(Path file) throws IOException {
+    String text = SecretFile.read(file);
+    KeysFileSettings read;
+    try {
+      read = Settings.readKeys(file.toString(), text);
+    } catch (SettingsException e) {
+      throw new IOException(String.join("; ", e.problems()), e);
+    }
+    if (read.keys().isEmpty()) {
+      throw new IOException(file + ": keys: there is none, so nobody could log in");
+    }
+    return new ApiKeys(read.keys().entrySet().stream().map(ApiKeys::key).toList());
+  }
+
+  private static ApiKey key(Map.Entry<String, KeysFileSettings.Key> entry) {
+    KeysFileSettings.Key key = entry.getValue();
+    return new ApiKey(
+        entry.getKey(),
+        key.role(),
+        key.accessKeyId(),
+        key.secretAccessKey(),
+        key.token(),
+        key.paths());
+  }
+
+  public boolean isEmpty() {
+    return isEmpty;
+  }
+
+  public @Nullable ApiKey ofAccessKeyId(String id) {
+    return byAccessKeyId.get(id);
+  }
+
+  /** Takes as long for a token that is nearly right as for any other. */
+  public @Nullable ApiKey ofToken(String token) {
+    byte[] given = digest(token);
+    ApiKey found = null;
+    for (Bearer bearer : bearers) {
+      if (MessageDigest.isEqual(bearer.tokenDigest, given)) {
+        found = bearer.key;
+      }
+    }
+    return found;
+  }
+
+  private static byte[] digest(String text) {
+    return Digest.algorithm("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+  }
+}

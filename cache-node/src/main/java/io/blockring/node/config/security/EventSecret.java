@@ -1,0 +1,76 @@
+package io.blockring.node.config.security;
+
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.client.names.Digest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The secret that senders of bucket notifications prove themselves with. */
+public final class EventSecret {
+  /** Marks a proof that is the secret itself. */
+  public static final String PLAIN = "secret=";
+
+  private static final String SCHEME = "sha256=";
+  private static final int LEAST_LENGTH = 32;
+
+  /** Without a file: nothing is signed. */
+  public static final EventSecret NONE = new EventSecret(() -> "");
+
+  private final Supplier<String> secret;
+
+  private EventSecret(Supplier<String> secret) {
+    this.secret = secret;
+  }
+
+  /**
+   * Reads the secret, and again when the file changes.
+   *
+   * @throws IOException when the file cannot be used; names why, and no secret
+   */
+  public static EventSecret open(Path file) throws IOException {
+    return new EventSecret(WatchedFiles.open(List.of(file), () -> read(file)));
+  }
+
+  private static String read(Path file) throws IOException {
+    String text = SecretFile.read(file).strip();
+    if (text.length() < LEAST_LENGTH) {
+      throw new IOException(
+          file + " has " + text.length() + " characters, a secret has at least " + LEAST_LENGTH);
+    }
+    return text;
+  }
+
+  public boolean isGiven() {
+    return !secret.get().isEmpty();
+  }
+
+  /**
+   * Whether a body was signed with the secret.
+   *
+   * @param signature {@code sha256=} and the HMAC-SHA256 of the body in hex, or {@link #PLAIN} and
+   *     the secret
+   */
+  public boolean isSigned(byte[] body, String signature) {
+    String key = secret.get();
+    if (!key.isEmpty() && signature.startsWith(PLAIN)) {
+      return MessageDigest.isEqual(
+          signature.getBytes(StandardCharsets.UTF_8),
+          (PLAIN + key).getBytes(StandardCharsets.UTF_8));
+    }
+    if (key.isEmpty() || !signature.startsWith(SCHEME)) {
+      return false;
+    }
+    try {
+      byte[] given = HexFormat.of().parseHex(signature.substring(SCHEME.length()));
+      return MessageDigest.isEqual(Digest.hmac(key.getBytes(StandardCharsets.UTF_8), body), given);
+    } catch (IllegalArgumentException e) {
+      return false; // not hex
+    }
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * The control port (7072): gRPC between nodes and from clients, and from the node itself without a
- * network. Block bytes never come this way.
- */
-@NullMarked
-package io.blockring.node.control;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * What this node counted over the last hour, and what all nodes counted together. Knows neither
- * HTTP nor who shows the figures.
- */
-@NullMarked
-package io.blockring.node.figures;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Listing indexes in the cluster: which file is the index of which mount, imports that write them,
- * copies on every node, who answers a listing, and what events of buckets change. The files
- * themselves are {@code io.blockring.warmup.listing}'s.
- */
-@NullMarked
-package io.blockring.node.listing;
-
-import org.jspecify.annotations.NullMarked;

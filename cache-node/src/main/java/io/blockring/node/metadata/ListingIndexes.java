@@ -1,0 +1,434 @@
+package io.blockring.node.metadata;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.MountId;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OriginException;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.cluster.state.StateRecord;
+import io.blockring.node.config.StartException;
+import io.blockring.node.volumes.BucketHealth.LastKnown;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.warmup.listing.ListingIndex;
+import io.blockring.wire.v1.IndexRecord;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The listing indexes of this node's mounts, and who answers a listing: the index while it is
+ * younger than the mount's freshness, else the bucket, and in an outage a complete index of any
+ * age. The cluster state names the index file of each mount by its SHA-256; a node that lacks it
+ * copies it from another member. Safe for many threads.
+ */
+public final class ListingIndexes implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ListingIndexes.class);
+  private static final String KIND = "listing-index";
+
+  /** Versions of an immutable mount never change, but new names come. */
+  private static final Duration LONGEST_FRESHNESS_OF_IMMUTABLE = Duration.ofMinutes(1);
+
+  private static final Duration PART_DEADLINE = Duration.ofSeconds(10);
+
+  /** Between a file and its name in the cluster state; also of one that is being written. */
+  private static final Duration NOT_NAMED_YET = Duration.ofMinutes(10);
+
+  private final Path folder;
+  private final long mostBytes;
+  private final ClusterState clusterState;
+  private final MountTable mounts;
+  private final Cluster cluster;
+  private final ControlClient client;
+  private final Map<MountId, Open> open = new ConcurrentHashMap<>();
+  // When events named a key of a mount last, by this node's clock. What came before the start is
+  // forgotten: an index of that time may lack it.
+  private final Map<MountId, Long> changedEpochMillis = new ConcurrentHashMap<>();
+  private final long startedEpochMillis = System.currentTimeMillis();
+  private volatile int missing;
+
+  /**
+   * Files that imports have just written and hashed; each is opened once without a second check.
+   */
+  private final Set<String> justHashed = ConcurrentHashMap.newKeySet();
+
+  /** An index that is here. */
+  private record Open(IndexRecord record, ListingIndex index) {}
+
+  /**
+   * @param folder of the files; made if it is not there
+   * @param mostBytes that all files together may have
+   * @throws StartException when the folder cannot be used
+   */
+  public ListingIndexes(
+      Path folder,
+      long mostBytes,
+      ClusterState clusterState,
+      MountTable mounts,
+      Cluster cluster,
+      ControlClient control)
+      throws StartException {
+    try {
+      this.folder = SecretFile.createDirectories(folder);
+    } catch (IOException e) {
+      throw new StartException("node.stateDir: " + folder + " cannot be used: " + e, e);
+    }
+    this.mostBytes = mostBytes;
+    this.clusterState = clusterState;
+    this.mounts = mounts;
+    this.cluster = cluster;
+    this.client = control;
+  }
+
+  /**
+   * One page of names for a reader, see {@link io.blockring.origin.Origin#list}: as new as the
+   * mount's freshness demands.
+   */
+  public ListPage list(
+      MountTable.Bound mount,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      long deadlineNanos)
+      throws OriginException {
+    if (isFresh(mount)) {
+      ListPage known = known(mount.mount().id(), prefix, delimiter, startAfter, maxKeys);
+      if (known != null) {
+        return known;
+      }
+    }
+    return listAnew(mount, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+  }
+
+  /** The same from the bucket. The index answers only during an outage. */
+  public ListPage listAnew(
+      MountTable.Bound mount,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      long deadlineNanos)
+      throws OriginException {
+    FutureTask<ListPage> request =
+        new FutureTask<>(() -> mount.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
+    Supplier<Future<ListPage>> start =
+        () -> {
+          Thread.ofVirtual().name("list").start(request);
+          return request;
+        };
+    Supplier<@Nullable LastKnown<ListPage>> lastKnown =
+        () -> {
+          MountId id = mount.mount().id();
+          Open index = open.get(id);
+          boolean isComplete = index != null && index.record().getIsComplete();
+          ListPage page = isComplete ? known(id, prefix, delimiter, startAfter, maxKeys) : null;
+          return page == null ? null : new LastKnown<>(page, 0);
+        };
+    try {
+      return mount.health().ask(start, lastKnown, deadlineNanos);
+    } finally {
+      request.cancel(true);
+    }
+  }
+
+  /**
+   * Opens the indexes on this disk: a node that starts in an outage needs them for its first
+   * reader.
+   */
+  public void openStored() {
+    for (Namespace.Mount mount : mounts.mounts()) {
+      IndexRecord record = record(mount.id());
+      try {
+        if (Files.isRegularFile(folder.resolve(record.getSha256()))) {
+          use(mount.id(), record);
+        }
+      } catch (IOException e) {
+        log.info("the index of /{} will be copied again: {}", mount.name(), e.getMessage());
+      }
+    }
+  }
+
+  private boolean isFresh(MountTable.Bound mount) {
+    MountId id = mount.mount().id();
+    Open index = open.get(id);
+    if (index == null || !index.record().getIsComplete()) {
+      return false;
+    }
+    Duration freshness =
+        mount.freshness().equals(Resolver.IMMUTABLE)
+            ? LONGEST_FRESHNESS_OF_IMMUTABLE
+            : mount.freshness();
+    long asOf = index.record().getAsOfEpochMillis();
+    return asOf >= changedEpochMillis.getOrDefault(id, startedEpochMillis)
+        && System.currentTimeMillis() - asOf < freshness.toMillis();
+  }
+
+  /**
+   * One page of the last import, however old.
+   *
+   * @return null when this node has no index of the mount
+   */
+  public @Nullable ListPage known(
+      MountId mount, String prefix, String delimiter, String startAfter, int maxKeys) {
+    Open index = open.get(mount);
+    if (index == null) {
+      return null;
+    }
+    try {
+      ListPage page = index.index().list(prefix, delimiter, startAfter, maxKeys);
+      return new ListPage(
+          page.entries(), page.nextStartAfter(), index.record().getAsOfEpochMillis());
+    } catch (IOException e) {
+      // Another index took its place meanwhile, or the file is damaged: then it is copied again.
+      log.info("the index of mount {} is closed: {}", mount, e.getMessage());
+      if (open.remove(mount, index)) {
+        index.index().close();
+      }
+      return null;
+    }
+  }
+
+  /** A key changed: until the next import the bucket answers for its mount. */
+  public void changed(MountId mount) {
+    changedEpochMillis.merge(mount, System.currentTimeMillis(), Math::max);
+  }
+
+  /** What the cluster state says of a mount; the default when nothing was imported. */
+  public IndexRecord record(MountId mount) {
+    return parsed(clusterState.get(new RecordKey(KIND, mount.toString())));
+  }
+
+  private static IndexRecord parsed(@Nullable StateRecord record) {
+    try {
+      return record == null || record.isTombstone()
+          ? IndexRecord.getDefaultInstance()
+          : IndexRecord.parseFrom(record.body());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(record + " is no record of a listing index", e);
+    }
+  }
+
+  /**
+   * Changes what the cluster state says of a mount.
+   *
+   * @param edit returns what it got to change nothing
+   */
+  public void edit(MountId mount, UnaryOperator<IndexRecord> edit) {
+    clusterState.edit(
+        new RecordKey(KIND, mount.toString()),
+        before -> {
+          IndexRecord old = parsed(before);
+          IndexRecord now = edit.apply(old);
+          return now.equals(old) ? null : new ClusterState.Content(false, now.toByteString());
+        });
+  }
+
+  /** The file of a mount's index; null when it is not here. */
+  public @Nullable Path file(MountId mount) {
+    Open index = open.get(mount);
+    return index == null ? null : folder.resolve(index.record().getSha256());
+  }
+
+  /** Where an import may write; what is left there is deleted. */
+  public Path newFile(String importId) {
+    return folder.resolve(importId + ".new");
+  }
+
+  /** What a new index of a mount may take of the disk. */
+  public long bytesFor(MountId mount) {
+    long others =
+        mounts.all().stream()
+            .map(bound -> bound.mount().id())
+            .filter(other -> !other.equals(mount))
+            .mapToLong(other -> record(other).getFileBytes())
+            .sum();
+    return Math.max(0, mostBytes - others);
+  }
+
+  /**
+   * Keeps a file that an import wrote.
+   *
+   * @return the record with the new file in it, to be written by the caller
+   */
+  public IndexRecord keep(Path written, IndexRecord record) throws IOException {
+    String sha256 = sha256(written);
+    long fileBytes = Files.size(written);
+    Files.move(written, folder.resolve(sha256), StandardCopyOption.ATOMIC_MOVE);
+    justHashed.add(sha256);
+    return record.toBuilder().setSha256(sha256).setFileBytes(fileBytes).build();
+  }
+
+  /**
+   * A part of an index file, for another member.
+   *
+   * @return shorter than asked for at the end of the file; null when the file is not here
+   */
+  public byte @Nullable [] part(String sha256, long offset, int length) {
+    boolean isHere =
+        open.values().stream().anyMatch(index -> index.record().getSha256().equals(sha256));
+    if (!isHere) {
+      return null;
+    }
+    try (RandomAccessFile file = new RandomAccessFile(folder.resolve(sha256).toFile(), "r")) {
+      byte[] part = new byte[(int) Math.clamp(file.length() - offset, 0, length)];
+      file.seek(offset);
+      file.readFully(part);
+      return part;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Bytes of the index files here. */
+  public long bytes() {
+    return open.values().stream().mapToLong(index -> index.record().getFileBytes()).sum();
+  }
+
+  /** Mounts whose index this node lacks. */
+  public int missing() {
+    return missing;
+  }
+
+  /** Copies what the cluster state names and is not here, and deletes what it names no more. */
+  public void copyMissing() throws IOException {
+    Set<String> named = new HashSet<>();
+    int lacking = 0;
+    for (MountTable.Bound bound : mounts.all()) {
+      MountId mount = bound.mount().id();
+      IndexRecord record = record(mount);
+      if (!record.getSha256().isEmpty()) {
+        named.add(record.getSha256());
+        try {
+          use(mount, record);
+        } catch (IOException e) {
+          lacking++;
+          if (missing == 0) { // Else it was logged, and is tried every few seconds.
+            log.info("the index of /{} is not here yet: {}", bound.mount().name(), e.toString());
+          }
+        }
+      }
+    }
+    missing = lacking;
+    open.forEach(
+        (mount, index) -> {
+          named.add(index.record().getSha256());
+          if (mounts.byId(mount) == null && open.remove(mount, index)) {
+            index.index().close();
+          }
+        });
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+      for (Path file : files) {
+        Instant modified = Files.getLastModifiedTime(file).toInstant();
+        if (!named.contains(file.getFileName().toString())
+            && modified.plus(NOT_NAMED_YET).isBefore(Instant.now())) {
+          Files.delete(file);
+        }
+      }
+    } catch (NoSuchFileException e) {
+      // An import ended meanwhile and took its file away: the others are looked at next time.
+    }
+  }
+
+  /** Answers from an index from now on; copies its file first where it is not here. */
+  public void use(MountId mount, IndexRecord record) throws IOException {
+    if (record.getAsOfEpochMillis() > System.currentTimeMillis()) {
+      // The importer's clock is ahead, so the age of this index is unknown: it is never fresh.
+      changedEpochMillis.merge(mount, record.getAsOfEpochMillis() + 1, Math::max);
+    }
+    Open now = open.get(mount);
+    String sha256 = record.getSha256();
+    Path file = folder.resolve(sha256);
+    boolean isOpen = now != null && now.record().getSha256().equals(sha256);
+    boolean isHashed = justHashed.remove(sha256);
+    if (!isOpen && !(Files.exists(file) && (isHashed || sha256(file).equals(sha256)))) {
+      copy(mount, record, file);
+    }
+    synchronized (this) {
+      Open before = open.get(mount);
+      if (before != null && before.record().getSha256().equals(sha256)) {
+        open.put(mount, new Open(record, before.index()));
+        return;
+      }
+      open.put(mount, new Open(record, ListingIndex.open(file)));
+      if (before != null) {
+        before.index().close();
+      }
+    }
+  }
+
+  private void copy(MountId mount, IndexRecord record, Path file) throws IOException {
+    long most = Math.min(bytesFor(mount), Files.getFileStore(folder).getUsableSpace());
+    if (record.getFileBytes() > most) {
+      throw new IOException(
+          "the index has %d bytes, the disk and limits.listingIndex leave %d for it"
+              .formatted(record.getFileBytes(), most));
+    }
+    Path part = folder.resolve(record.getSha256() + ".part");
+    List<Member> members = new ArrayList<>(cluster.view().members());
+    Collections.shuffle(members); // So that not all ask the one that made the file.
+    for (Member member : members) {
+      if (!member.isAlive() || member.isSelf()) {
+        continue;
+      }
+      try (OutputStream target = Files.newOutputStream(SecretFile.recreate(part))) {
+        client.copyIndex(member.address().control(), record.getSha256(), target, PART_DEADLINE);
+      } catch (IOException e) {
+        log.debug("{} did not send index {}: {}", member.id(), record.getSha256(), e.getMessage());
+        continue;
+      }
+      if (sha256(part).equals(record.getSha256())) {
+        Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+        return;
+      }
+      log.warn("{} sent another file than index {}", member.id(), record.getSha256());
+    }
+    Files.deleteIfExists(part);
+    throw new IOException("no member that was asked sent index " + record.getSha256());
+  }
+
+  private static String sha256(Path file) throws IOException {
+    MessageDigest sha256 = Digest.algorithm("SHA-256");
+    try (InputStream in = new DigestInputStream(Files.newInputStream(file), sha256)) {
+      in.transferTo(OutputStream.nullOutputStream());
+    }
+    return HexFormat.of().formatHex(sha256.digest());
+  }
+
+  @Override
+  public void close() {
+    open.values().forEach(index -> index.index().close());
+  }
+}

@@ -1,0 +1,192 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.names.ObjectName;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.KnownVersions.Entry;
+import io.blockring.node.volumes.MountTable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends {@link KnownVersions} to other members. A replacement goes to every member. A version goes
+ * to the key's first candidates, as many as its mount has replicas, so that it outlives its
+ * resolver. A member that was away, or missed a message, catches up from every other member: an
+ * event reaches it even if the node that took the event is gone.
+ */
+public final class VersionHandover implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(VersionHandover.class);
+  private static final Duration DEADLINE = Duration.ofSeconds(3);
+
+  /** Between two rounds; changes collect into batches meanwhile. */
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  private static final int MOST_WAITING = 50_000;
+  private static final int BATCH = 1_000;
+
+  private final KnownVersions versions;
+  private final MountTable mounts;
+  private final ControlClient control;
+  private final Supplier<ClusterView> view;
+  private final BlockingQueue<Entry> waiting = new LinkedBlockingQueue<>(MOST_WAITING);
+  private final LongAdder sent = new LongAdder();
+
+  /** Members that have to catch up. They get no single changes until then. */
+  private final Set<String> behind = ConcurrentHashMap.newKeySet();
+
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(2, Thread.ofVirtual().name("version-handover").factory());
+
+  /** The members that could be asked in the last view; used by {@link #follow} alone. */
+  private Set<String> asked = Set.of();
+
+  public VersionHandover(
+      KnownVersions versions,
+      MountTable mounts,
+      ControlClient control,
+      Supplier<ClusterView> view) {
+    this.versions = versions;
+    this.mounts = mounts;
+    this.control = control;
+    this.view = view;
+  }
+
+  public void start() {
+    versions.onChange(
+        entry -> {
+          if (!waiting.offer(entry)) {
+            view.get().members().forEach(member -> behind.add(member.id()));
+          }
+        });
+    for (Runnable round : List.<Runnable>of(this::sendChanges, this::catchUp)) {
+      threads.scheduleWithFixedDelay(round, 0, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /**
+   * Takes what another member sent.
+   *
+   * @throws IllegalArgumentException when the sender is no member, or the bytes are damaged
+   */
+  public void take(String fromMember, byte[] encoded) {
+    if (view.get().member(fromMember).isEmpty()) {
+      throw new IllegalArgumentException("versions from '" + fromMember + "', which is no member");
+    }
+    try {
+      versions.learn(encoded);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+  }
+
+  /** Notes the members that come back. Call it with every view, in order; it does not block. */
+  public void follow(ClusterView now) {
+    now.asked().stream().filter(id -> !asked.contains(id)).forEach(behind::add);
+    asked = now.asked();
+  }
+
+  private void sendChanges() {
+    List<Entry> changes = new ArrayList<>();
+    if (waiting.drainTo(changes) > 0) {
+      send(view.get(), changes.stream(), member -> !behind.contains(member.id()));
+      sent.add(changes.stream().filter(entry -> entry.metadata() == null).count());
+    }
+  }
+
+  private void catchUp() {
+    Set<String> reachable = new HashSet<>();
+    for (String id : behind) {
+      Member member = view.get().member(id).orElse(null);
+      if (member == null || member.isSelf()) {
+        behind.remove(id);
+      } else if (offer(member, List.of())) { // Cheaper than a walk over all keys in vain.
+        behind.remove(id); // Before the walk, so that no change falls in between.
+        reachable.add(id);
+      }
+    }
+    if (!reachable.isEmpty()) {
+      send(view.get(), versions.entries(), member -> reachable.contains(member.id()));
+    }
+  }
+
+  /** After a change of the ring: blocks until each member has its entries, or has to catch up. */
+  public void send(ClusterView now) {
+    send(now, versions.entries(), _ -> true);
+  }
+
+  private void send(ClusterView now, Stream<Entry> entries, Predicate<Member> isMeant) {
+    Map<Member, List<Entry>> byMember = new HashMap<>();
+    entries.forEach(
+        entry -> {
+          for (Member member :
+              entry.metadata() == null ? now.members() : resolvers(now, entry.name())) {
+            if (!member.isSelf() && isMeant.test(member)) {
+              byMember.computeIfAbsent(member, _ -> new ArrayList<>()).add(entry);
+            }
+          }
+        });
+    try (ExecutorService calls = Executors.newVirtualThreadPerTaskExecutor()) {
+      byMember.forEach((member, share) -> calls.execute(() -> offer(member, share)));
+    }
+  }
+
+  private List<Member> resolvers(ClusterView now, ObjectName name) {
+    MountTable.Bound bound = mounts.byId(name.mount());
+    List<Member> candidates = now.candidates(name.placement().hash(0));
+    return candidates.subList(
+        0, Math.min(candidates.size(), bound == null ? 1 : bound.mount().replicas()));
+  }
+
+  /** Makes at least one call to a live member. A member that does not take all has to catch up. */
+  private boolean offer(Member member, List<Entry> entries) {
+    try {
+      for (int from = 0; member.isAlive(); from += BATCH) {
+        int to = Math.min(entries.size(), from + BATCH);
+        byte[] batch = KnownVersions.encode(entries.subList(from, to).iterator());
+        control.offerVersions(member.address().control(), view.get().selfId(), batch, DEADLINE);
+        if (to == entries.size()) {
+          return true;
+        }
+      }
+    } catch (IOException e) {
+      log.debug("{} did not take versions: {}", member.id(), e.getMessage());
+    }
+    behind.add(member.id());
+    return false;
+  }
+
+  /** The number of changes that wait to be sent. */
+  public int waiting() {
+    return waiting.size();
+  }
+
+  /** The number of replaced keys that were sent to the reachable members. */
+  public long sent() {
+    return sent.sum();
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

@@ -1,0 +1,220 @@
+package io.blockring.node.read.fill;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ArrivingBlock;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.Tier;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.read.fill.Fills.FillEnd;
+import io.blockring.store.BlockStore;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One block on its way in. The filler and every follower hold it; its buffer goes back when the
+ * last lets go.
+ */
+final class Fill {
+  private final BlockRange block;
+  private final ArrivingBlock arriving;
+  private final Executor afterLag;
+  private final AtomicInteger references = new AtomicInteger(1);
+  private final CompletableFuture<FillEnd> end = new CompletableFuture<>();
+  private final AtomicReference<TrafficClass> trafficClass;
+  private final List<Tier> fillers;
+  private volatile ByteBudget.@Nullable Loan loan;
+  private volatile BlockStore.@Nullable Reservation reservation;
+  // Written by the filling thread alone.
+  private volatile boolean cameFromMember;
+  private volatile boolean cameFromElsewhere;
+
+  /**
+   * The caller has the first reference.
+   *
+   * @param first the byte that arrives first
+   * @param begunFor whom
+   * @param fillers the members that are asked to bring it in first
+   * @param lag how far behind the end of the fill a follower may read from its buffer
+   */
+  Fill(BlockRange wholeBlock, int first, TrafficClass begunFor, List<Tier> fillers, Duration lag) {
+    this.fillers = fillers;
+    this.block = wholeBlock;
+    this.trafficClass = new AtomicReference<>(begunFor);
+    this.arriving = new ArrivingBlock(wholeBlock.length(), first);
+    this.afterLag =
+        CompletableFuture.delayedExecutor(lag.toNanos(), TimeUnit.NANOSECONDS, Runnable::run);
+  }
+
+  BlockRange block() {
+    return block;
+  }
+
+  ArrivingBlock arriving() {
+    return arriving;
+  }
+
+  /** For the most important of all who wait for it. */
+  TrafficClass trafficClass() {
+    return trafficClass.get();
+  }
+
+  /** Somebody else waits for it too: what it still asks for, it asks for that one's sake. */
+  void servesToo(TrafficClass other) {
+    trafficClass.accumulateAndGet(other, TrafficClass::before);
+  }
+
+  /** The members that are asked first. A fill that has some may wait for them. */
+  List<Tier> fillers() {
+    return fillers;
+  }
+
+  /** A source brought bytes in. A member has counted and reported where it got them. */
+  void brought(boolean isMember) {
+    cameFromMember |= isMember;
+    cameFromElsewhere |= !isMember;
+  }
+
+  /** Whether another fill of this node brought the block in. That one counts and keeps it. */
+  boolean isDuplicate() {
+    return !fillers.isEmpty() && cameFromElsewhere;
+  }
+
+  /** The deepest tier that this node itself went to. */
+  TierName ownTier() {
+    return cameFromMember && !cameFromElsewhere ? TierName.PEER : arriving.tier();
+  }
+
+  /** Done when the block has arrived, or not, and the store has taken it, or not. */
+  CompletableFuture<FillEnd> end() {
+    return end;
+  }
+
+  /** Gives the fill its buffer, and its room on disk if the store has any. */
+  void begin(ByteBudget.Loan borrowed, BlockStore.@Nullable Reservation room) {
+    loan = borrowed;
+    reservation = room;
+    arriving.begin(borrowed.buffer());
+  }
+
+  BlockStore.@Nullable Reservation reservation() {
+    return reservation;
+  }
+
+  /** One more reference, or null when the last one was released and the bytes may be gone. */
+  @Nullable View follow() {
+    int now = references.get();
+    while (now > 0) {
+      if (references.compareAndSet(now, now + 1)) {
+        return new View();
+      }
+      now = references.get();
+    }
+    return null;
+  }
+
+  void letGo() {
+    if (references.decrementAndGet() == 0) {
+      ByteBudget.Loan borrowed = loan;
+      if (borrowed != null) {
+        borrowed.close();
+      }
+    }
+  }
+
+  /** A follower's hold. */
+  final class View implements Filling {
+    private final List<Runnable> mine = new CopyOnWriteArrayList<>();
+    // Guarded by this: nobody copies from a buffer that was given back.
+    private boolean isClosed;
+    private volatile @Nullable TierName reported;
+
+    private View() {}
+
+    /** Reports the SSD if the block has arrived and only waits for its write. */
+    void countAsHitIfArrived() {
+      if (reservation != null && arriving.arrived() == block.length()) {
+        report(TierName.SSD);
+      }
+    }
+
+    /** Reports this tier; for null, the tier that the bytes come from. */
+    void report(@Nullable TierName tier) {
+      reported = tier;
+    }
+
+    /** Another hold, which lasts however long its reader lags; null when this one is closed. */
+    synchronized @Nullable View hold() {
+      return isClosed ? null : follow();
+    }
+
+    /** See {@link Fill#end}. */
+    CompletableFuture<FillEnd> end() {
+      return end;
+    }
+
+    /** For followers in this process that wait on their own thread. */
+    ArrivingBlock arriving() {
+      return arriving;
+    }
+
+    @Override
+    public int availableFrom(int offset) {
+      return arriving.availableFrom(offset);
+    }
+
+    @Override
+    public TierName tier() {
+      TierName tier = reported;
+      return tier != null ? tier : arriving.tier();
+    }
+
+    @Override
+    public @Nullable Answer outcome() {
+      return arriving.outcome();
+    }
+
+    @Override
+    public synchronized boolean read(int offset, ByteBuffer target) {
+      if (isClosed) {
+        return false;
+      }
+      target.put(arriving.bytes(offset, target.remaining()));
+      return true;
+    }
+
+    @Override
+    public void leaveToSlot() {
+      end.thenAccept(
+          ended -> {
+            if (ended.isResident()) {
+              afterLag.execute(this::close);
+            }
+          });
+    }
+
+    @Override
+    public void onProgress(Runnable listener) {
+      mine.add(listener);
+      arriving.onProgress(listener);
+    }
+
+    @Override
+    public synchronized void close() {
+      if (!isClosed) {
+        isClosed = true;
+        mine.forEach(arriving::removeListener);
+        letGo();
+      }
+    }
+  }
+}

@@ -1,0 +1,586 @@
+package io.blockring.node.read.fill;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.Version;
+import io.blockring.client.peer.BlockWire.Kind;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.BlockSource;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.CountedSink;
+import io.blockring.client.read.Prefetch;
+import io.blockring.client.read.ReadPath;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Tier;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginSource;
+import io.blockring.store.BlockStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All fills of a node: at most one per block at a time, however many readers. Each runs on a
+ * virtual thread of its own under the origin's deadline, not the reader's: a reader that gives up
+ * does not stop what others wait for.
+ *
+ * <p>Bounded twice: by the byte budget, whose buffers fills arrive in, and by how many may wait for
+ * one.
+ */
+public final class Fills {
+  /**
+   * Limits of filling.
+   *
+   * @param maxFills running and waiting together, of those that wait for other members and of the
+   *     rest; one more is refused as busy
+   * @param bufferWait how long a fill waits for a buffer
+   * @param deadline for all of one block
+   * @param lag how long after its end a follower may still read from a fill's buffer when it can
+   *     read from the slot as well
+   */
+  public record Limits(int maxFills, Duration bufferWait, Duration deadline, Duration lag) {}
+
+  /**
+   * A read that begins this far into a block does not wait for the bytes before it: the block then
+   * comes in two requests, from there to its end, and the front.
+   */
+  static final int MID_BLOCK_BYTES = 512 * 1024;
+
+  private final ByteBudget budget;
+  private final BlockStore store;
+  private final FillTiers tiers;
+  private final Limits limits;
+  private final FillCounters counters;
+
+  /** Blocks that came in with an open or a prefetch and were not read yet, with their tiers. */
+  private final ConcurrentMap<BlockKey, TierName> unread =
+      Caffeine.newBuilder()
+          .maximumSize(4_096)
+          .expireAfterWrite(Duration.ofSeconds(10))
+          .executor(Runnable::run)
+          .<BlockKey, TierName>build()
+          .asMap();
+
+  private final List<Consumer<BlockRange>> listeners;
+
+  /** Fills that wait for no other member: anyone may join them. They alone ask the bucket. */
+  private final ConcurrentMap<BlockKey, Fill> running = new ConcurrentHashMap<>();
+
+  /**
+   * Fills that may wait for another member. A member joins none of them, because it may be the one
+   * that is waited for. When the members do not answer, a fill of the other kind brings the block
+   * in.
+   */
+  private final ConcurrentMap<BlockKey, Fill> relayed = new ConcurrentHashMap<>();
+
+  /**
+   * @param listeners called for every block that came in whole, before it is stored; must not block
+   */
+  public Fills(
+      ByteBudget budget,
+      BlockStore store,
+      FillTiers tiers,
+      Limits limits,
+      FillCounters counters,
+      List<Consumer<BlockRange>> listeners) {
+    this.budget = budget;
+    this.store = store;
+    this.tiers = tiers;
+    this.limits = limits;
+    this.counters = counters;
+    this.listeners = List.copyOf(listeners);
+  }
+
+  /**
+   * Joins the fill of a block or starts it. Returns at once. The caller closes what it gets.
+   *
+   * @param wanted what of it is read first
+   * @param kind {@code READ}: other members may be asked to fill the block first; {@code FILL}:
+   *     nobody waits for another member
+   */
+  public Filling fill(BlockRange wanted, ReadScope scope, Kind kind) {
+    return follow(wanted, scope, kind);
+  }
+
+  /** Brings a block in for its own sake; done when the store has it, or has refused it. */
+  public CompletableFuture<FillEnd> bringIn(Version version, int blockIndex, ReadScope scope) {
+    try (Fill.View view = follow(BlockRange.whole(version, blockIndex), scope, Kind.READ)) {
+      return view.end();
+    }
+  }
+
+  /**
+   * A fill as a tier: brings the block in and streams the range as it arrives; to a reader who
+   * lags, the rest from the slot.
+   *
+   * @param slot this node's own SSD
+   * @param kind as for {@link #fill}
+   */
+  public BlockSource asSource(BlockSource slot, Kind kind) {
+    return (range, sink, scope) -> {
+      CountedSink counted = CountedSink.of(sink);
+      long before = counted.delivered();
+      Answer answer = stream(follow(range, scope, kind), range, counted, scope);
+      if (answer instanceof Answer.Absent) {
+        answer = slot.read(range.after((int) (counted.delivered() - before)), counted, scope);
+        if (answer instanceof Answer.Absent) { // Evicted meanwhile.
+          BlockRange rest = range.after((int) (counted.delivered() - before));
+          answer = stream(follow(rest, scope, kind), rest, counted, scope);
+        }
+      }
+      return answer;
+    };
+  }
+
+  /**
+   * Streams a whole block of other members and keeps it as a local copy. Readers that come
+   * meanwhile share the transfer. Never waits for a buffer or for room on disk.
+   *
+   * @return {@link Answer.Absent} when there is no buffer or no room, or the reader lagged
+   */
+  public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
+    Fill.View view = join(relayed, block.key(), scope);
+    if (view == null) {
+      view = startIfRoom(block, scope);
+    }
+    return view == null ? new Answer.Absent("no room now") : stream(view, block, sink, scope);
+  }
+
+  /**
+   * Brings a block into the store ahead of its reader, as an owned block or a local copy. The
+   * reader takes the range from the fill's buffer, so it needs no buffer of its own.
+   *
+   * @return null when there is no spare buffer, or no room on disk
+   */
+  public @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
+    if (!budget.isQuiet()) {
+      return null; // A slow reader would keep the buffers of blocks that the store refuses.
+    }
+    Fill.View joined = join(running, range.key(), scope);
+    if (joined == null) {
+      joined = join(relayed, range.key(), scope);
+    }
+    Fill.View view =
+        joined != null
+            ? joined
+            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
+    if (view == null) {
+      return null;
+    }
+    view.leaveToSlot();
+    return new Prefetch() {
+      @Override
+      public Answer copyTo(ByteSink sink, ReadScope reader) throws IOException {
+        Answer answer = send(view, range, sink, reader);
+        if (answer instanceof Answer.Absent && view.outcome() instanceof Answer.Complete) {
+          // The reader is late and goes on from the slot, but the block came in for this reader.
+          unread.put(range.key(), view.tier());
+        }
+        return answer;
+      }
+
+      @Override
+      public void close() {
+        view.close();
+      }
+    };
+  }
+
+  /** A slow reader keeps the buffer that it sends from, so it copies from the last quarter. */
+  private Answer send(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
+      throws IOException {
+    try (Fill.View held = budget.isQuiet() ? view.hold() : null) {
+      return held == null
+          ? stream(view, range, sink, scope)
+          : held.arriving().copyTo(sink, range.offset(), range.length(), view::tier, scope);
+    }
+  }
+
+  /** Starts a fill that nobody needs: only with a spare buffer, and only if the store takes it. */
+  private Fill.@Nullable View startIfRoom(BlockRange block, ReadScope scope) {
+    List<Tier> fillers = tiers.fillers(block);
+    // Replicas and handoffs need spare buffers too, and cannot do without.
+    boolean mayStart =
+        fillers.isEmpty() ? tiers.isOwner(block) : relayed.size() < budget.buffers() / 2;
+    ByteBudget.Loan loan = mayStart ? budget.borrowIfQuiet() : null;
+    if (loan == null) {
+      return null;
+    }
+    Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag());
+    BlockStore.Reservation room = reserve(fill);
+    fill.begin(loan, room);
+    if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
+      try (room) {
+        fill.letGo();
+      }
+      return join(mapOf(fill), block.key(), scope);
+    }
+    Fill.View view = fill.follow();
+    start(fill, null, null, scope);
+    return view;
+  }
+
+  /** Whether the block is on its way into the store. */
+  public boolean isRunning(BlockKey key) {
+    return relayed.containsKey(key) || running.containsKey(key);
+  }
+
+  /** Absent when the reader lagged so far that the rest is to be read from the slot. */
+  private Answer stream(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
+      throws IOException {
+    try (view) {
+      view.leaveToSlot();
+      int end = range.offset() + range.length();
+      for (int at = range.offset(), there = at; at < end; ) {
+        if (at == there) {
+          there = view.arriving().await(at, end, at > range.offset(), scope);
+        }
+        if (there <= at) {
+          return view.arriving().whyNoMore(at);
+        }
+        // A slow reader waits here, and may find the bytes gone.
+        ByteBuffer room = sink.claim(there - at);
+        int step = Math.min(room.remaining(), there - at);
+        if (!view.read(at, room.slice(room.position(), step))) {
+          return new Answer.Absent("left to its slot at byte " + at);
+        }
+        sink.commit(step, view.tier());
+        at += step;
+      }
+      return new Answer.Complete();
+    }
+  }
+
+  /**
+   * The tier to report for a read of a resident block. The first read of a block that came in with
+   * an open reports the bucket. Otherwise a cold small object would look like a hit.
+   */
+  public TierName tierOfResident(BlockKey key) {
+    // Every hit comes here, and only the removal takes a lock.
+    TierName first = !unread.isEmpty() && unread.containsKey(key) ? unread.remove(key) : null;
+    return first == null ? TierName.SSD : first;
+  }
+
+  /**
+   * Goes on with a body whose first bytes are a version's block 0: what a cold open has in hand.
+   * Takes the body over. If the body breaks off, the rest comes as in any other fill.
+   *
+   * @param tier where it comes from
+   */
+  public void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope) {
+    BlockRange block = BlockRange.whole(version, 0);
+    BlockSource open = (range, sink, _) -> pourOpenBody(body, range, sink, tier);
+    Fill fill = new Fill(block, 0, scope.trafficClass(), List.of(), limits.lag());
+    if (store.contains(block.key()) || running.putIfAbsent(block.key(), fill) != null) {
+      body.close();
+      return;
+    }
+    // What a warm-up opened is there before any reader: to them it is a hit.
+    if (scope.trafficClass() == TrafficClass.READ) {
+      unread.put(block.key(), tier);
+    }
+    start(fill, open, body, scope);
+  }
+
+  /**
+   * The bucket's trouble would end the fill, so a body that breaks off is only a failure. The next
+   * tier brings the rest, and may need the body's place in the bucket's budget.
+   */
+  private static Answer pourOpenBody(
+      Origin.Body body, BlockRange range, ByteSink sink, TierName tier) throws IOException {
+    try (body) {
+      Answer answer = OriginSource.pour(body, range.length(), sink, tier);
+      return answer instanceof Answer.OriginTrouble trouble
+          ? new Answer.Failed(trouble.reason())
+          : answer;
+    }
+  }
+
+  /** How many fills of others than readers may run at once, so that readers find a buffer. */
+  public int forOthersThanReaders() {
+    return Math.max(1, budget.buffers() / 2);
+  }
+
+  /** Fills running or waiting for a buffer. */
+  public int inFlight() {
+    return running.size() + relayed.size();
+  }
+
+  private Fill.View follow(BlockRange wanted, ReadScope scope, Kind kind) {
+    BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
+    int first = wanted.offset() < MID_BLOCK_BYTES ? 0 : wanted.wholeCells().offset();
+    while (true) {
+      Fill.View joined = join(running, block.key(), scope);
+      if (joined == null && kind == Kind.READ) {
+        joined = join(relayed, block.key(), scope);
+      }
+      if (joined != null) {
+        return joined;
+      }
+      List<Tier> fillers = kind == Kind.READ ? tiers.fillers(block) : List.of();
+      Fill fresh = new Fill(block, first, scope.trafficClass(), fillers, limits.lag());
+      Fill.View view = Objects.requireNonNull(fresh.follow(), "its maker holds it");
+      int inFlight = mapOf(fresh).size();
+      if (inFlight >= limits.maxFills()) {
+        counters.shed.increment();
+        Answer busy =
+            new Answer.Busy(
+                inFlight + " fills in flight, limit " + limits.maxFills(), limits.bufferWait());
+        fresh.arriving().finish(busy);
+        fresh.end().complete(new FillEnd(busy, false));
+        fresh.letGo();
+        return view;
+      }
+      if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
+        // The fill of an open may have ended since this reader looked into the store.
+        view.report(unread.remove(block.key()));
+        start(fresh, null, null, scope);
+        return view;
+      }
+      view.close();
+      fresh.letGo();
+    }
+  }
+
+  private ConcurrentMap<BlockKey, Fill> mapOf(Fill fill) {
+    return fill.fillers().isEmpty() ? running : relayed;
+  }
+
+  private Fill.@Nullable View join(
+      ConcurrentMap<BlockKey, Fill> fills, BlockKey key, ReadScope scope) {
+    Fill known = fills.get(key);
+    if (known == null) {
+      return null;
+    }
+    Fill.View joined = known.follow();
+    if (joined == null) {
+      fills.remove(key, known); // It ended this very moment.
+      return null;
+    }
+    known.servesToo(scope.trafficClass());
+    if (unread.remove(key) == null) {
+      joined.countAsHitIfArrived();
+    }
+    counters.followed.increment();
+    return joined;
+  }
+
+  private void start(
+      Fill fill, @Nullable BlockSource first, Origin.@Nullable Body owned, ReadScope scope) {
+    ReadScope own =
+        new ReadScope(
+            scope.traceId(), fill::trafficClass, System.nanoTime() + limits.deadline().toNanos());
+    Thread.ofVirtual()
+        .name("fill-" + scope.traceId())
+        .start(
+            () -> {
+              try (owned) {
+                run(fill, first, own);
+              }
+            });
+  }
+
+  private void run(Fill fill, @Nullable BlockSource first, ReadScope scope) {
+    Answer answer = new Answer.Failed("the filler of " + fill.block() + " broke");
+    try {
+      // A local copy and a prefetch come with their buffer and their room.
+      if (fill.reservation() == null && !begin(fill)) {
+        counters.shed.increment();
+        answer =
+            new Answer.Busy("no buffer free within " + limits.bufferWait(), limits.bufferWait());
+        return;
+      }
+
+      answer = bring(fill, first, scope);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      answer = new Answer.Failed("interrupted while waiting for a buffer");
+    } finally {
+      count(fill, answer, scope);
+      fill.arriving().finish(answer);
+      try {
+        notifyListeners(fill, answer);
+      } finally {
+        keep(fill, answer, fill.reservation());
+      }
+    }
+  }
+
+  /** Returns false when no buffer came free. */
+  private boolean begin(Fill fill) throws InterruptedException {
+    long wait = limits.bufferWait().toMillis();
+    // Members that fill for one another must not take all buffers and wait for each other's.
+    ByteBudget.Loan loan =
+        fill.fillers().isEmpty() ? budget.borrow(wait) : budget.borrowSpare(wait);
+    if (loan != null) {
+      fill.begin(loan, reserve(fill));
+    }
+    return loan != null;
+  }
+
+  /** Before the first byte is asked for: what the store will not take is not waited for later. */
+  private BlockStore.@Nullable Reservation reserve(Fill fill) {
+    BlockRange block = fill.block();
+    MountId mount = block.version().name().mount();
+    return !fill.fillers().isEmpty() && store.keepsCopies() && !tiers.isOwner(block)
+        ? store.reserveCopy(block.key(), mount, block.placementHash(), block.length())
+        : store.reserve(block.key(), mount, block.placementHash(), block.length());
+  }
+
+  private void notifyListeners(Fill fill, Answer answer) {
+    if (answer instanceof Answer.Complete && !fill.isDuplicate()) {
+      countDetour(fill);
+      listeners.forEach(listener -> listener.accept(fill.block()));
+    }
+  }
+
+  /** Before the block is stored: what the store has now, it had while the bucket was asked. */
+  private void countDetour(Fill fill) {
+    if (fill.ownTier().compareTo(TierName.ORIGIN) >= 0) {
+      if (store.contains(fill.block().key())) {
+        counters.besideDisk.increment();
+      } else if (!tiers.isFirst(fill.block())) {
+        counters.besideOwner.increment();
+      }
+    }
+  }
+
+  /** In the order in which the block arrives. */
+  private Answer bring(Fill fill, @Nullable BlockSource open, ReadScope scope) {
+    BlockRange block = fill.block();
+    int first = fill.arriving().first();
+    if (first == 0) {
+      return look(block, fill, open, scope);
+    }
+    counters.midBlock.increment();
+    Answer answer = look(block.after(first), fill, open, scope);
+    return answer instanceof Answer.Complete
+        ? look(new BlockRange(block.version(), block.blockIndex(), 0, first), fill, open, scope)
+        : answer;
+  }
+
+  private Answer look(BlockRange part, Fill fill, @Nullable BlockSource open, ReadScope scope) {
+    List<Tier> path = new ArrayList<>();
+    if (open != null) {
+      path.add(new Tier("open body", open));
+    }
+    if (fill.fillers().isEmpty()) {
+      path.addAll(tiers.own(part));
+    } else {
+      path.addAll(fill.fillers());
+      path.add(new Tier("own fill", this::copyFromRunning));
+    }
+    path.replaceAll(tier -> noting(tier, fill));
+    try {
+      return ReadPath.read(path, part, fill.arriving(), scope);
+    } catch (IOException e) {
+      throw new IllegalStateException("an arriving block never refuses bytes", e);
+    }
+  }
+
+  /**
+   * What no member brought in: members may have had this node fill it meanwhile, and the bucket is
+   * not asked twice. Returns when the block is stored.
+   */
+  private Answer copyFromRunning(BlockRange range, ByteSink sink, ReadScope scope)
+      throws IOException {
+    try (Fill.View view = follow(range, scope, Kind.FILL)) {
+      Answer answer =
+          view.arriving()
+              .copyTo(sink, range.offset(), range.length(), view.arriving()::tier, scope);
+      view.end().join();
+      return answer;
+    }
+  }
+
+  /** The tier, and a note in the fill when it brought bytes. */
+  private static Tier noting(Tier tier, Fill fill) {
+    return new Tier(
+        tier.name(),
+        tier.isMember(),
+        (range, sink, scope) -> {
+          int before = fill.arriving().arrived();
+          try {
+            return tier.source().read(range, sink, scope);
+          } finally {
+            if (fill.arriving().arrived() > before) {
+              fill.brought(tier.isMember());
+            }
+          }
+        });
+  }
+
+  private void count(Fill fill, Answer answer, ReadScope scope) {
+    if (!fill.isDuplicate()) {
+      counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving().arrived());
+    }
+    switch (answer) {
+      case Answer.Complete _ -> counters.completed.increment();
+      case Answer.Changed _ -> counters.changed.increment();
+      case Answer.Absent _, Answer.Failed _, Answer.Busy _, Answer.OriginTrouble _ ->
+          counters.failed.increment();
+    }
+  }
+
+  /**
+   * Hands the block to the store; until that is done the fill is found by its key, so nobody
+   * fetches it again.
+   */
+  private void keep(Fill fill, Answer answer, BlockStore.@Nullable Reservation reservation) {
+    boolean isWorthKeeping =
+        answer instanceof Answer.Complete
+            && !fill.isDuplicate()
+            && fill.arriving().tier() != TierName.SSD;
+    if (reservation == null || !isWorthKeeping) {
+      if (reservation != null) {
+        reservation.close();
+      } else if (isWorthKeeping) {
+        counters.unstored.increment();
+      }
+      end(fill, answer);
+      return;
+    }
+    reservation
+        .commit(fill.arriving().bytes(0, fill.block().length()))
+        .whenComplete(
+            (isKept, error) -> {
+              if (error != null || !isKept) {
+                counters.unstored.increment();
+              } else {
+                // Only now is the source known, and the ring may have changed meanwhile.
+                store.setCopy(
+                    fill.block().key(),
+                    fill.ownTier() == TierName.PEER && !tiers.isOwner(fill.block()));
+              }
+              reservation.close();
+              end(fill, answer);
+            });
+  }
+
+  private void end(Fill fill, Answer answer) {
+    mapOf(fill).remove(fill.block().key(), fill);
+    fill.end().complete(new FillEnd(answer, store.contains(fill.block().key())));
+    fill.letGo();
+  }
+
+  /**
+   * How a fill ended.
+   *
+   * @param answer {@link Answer.Complete} when every byte arrived
+   * @param isResident whether the block can be leased from the store now
+   */
+  public record FillEnd(Answer answer, boolean isResident) {}
+}

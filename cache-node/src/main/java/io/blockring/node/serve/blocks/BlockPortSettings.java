@@ -1,0 +1,85 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.peer.BlockWire;
+import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.HttpConnection;
+import java.time.Duration;
+
+/**
+ * Limits of a {@link BlockPort}.
+ *
+ * @param eventLoops threads that serve all connections
+ * @param sendBufferBytes SO_SNDBUF. Bounded because the kernel's own growth doubles the CPU per
+ *     byte; at least bandwidth times round trip of one connection
+ * @param maxConnections see {@link io.blockring.node.serve.http.ConnectionLimit}
+ * @param idleTimeout a connection without a request is closed after this
+ * @param headTimeout for a request's head from its first byte
+ * @param stallTimeout a reader that takes no byte for this long is reset
+ * @param permitTimeout a reader that takes less than 256 KiB in this time loses its {@link
+ *     SendQueue} permit
+ * @param plainReplyTime the longest a plain reader may take for one reply; a verified one has its
+ *     own deadline
+ * @param defaultDeadline for requests that name none
+ * @param verifyThreads threads that prove large blocks for plain readers
+ * @param verifyQueue such blocks that may wait; then 503
+ * @param drain how long {@link BlockPort#close} lets replies end
+ * @param hostNames checked where readers show no credentials
+ */
+public record BlockPortSettings(
+    int eventLoops,
+    int sendBufferBytes,
+    int maxConnections,
+    Duration idleTimeout,
+    Duration headTimeout,
+    Duration stallTimeout,
+    Duration permitTimeout,
+    Duration plainReplyTime,
+    Duration defaultDeadline,
+    int verifyThreads,
+    int verifyQueue,
+    Duration drain,
+    HostNames hostNames) {
+
+  public BlockPortSettings {
+    requireAtLeast("eventLoops", eventLoops, 1);
+    requireAtLeast("sendBufferBytes", sendBufferBytes, 4096);
+    requireAtLeast("maxConnections", maxConnections, 1);
+    requireAtLeast("verifyThreads", verifyThreads, 1);
+    requireAtLeast("verifyQueue", verifyQueue, 1);
+  }
+
+  public static BlockPortSettings defaults() {
+    return sizedFor(2, 2, 4096, HostNames.PRIVATE_ONLY);
+  }
+
+  /** The default limits for this many event loops, verifying threads and connections. */
+  public static BlockPortSettings sizedFor(
+      int loops, int proofs, int connections, HostNames hostNames) {
+    return new BlockPortSettings(
+        loops,
+        256 * 1024,
+        connections,
+        Duration.ofSeconds(60),
+        Duration.ofSeconds(5),
+        Duration.ofSeconds(30),
+        Duration.ofMillis(250),
+        Duration.ofMinutes(5),
+        Duration.ofSeconds(30),
+        proofs,
+        256,
+        Duration.ofSeconds(5),
+        hostNames);
+  }
+
+  HttpConnection.Limits ofConnection() {
+    return new HttpConnection.Limits(
+        BlockWire.MAX_HEAD_BYTES, idleTimeout, headTimeout, stallTimeout);
+  }
+
+  private static void requireAtLeast(String name, int value, int least) {
+    if (value < least) {
+      throw new IllegalArgumentException(
+          "block port: " + name + " is " + value + ", must be at least " + least);
+    }
+  }
+}

@@ -1,0 +1,305 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Version;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.BlockWire.Kind;
+import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.serve.http.ByteRange;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request for a part of a block, as its head says.
+ *
+ * @param named the version
+ * @param range as the header has it, null for the whole block
+ * @param ring the fingerprint of the reader's ring, empty when it names none
+ * @param member the id of the node that asks, escaped; null for a client
+ * @param isSuspect bytes of this block failed their checksums at the reader
+ * @param isLast the reader wants no further reply on this connection
+ */
+record BlockRequest(
+    boolean isHead,
+    NamedVersion named,
+    int blockIndex,
+    Kind kind,
+    boolean isVerified,
+    @Nullable String range,
+    ReadScope scope,
+    String ring,
+    @Nullable String member,
+    boolean isSuspect,
+    boolean isLast) {
+
+  @Override
+  public String toString() {
+    return "%s of block %d of %s for %s"
+        .formatted(kind.label(), blockIndex, named, member == null ? "a client" : member);
+  }
+
+  /**
+   * @param previous what the connection's last request named, null for the first
+   */
+  static BlockRequest parse(
+      HttpHead head, Duration defaultDeadline, @Nullable NamedVersion previous)
+      throws RefusedException {
+    try {
+      return parseFields(head, defaultDeadline, previous);
+    } catch (HttpHead.MalformedHeadException | IllegalArgumentException e) {
+      throw malformed(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static BlockRequest parseFields(
+      HttpHead head, Duration defaultDeadline, @Nullable NamedVersion previous)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    HttpHead.RequestLine line = head.requestLine();
+    requireFraming(head, line.version());
+    String target = line.target();
+    NamedBlock block =
+        target.startsWith(BlockWire.HELD_PATH) ? held(target, head) : block(target, head, previous);
+    Kind kind = block.named().isHeld() ? Kind.PEEK : kind(head);
+    boolean isHead = isHead(line.method(), kind);
+    return new BlockRequest(
+        isHead,
+        block.named(),
+        block.index(),
+        kind,
+        isVerified(head),
+        head.value("range"),
+        scope(head, defaultDeadline),
+        token(head, BlockWire.RING),
+        member(head),
+        "1".equals(head.value(BlockWire.SUSPECT)),
+        head.asksToClose());
+  }
+
+  private record NamedBlock(NamedVersion named, int index) {}
+
+  private static NamedBlock block(String target, HttpHead head, @Nullable NamedVersion previous)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    int mountEnd = target.indexOf('/', BlockWire.PATH.length());
+    int indexEnd = target.indexOf('/', mountEnd + 1);
+    if (!target.startsWith(BlockWire.PATH)
+        || mountEnd < 0
+        || indexEnd < 0
+        || indexEnd == target.length() - 1) {
+      throw new RefusedException(
+          Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.PATH + "<mount>/<block>/<key>");
+    }
+    NamedVersion named =
+        NamedVersion.of(
+            previous,
+            target.substring(BlockWire.PATH.length(), mountEnd),
+            target.substring(indexEnd + 1),
+            identity(head.value(BlockWire.IDENTITY)),
+            size(head));
+    return new NamedBlock(named, blockIndex(target.substring(mountEnd + 1, indexEnd)));
+  }
+
+  private static NamedBlock held(String target, HttpHead head)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    int digestEnd = target.indexOf('/', BlockWire.HELD_PATH.length());
+    if (digestEnd < 0) {
+      throw new RefusedException(
+          Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.HELD_PATH + "<digest>/<block>");
+    }
+    int index = blockIndex(target.substring(digestEnd + 1));
+    String digest = target.substring(BlockWire.HELD_PATH.length(), digestEnd);
+    return new NamedBlock(NamedVersion.held(digest, index, size(head)), index);
+  }
+
+  /** Whether the role reader may send this request. All other requests need the role member. */
+  boolean isForReaders() {
+    return (kind == Kind.READ || kind == Kind.PEEK) && member == null && !named.isHeld();
+  }
+
+  /** The version and the bytes of it that are asked for. */
+  BlockRange resolve(int blockBytes) throws RefusedException {
+    Version version;
+    try {
+      version = named.version(blockBytes);
+    } catch (IllegalArgumentException e) {
+      throw malformed(String.valueOf(e.getMessage()));
+    }
+    if (blockIndex >= version.blockCount()) {
+      throw new RefusedException(
+          Refusal.OUT_OF_RANGE,
+          "block " + blockIndex + " of an object with " + version.blockCount() + " blocks");
+    }
+    BlockRange resolved =
+        range == null ? BlockRange.whole(version, blockIndex) : part(version, range);
+    if (isVerified) {
+      requireWholeCells(resolved);
+    }
+    return resolved;
+  }
+
+  private BlockRange part(Version version, String asked) throws RefusedException {
+    int length = version.blockLength(blockIndex);
+    return switch (ByteRange.of(asked, length)) {
+      case ByteRange.Part(long offset, long bytes) ->
+          new BlockRange(version, blockIndex, (int) offset, (int) bytes);
+      case ByteRange.Whole _ ->
+          throw malformed("range '" + asked + "' is not one range such as bytes=0-4095");
+      case ByteRange.Unsatisfiable _ ->
+          throw new RefusedException(
+              Refusal.OUT_OF_RANGE,
+              "range '" + asked + "' of block " + blockIndex + ", which has " + length + " bytes");
+    };
+  }
+
+  private static void requireWholeCells(BlockRange range) throws RefusedException {
+    int end = range.offset() + range.length();
+    boolean isWhole =
+        range.offset() % Blocks.CELL_BYTES == 0
+            && (end % Blocks.CELL_BYTES == 0 || end == range.blockLength());
+    if (!isWhole) {
+      throw new RefusedException(
+          Refusal.MISALIGNED,
+          "verified range from %d to %d: both must be multiples of %d, or the end %d of the block"
+              .formatted(range.offset(), end, Blocks.CELL_BYTES, range.blockLength()));
+    }
+  }
+
+  /** What leaves doubt where this request ends. */
+  private static void requireFraming(HttpHead head, String version)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    if (!version.equals("HTTP/1.1")) {
+      throw version.startsWith("HTTP/")
+          ? new RefusedException(Refusal.HTTP_VERSION, "only HTTP/1.1 is spoken here")
+          : malformed("the request line does not end in HTTP/1.1");
+    }
+    if (head.count("transfer-encoding") > 0) {
+      throw malformed("a request here has no body, and no transfer-encoding");
+    }
+    if (head.number("content-length") > 0) {
+      throw malformed(
+          "a request here has no body, and no content-length of " + head.number("content-length"));
+    }
+    if (head.count("host") != 1) {
+      throw malformed("there must be one host, not " + head.count("host"));
+    }
+  }
+
+  private static boolean isHead(String method, Kind kind) throws RefusedException {
+    if (method.equals("GET")) {
+      return false;
+    }
+    if (method.equals("HEAD") && kind == Kind.PEEK) {
+      return true;
+    }
+    throw new RefusedException(
+        Refusal.METHOD, "GET is allowed here, and HEAD with " + BlockWire.KIND + ": peek");
+  }
+
+  private static int blockIndex(String digits) throws RefusedException {
+    if (!HttpHead.isDigits(digits) || Long.parseLong(digits) > Integer.MAX_VALUE) {
+      throw malformed("'" + digits + "' is not the index of a block");
+    }
+    return Integer.parseInt(digits);
+  }
+
+  private static String identity(@Nullable String escaped) throws RefusedException {
+    if (escaped == null) {
+      throw malformed("no " + BlockWire.IDENTITY);
+    }
+    return escaped;
+  }
+
+  private static @Nullable String member(HttpHead head)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    String id = head.value(BlockWire.MEMBER);
+    if (id != null && id.length() > BlockWire.MAX_KEY_BYTES) {
+      throw malformed(
+          "a member id of " + id.length() + " bytes, at most " + BlockWire.MAX_KEY_BYTES);
+    }
+    return id;
+  }
+
+  private static long size(HttpHead head) throws RefusedException, HttpHead.MalformedHeadException {
+    long size = head.number(BlockWire.SIZE);
+    if (size < 0) {
+      throw malformed("no " + BlockWire.SIZE);
+    }
+    return size;
+  }
+
+  private static Kind kind(HttpHead head) throws RefusedException, HttpHead.MalformedHeadException {
+    String label = head.value(BlockWire.KIND);
+    if (label == null) {
+      return Kind.READ;
+    }
+    for (Kind kind : Kind.values()) {
+      if (kind.label().equals(label)) {
+        return kind;
+      }
+    }
+    throw malformed(BlockWire.KIND + " '" + label + "' is neither read, fill nor peek");
+  }
+
+  private static boolean isVerified(HttpHead head)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    String form = head.value(BlockWire.FORM);
+    if (form != null && !form.equals(BlockWire.VERIFIED)) {
+      throw malformed(BlockWire.FORM + " '" + form + "' is not " + BlockWire.VERIFIED);
+    }
+    return form != null;
+  }
+
+  private static ReadScope scope(HttpHead head, Duration defaultDeadline)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    long given = head.number(BlockWire.DEADLINE);
+    long millis =
+        Math.min(given < 0 ? defaultDeadline.toMillis() : given, BlockWire.MAX_DEADLINE_MILLIS);
+    String trace = token(head, BlockWire.TRACE);
+    return new ReadScope(
+        trace.isEmpty() ? ReadScope.newTraceId() : trace,
+        trafficClass(head),
+        System.nanoTime() + millis * 1_000_000);
+  }
+
+  private static TrafficClass trafficClass(HttpHead head) throws HttpHead.MalformedHeadException {
+    String label = head.value(BlockWire.TRAFFIC_CLASS);
+    return label == null ? TrafficClass.READ : TrafficClass.of(label);
+  }
+
+  private static String token(HttpHead head, String name)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    String token = head.value(name);
+    if (token == null) {
+      return "";
+    }
+    if (!BlockWire.isToken(token)) {
+      throw malformed(
+          name + " is not 1 to " + BlockWire.MAX_TOKEN_CHARS + " characters of [A-Za-z0-9._-]");
+    }
+    return token;
+  }
+
+  private static RefusedException malformed(String message) {
+    return new RefusedException(Refusal.MALFORMED, message);
+  }
+
+  /** A request that is answered with a refusal. Made often and handled at once: no stack trace. */
+  static final class RefusedException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Trouble trouble;
+
+    RefusedException(Refusal refusal, String message) {
+      super(message, null, false, false);
+      this.trouble = new Trouble(refusal, message);
+    }
+
+    Trouble trouble() {
+      return trouble;
+    }
+  }
+}

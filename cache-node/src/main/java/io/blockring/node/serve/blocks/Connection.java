@@ -1,0 +1,185 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.Role;
+import io.blockring.client.credentials.TokenGate;
+import io.blockring.client.credentials.TokenHandshake;
+import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.TokenHandshakeHandler;
+import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
+import io.blockring.node.serve.http.HttpConnection;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslHandler;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** A connection of the block port: checks who asks, and starts an exchange for each request. */
+final class Connection extends HttpConnection {
+  /** {@code TCP_ESTABLISHED} of Linux: neither side has ended the connection. */
+  private static final int ESTABLISHED = 1;
+
+  /** DSCP CS1 in an IP header's traffic class. */
+  static final int BACKGROUND = 0x20;
+
+  private final PortContext port;
+  private final long proofExpiresNanos =
+      System.nanoTime() + PeerAdmission.MAX_CONNECTION_AGE.toNanos();
+  private @Nullable Role role;
+  private @Nullable PortExchange exchange;
+  private @Nullable NamedVersion named;
+  private boolean isMarked;
+
+  Connection(PortContext port, SocketChannel channel) {
+    super(channel, port.settings().ofConnection(), port.connections());
+    this.port = port;
+    port.counters().openConnections.increment();
+    port.counters().connections.increment();
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
+      TokenHandshake handshake = gate.accept(channel().localAddress(), channel().remoteAddress());
+      context
+          .pipeline()
+          .addBefore(
+              context.name(), null, new TokenHandshakeHandler(handshake, proved -> role = proved));
+    }
+  }
+
+  @Override
+  protected void onClosed() {
+    port.counters().openConnections.decrement();
+    if (exchange != null) {
+      exchange.abandon();
+    }
+  }
+
+  @Override
+  protected void onTick(long nowNanos, boolean isStalled) {
+    if (exchange != null) {
+      exchange.tick(nowNanos, isStalled);
+    } else if (isStalled) {
+      reset();
+    }
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    if (exchange != null && channel().isWritable()) {
+      exchange.writable();
+    }
+  }
+
+  /**
+   * Whether the reader has left. A process that stood still for seconds finds the requests of that
+   * time before it hears that nobody waits for their replies any more.
+   */
+  boolean isLeft() {
+    return channel() instanceof EpollSocketChannel socket
+        && socket.tcpInfo().state() != ESTABLISHED;
+  }
+
+  /** Whether the reply to this request is the connection's last. */
+  boolean isClosingAfter(BlockRequest request) {
+    return isDraining() || !isAdmitted() || request.isLast();
+  }
+
+  /** The last byte of a reply has been handed to the kernel. */
+  void exchangeEnded(boolean isLast) {
+    exchange = null;
+    replied(isLast);
+  }
+
+  @Override
+  protected void onRequest(byte[] bytes) throws HttpHead.MalformedHeadException {
+    try {
+      HttpHead head = HttpHead.parse(bytes, bytes.length);
+      Role caller = requireRole();
+      requireKnownHost(head);
+
+      BlockRequest request = BlockRequest.parse(head, port.settings().defaultDeadline(), named);
+      if (caller != Role.MEMBER && !request.isForReaders()) {
+        throw new RefusedException(
+            Refusal.FORBIDDEN, request + " needs the role member, not reader");
+      }
+      named = request.named();
+      mark(request.scope().trafficClass());
+      begin(new PortExchange(this, port, request));
+    } catch (RefusedException e) {
+      refuse(e.trouble());
+    }
+  }
+
+  /** A reader asks on other connections for what nobody waits for: a mark stays. */
+  private void mark(TrafficClass trafficClass) {
+    if (!isMarked && !trafficClass.isForReader()) {
+      isMarked = true;
+      channel().config().setTrafficClass(BACKGROUND);
+    }
+  }
+
+  /** Before anything else is looked at: who may not ask learns nothing, not even of mistakes. */
+  private Role requireRole() throws RefusedException {
+    if (port.admission() instanceof PeerAdmission.Everyone) {
+      return Role.MEMBER;
+    }
+    if (role == null && isEncrypted()) {
+      role = Role.of(channel().pipeline().get(SslHandler.class).engine().getSession());
+    }
+    if (role == null) {
+      throw new RefusedException(Refusal.UNAUTHORISED, "this port needs a token of its cluster");
+    }
+    if (System.nanoTime() - proofExpiresNanos > 0) {
+      drain();
+    }
+    return role;
+  }
+
+  /** Checks the first request only: a browser uses a connection for one host. */
+  private void requireKnownHost(HttpHead head)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    if (!isAdmitted() && port.admission() instanceof PeerAdmission.Everyone) {
+      String refusal = port.settings().hostNames().refusal(head.value("host"));
+      if (refusal != null) {
+        throw new RefusedException(Refusal.BAD_HOST, refusal);
+      }
+    }
+  }
+
+  private void begin(PortExchange begun) {
+    exchange = begun;
+    if (!admit()) {
+      begun.refuse(
+          Trouble.of(new Answer.Busy(port.connections().refusal(), Duration.ofSeconds(1))));
+    } else {
+      begun.start();
+    }
+  }
+
+  /** For a head that is no request: where the next would start is in doubt, so there is none. */
+  private void refuse(Trouble trouble) {
+    ByteBuf reply = channel().alloc().directBuffer(2 * ReplyHeads.HEAD_BYTES);
+    String ring = trouble.refusal() == Refusal.UNAUTHORISED ? "" : port.ring().get();
+    ReplyHeads.refusal(reply, trouble, "", null, ring, false, true);
+    write(reply, true, _ -> replied(true));
+  }
+
+  @Override
+  protected void onBadHead(BadHead kind, String message) {
+    Refusal refusal =
+        switch (kind) {
+          case MALFORMED -> Refusal.MALFORMED;
+          case TOO_LARGE -> Refusal.HEAD_TOO_LARGE;
+          case TOO_SLOW -> Refusal.HEAD_TIMEOUT;
+        };
+    refuse(new Trouble(refusal, message));
+  }
+}

@@ -1,0 +1,29 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.read.ReadLog;
+import io.blockring.node.read.BlockService;
+import io.blockring.node.serve.http.ConnectionLimit;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * What all connections of one port share.
+ *
+ * @param admission what a request must show
+ * @param verifier proves large ranges for plain readers: 4 MiB would hold up an event loop
+ * @param ring this node's ring, as a fingerprint; empty while it has none
+ * @param otherRing called for a reader's fingerprint that is not ours; must return at once
+ */
+record PortContext(
+    BlockPortSettings settings,
+    PeerAdmission admission,
+    BlockService service,
+    BlockPortCounters counters,
+    Executor verifier,
+    SendQueue queue,
+    ConnectionLimit connections,
+    ReadLog log,
+    Supplier<String> ring,
+    Consumer<String> otherRing) {}

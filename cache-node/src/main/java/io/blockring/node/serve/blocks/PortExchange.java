@@ -1,0 +1,405 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.TierName;
+import io.blockring.node.read.fill.Filling;
+import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
+import io.blockring.store.BlockLease;
+import io.netty.buffer.ByteBuf;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One request being answered: finds the bytes, sends keep-alives until they are there, and makes
+ * sure that the reply ends. On the connection's event loop only, but for {@link #onLoop}.
+ */
+final class PortExchange {
+  private static final Logger LOG = LoggerFactory.getLogger(PortExchange.class);
+
+  private final Connection connection;
+  private final PortContext port;
+  private final BlockRequest request;
+  private final long startedNanos = System.nanoTime();
+  private @Nullable BlockRange range;
+  private @Nullable Body reply;
+  private @Nullable Future<?> keepAlives;
+  private @Nullable Future<?> deadline;
+  private @Nullable String failure;
+  private boolean isHeadSent;
+  private boolean isOver;
+  private boolean isLast;
+
+  PortExchange(Connection connection, PortContext port, BlockRequest request) {
+    this.connection = connection;
+    this.port = port;
+    this.request = request;
+    port.counters().inFlight.increment();
+  }
+
+  void start() {
+    try {
+      answer();
+    } catch (RefusedException e) {
+      refuse(e.trouble());
+    } catch (RuntimeException e) {
+      LOG.error("block port: {} failed, trace {}", request, request.scope().traceId(), e);
+      brokeDown(e);
+    }
+  }
+
+  private void brokeDown(RuntimeException e) {
+    if (isHeadSent) {
+      reset();
+      return;
+    }
+    letGo();
+    refuse(new Trouble(Refusal.FAILED, "internal error: " + e));
+  }
+
+  /** The reply in the making is not to be sent. */
+  private void letGo() {
+    Body given = reply;
+    reply = null;
+    if (given != null) {
+      given.abandon();
+    }
+  }
+
+  private void answer() throws RefusedException {
+    compareRings();
+    BlockRange resolved = request.resolve(blockBytes());
+    range = resolved;
+    trace(resolved);
+    if (request.scope().isExpired()) {
+      throw new RefusedException(Refusal.DEADLINE, "the deadline had passed on arrival");
+    }
+    if (request.isSuspect()) {
+      port.counters().suspects.increment();
+      port.service().suspect(resolved.key());
+    }
+    BlockLease lease =
+        request.named().isHeld()
+            ? port.service().held(resolved.key())
+            : port.service().lease(resolved.version(), resolved.blockIndex());
+    if (lease == null) {
+      missed(resolved);
+    } else {
+      TierName tier = isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
+      ResidentReply resident = new ResidentReply(this, port, request, resolved, lease, tier);
+      reply = resident;
+      resident.start();
+    }
+  }
+
+  /** Nobody waits for background traffic, so it leaves no trace. */
+  private void trace(BlockRange asked) {
+    if (request.isHead()
+        || request.named().isHeld()
+        || !request.scope().trafficClass().isForReader()) {
+      return;
+    }
+    if (request.member() != null) {
+      connection.trace().belongsTo(request.member());
+    }
+    Version version = asked.version();
+    long offset = (long) asked.blockIndex() * version.blockBytes() + asked.offset();
+    connection.trace().reads(version.name(), version, offset, asked.length());
+  }
+
+  /** Bytes of the reply have been handed to the kernel. */
+  void sent(TierName tier, long bytes) {
+    port.counters().bytes.add(bytes);
+    connection.trace().sent(bytes, tier);
+    if (request.member() == null) {
+      port.service().delivered(tier, request.scope().trafficClass(), bytes);
+    }
+  }
+
+  /** The mount's block size. A request by digest needs none. */
+  private int blockBytes() throws RefusedException {
+    if (request.named().isHeld()) {
+      return 0;
+    }
+    int blockBytes = port.service().blockBytes(request.named().mount());
+    if (blockBytes < 0) {
+      throw new RefusedException(
+          Refusal.UNKNOWN_MOUNT, "this node does not know mount " + request.named().mount());
+    }
+    return blockBytes;
+  }
+
+  private boolean isRead() {
+    return request.kind() != BlockWire.Kind.PEEK && !request.isHead();
+  }
+
+  /** The store does not have the block, or not any more. */
+  void missed(BlockRange asked) {
+    boolean isFilled = isRead() && !connection.isLeft();
+    Filling filling = isFilled ? port.service().fill(asked, request.scope(), request.kind()) : null;
+    if (filling == null) {
+      refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));
+    } else {
+      FillingReply following = new FillingReply(this, port, request, asked, filling);
+      reply = following;
+      following.start();
+    }
+  }
+
+  private void compareRings() {
+    if (!request.ring().isEmpty() && !request.ring().equals(port.ring().get())) {
+      port.otherRing().accept(request.ring());
+    }
+  }
+
+  /**
+   * The first byte is not there yet. A verified reader gets keep-alives from now on; a plain one
+   * has its own patience, and may not know what a 102 is.
+   */
+  void waits() {
+    if (deadline != null) {
+      return;
+    }
+    long left = Math.max(0, request.scope().deadlineNanos() - System.nanoTime());
+    deadline = connection.later(this::deadlinePassed, left);
+    if (request.isVerified()) {
+      long elapsed = System.nanoTime() - startedNanos;
+      long first = TimeUnit.MILLISECONDS.toNanos(BlockWire.FIRST_KEEP_ALIVE_MILLIS);
+      keepAlives =
+          connection
+              .channel()
+              .eventLoop()
+              .scheduleWithFixedDelay(
+                  this::keepAlive,
+                  Math.max(0, first - elapsed),
+                  TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS),
+                  TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void keepAlive() {
+    if (isOver) {
+      return;
+    }
+    if (isHeadSent) {
+      if (reply != null) {
+        reply.keepAlive();
+      }
+    } else if (connection.channel().isWritable()) {
+      byte[] head =
+          reply instanceof ResidentReply resident
+              ? resident.keepAliveHead()
+              : ReplyHeads.PROCESSING;
+      ByteBuf processing = connection.channel().alloc().directBuffer(head.length);
+      connection.channel().writeAndFlush(processing.writeBytes(head));
+      port.counters().keepAlives.increment();
+    }
+  }
+
+  private void deadlinePassed() {
+    if (isOver) {
+      return;
+    }
+    Trouble trouble =
+        new Trouble(
+            Refusal.DEADLINE,
+            "not there "
+                + (System.nanoTime() - startedNanos) / 1_000_000
+                + " ms after the request, when its deadline passed");
+    if (!isHeadSent) {
+      letGo();
+      refuse(trouble);
+    } else if (reply != null) {
+      reply.breakOff(trouble);
+    }
+  }
+
+  /** A complete reply without the bytes; also instead of {@link #start}. */
+  void refuse(Trouble trouble) {
+    if (isOver || isHeadSent) {
+      return;
+    }
+    headLeaves();
+    if (trouble.refusal() != Refusal.ABSENT) {
+      failed(trouble.message());
+    }
+    if (trouble.refusal() == Refusal.BUSY) {
+      port.counters().shed.increment();
+    }
+    ByteBuf out = connection.channel().alloc().directBuffer(2 * ReplyHeads.HEAD_BYTES);
+    ReplyHeads.refusal(
+        out,
+        trouble,
+        request.scope().traceId(),
+        range,
+        port.ring().get(),
+        request.isHead(),
+        isLast());
+    write(out, true, this::endIf);
+  }
+
+  /** Notes a failure for the log. The first reason counts. */
+  void failed(String reason) {
+    failure = failure == null ? reason : failure;
+  }
+
+  SendQueue.Ticket ticket(Runnable send) {
+    return port.queue().new Ticket(connection, send);
+  }
+
+  private void endIf(boolean isWritten) {
+    if (isWritten) {
+      end();
+    }
+  }
+
+  /** Whether the connection ends after this reply; the reply's head says so. */
+  boolean isLast() {
+    isLast = connection.isClosingAfter(request);
+    return isLast;
+  }
+
+  /** Notes that the head leaves now; from now on there is no other status. */
+  void headLeaves() {
+    isHeadSent = true;
+  }
+
+  /**
+   * Writes to the connection.
+   *
+   * @param end called with true when the kernel has it all, false when the connection died
+   */
+  void write(Object message, boolean isFlushed, Consumer<Boolean> end) {
+    connection.write(message, isFlushed, end);
+  }
+
+  long startedNanos() {
+    return startedNanos;
+  }
+
+  Connection connection() {
+    return connection;
+  }
+
+  void flush() {
+    connection.channel().flush();
+  }
+
+  /** Called periodically: a slow reader is not waited for without end. */
+  void tick(long now, boolean isStalled) {
+    boolean isTooLong =
+        request.isVerified()
+            ? isHeadSent && now - request.scope().deadlineNanos() > 0
+            : now - startedNanos > port.settings().plainReplyTime().toNanos();
+    if (isStalled || isTooLong) {
+      port.counters().slowReaders.increment();
+      failed("the reader was too slow");
+      reset();
+    }
+  }
+
+  /** Bytes that cannot follow a head that has left: the reader sees the connection break. */
+  void reset() {
+    failed("the reply broke off");
+    port.counters().brokenOff.increment();
+    connection.reset();
+  }
+
+  /** The last byte is with the kernel, and nothing is held any more. */
+  void end() {
+    if (isOver) {
+      return;
+    }
+    close();
+    connection.exchangeEnded(isLast);
+  }
+
+  /** Like {@link #end}, of a reply that is short: nothing may follow it on this connection. */
+  void endBrokenOff() {
+    isLast = true;
+    port.counters().brokenOff.increment();
+    end();
+  }
+
+  /** The connection is gone. */
+  void abandon() {
+    if (!isOver) {
+      close();
+      if (reply != null) {
+        reply.abandon();
+      }
+    }
+  }
+
+  private void close() {
+    isOver = true;
+    port.log().ended(request.scope(), startedNanos, request, failure);
+    port.counters().inFlight.decrement();
+    if (keepAlives != null) {
+      keepAlives.cancel(false);
+    }
+    if (deadline != null) {
+      deadline.cancel(false);
+    }
+  }
+
+  /** The connection takes bytes again. */
+  void writable() {
+    if (reply != null && !isOver) {
+      reply.writable();
+    }
+  }
+
+  boolean isWritable() {
+    return connection.channel().isWritable();
+  }
+
+  ByteBuf buffer(int bytes) {
+    return connection.channel().alloc().directBuffer(bytes);
+  }
+
+  /** Runs this when the loop has served its other connections. */
+  void yieldThen(Runnable step) {
+    connection.later(step, 0);
+  }
+
+  /** As {@link Connection#onLoop}. */
+  void onLoop(Runnable step) {
+    connection.onLoop(step);
+  }
+
+  /** From any thread: as {@link #onLoop}, at once when this is the loop. */
+  void onLoopNow(Runnable step) {
+    if (connection.channel().eventLoop().inEventLoop()) {
+      step.run();
+    } else {
+      onLoop(step);
+    }
+  }
+
+  /** The bytes of one reply on their way out. On the connection's event loop only. */
+  interface Body {
+
+    /** The connection takes bytes again. */
+    default void writable() {}
+
+    /** Every 200 ms while the reader may be waiting: the time for a keep-alive. */
+    default void keepAlive() {}
+
+    /** The head has left, and the bytes behind it cannot all follow. */
+    void breakOff(Trouble trouble);
+
+    /**
+     * The connection is gone. What is held is let go of as soon as neither the kernel nor another
+     * thread is busy with it.
+     */
+    void abandon();
+  }
+}

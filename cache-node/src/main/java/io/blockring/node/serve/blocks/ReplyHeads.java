@@ -1,0 +1,139 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.TierName;
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the heads of replies. */
+final class ReplyHeads {
+  /** More than any head written here takes, its checksums not counted. */
+  static final int HEAD_BYTES = 1024;
+
+  /** A keep-alive. */
+  static final byte[] PROCESSING = ascii("HTTP/1.1 102 Processing\r\n\r\n");
+
+  /** A keep-alive for a block that is here. */
+  static final byte[] LOADING =
+      ascii(
+          "HTTP/1.1 102 Processing\r\n" + BlockWire.FORM + ": " + BlockWire.RESIDENT + "\r\n\r\n");
+
+  private ReplyHeads() {}
+
+  /** A keep-alive that names a member with a local copy of the block. */
+  static byte[] copyAt(String member) {
+    return ascii("HTTP/1.1 102 Processing\r\n" + BlockWire.COPY + ": " + member + "\r\n\r\n");
+  }
+
+  /**
+   * A head with bytes to follow.
+   *
+   * @param form null for a plain reader
+   * @param heartbeats with the filling form; else -1
+   */
+  static void data(
+      ByteBuf out,
+      BlockRequest request,
+      BlockRange range,
+      TierName tier,
+      @Nullable String form,
+      int heartbeats,
+      long contentLength,
+      String ring,
+      boolean isLast) {
+    StringBuilder head = new StringBuilder(512);
+    boolean isPart = request.range() != null || form != null;
+    head.append(isPart ? "HTTP/1.1 206 Partial Content" : "HTTP/1.1 200 OK");
+    field(head, "content-length").append(contentLength);
+    if (isPart) {
+      field(head, "content-range")
+          .append(BlockWire.contentRange(range.offset(), range.length(), range.blockLength()));
+    }
+    field(head, BlockWire.CACHE).append(tier.label());
+    if (form == null) {
+      field(head, "content-type").append("application/octet-stream");
+      field(head, "accept-ranges").append("bytes");
+    } else {
+      field(head, BlockWire.FORM).append(form);
+    }
+    if (heartbeats >= 0) {
+      field(head, BlockWire.HEARTBEATS).append(heartbeats);
+    }
+    field(head, BlockWire.BLOCK)
+        .append(request.named().digest())
+        .append('/')
+        .append(range.blockIndex());
+    end(out, head, request.scope().traceId(), ring, isLast);
+  }
+
+  /**
+   * A whole reply that says no.
+   *
+   * @param trace empty when the request did not get that far
+   * @param range null when the request did not get that far
+   */
+  static void refusal(
+      ByteBuf out,
+      Trouble trouble,
+      String trace,
+      @Nullable BlockRange range,
+      String ring,
+      boolean isHead,
+      boolean isLast) {
+    Refusal refusal = trouble.refusal();
+    byte[] reason = (trouble.message() + "\n").getBytes(StandardCharsets.UTF_8);
+    reason = Arrays.copyOf(reason, Math.min(reason.length, BlockWire.MAX_REASON_BYTES));
+    StringBuilder head = new StringBuilder(512);
+    head.append("HTTP/1.1 ").append(refusal.status()).append(' ').append(refusal.phrase());
+    field(head, "content-length").append(reason.length);
+    field(head, "content-type").append("text/plain; charset=utf-8");
+    field(head, BlockWire.REASON).append(refusal.label());
+    if (trouble.origin() != null) {
+      field(head, BlockWire.ORIGIN).append(trouble.origin().name());
+    }
+    long retryMillis = trouble.retryAfter().toMillis();
+    if (retryMillis > 0 || refusal == Refusal.BUSY) {
+      field(head, "retry-after").append(Math.max(1, (retryMillis + 999) / 1000));
+      field(head, BlockWire.RETRY_AFTER).append(retryMillis);
+    }
+    if (refusal == Refusal.METHOD) {
+      field(head, "allow").append("GET, HEAD");
+    }
+    if (range != null) {
+      field(head, BlockWire.BLOCK).append(range.key());
+    }
+    end(out, head, trace, ring, isLast);
+    if (!isHead) {
+      out.writeBytes(reason);
+    }
+  }
+
+  private static void end(
+      ByteBuf out, StringBuilder head, String trace, String ring, boolean isLast) {
+    if (!trace.isEmpty()) {
+      field(head, BlockWire.TRACE).append(trace);
+    }
+    if (!ring.isEmpty()) {
+      field(head, BlockWire.RING).append(ring);
+    }
+    if (isLast) {
+      field(head, "connection").append("close");
+    }
+    // In one call: each call on a direct buffer has a price.
+    out.writeBytes(ascii(head.append("\r\n\r\n").toString()));
+  }
+
+  /** Ends the previous line and starts a field. */
+  private static StringBuilder field(StringBuilder head, String name) {
+    return head.append("\r\n").append(name).append(": ");
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+}

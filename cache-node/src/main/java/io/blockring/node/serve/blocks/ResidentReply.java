@@ -1,0 +1,334 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.Refusal;
+import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.TierName;
+import io.blockring.node.serve.http.BlockTransfer;
+import io.blockring.store.BlockLease;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A reply from the store. Up to 64 KiB leave as one copy in one write; more by a {@link
+ * BlockTransfer}. Cold bytes are brought in by the disk's own threads first. Holds the lease until
+ * the last byte is with the kernel, and as long as another thread works with it.
+ */
+final class ResidentReply implements PortExchange.Body {
+  /** Up to here one write of a copy is cheaper than a head and a sendfile. */
+  static final int COPY_BYTES = 64 * 1024;
+
+  private static final ThreadLocal<ByteBuffer> SCRATCH =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(256 * 1024));
+
+  private final PortExchange exchange;
+  private final PortContext port;
+  private final BlockRequest request;
+  private final BlockRange range;
+  private final BlockLease lease;
+  private final TierName tier;
+
+  /** Small enough to leave as a copy, in one write with its head. */
+  private final boolean isCopied;
+
+  private SendQueue.@Nullable Ticket ticket;
+  private boolean isReleased;
+  private boolean isAbandoned;
+  // Another thread or the kernel uses the lease.
+  private boolean isInUse;
+  private int sent;
+
+  ResidentReply(
+      PortExchange exchange,
+      PortContext port,
+      BlockRequest request,
+      BlockRange range,
+      BlockLease lease,
+      TierName tier) {
+    this.exchange = exchange;
+    this.port = port;
+    this.request = request;
+    this.range = range;
+    this.lease = lease;
+    this.tier = tier;
+    this.isCopied = range.length() <= COPY_BYTES;
+  }
+
+  void start() {
+    if (lease.length() != range.blockLength()) {
+      release();
+      exchange.refuse(
+          new Trouble(
+              Refusal.FAILED,
+              "block %s has %d bytes here, by the object's size it has %d"
+                  .formatted(range.key(), lease.length(), range.blockLength())));
+    } else if (request.isHead()) {
+      send(true);
+    } else if (isCopied) {
+      port.queue().smallRangeCame(exchange.startedNanos());
+      send(false);
+    } else if (lease.isInPageCache(range.offset(), range.length())) {
+      loaded();
+    } else {
+      load(this::loaded);
+    }
+  }
+
+  private void load(Runnable next) {
+    await(lease.load(range.offset(), range.length()), next);
+  }
+
+  private void loaded() {
+    if (!isProvedHere()
+        || (!request.isSuspect() && lease.isProved(range.offset(), range.length()))) {
+      sendInOrder();
+      return;
+    }
+    try {
+      await(CompletableFuture.runAsync(this::prove, port.verifier()), this::sendInOrder);
+    } catch (RejectedExecutionException e) {
+      failed(e);
+    }
+  }
+
+  /**
+   * Half a block counts as a whole one: a reader that lagged behind a fill asks for the rest. A
+   * peek never waits. Background traffic takes no permit, because {@code tc} may slow it down.
+   */
+  private void sendInOrder() {
+    boolean isLarge =
+        range.length() > BlockTransfer.SMALL_CHUNK_BYTES
+            && range.length() >= range.blockLength() / 2;
+    if (!isLarge
+        || request.kind() == BlockWire.Kind.PEEK
+        || !request.scope().trafficClass().isForReader()) {
+      send(true);
+      return;
+    }
+    ticket = exchange.ticket(() -> send(true));
+    ticket.enter(request.scope());
+    if (ticket.isWaiting()) {
+      exchange.connection().trace().queued();
+      exchange.waits();
+    }
+  }
+
+  /** The reader holds a wait for the disk against this node, but not a wait in the queue. */
+  byte[] keepAliveHead() {
+    if (ticket == null) {
+      return ReplyHeads.LOADING;
+    }
+    String member = port.queue().memberWithCopy(range.key());
+    return member == null ? ReplyHeads.PROCESSING : ReplyHeads.copyAt(member);
+  }
+
+  /** On a thread of the verifier. */
+  private void prove() {
+    ByteBuffer buffer = SCRATCH.get();
+    int end = range.offset() + range.length();
+    try {
+      for (int offset = range.offset(); offset < end; offset += buffer.limit()) {
+        buffer.clear().limit(Math.min(buffer.capacity(), end - offset));
+        if (!lease.readAtOnce(offset, buffer, true)) {
+          lease.readVerified(offset, buffer);
+        }
+      }
+    } catch (IOException e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  /** A reader that proves the bytes itself spares us that, until it says that they were wrong. */
+  private boolean isProvedHere() {
+    return !request.isVerified() || request.isSuspect();
+  }
+
+  private void await(CompletionStage<Void> step, Runnable next) {
+    isInUse = true;
+    exchange.waits();
+    step.whenComplete((done, failure) -> exchange.onLoopNow(() -> awaited(failure, next)));
+  }
+
+  private void awaited(@Nullable Throwable failure, Runnable next) {
+    isInUse = false;
+    if (isAbandoned) {
+      release();
+    } else if (failure != null) {
+      failed(failure);
+    } else {
+      next.run();
+    }
+  }
+
+  private void failed(Throwable failure) {
+    release();
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    if (cause instanceof RejectedExecutionException) {
+      exchange.refuse(
+          Trouble.of(
+              new Answer.Busy("too many reads wait for a disk here", Duration.ofMillis(100))));
+    } else {
+      // Unreadable or wrong: to readers that is a miss.
+      exchange.missed(range);
+    }
+  }
+
+  /**
+   * @param isLoaded whether the bytes were in the page cache a moment ago; if not, they are if they
+   *     can be had at once
+   */
+  private void send(boolean isLoaded) {
+    ByteBuf out =
+        exchange.buffer(ReplyHeads.HEAD_BYTES + checksumBytes() + (isCopied ? range.length() : 0));
+    boolean isFilled;
+    try {
+      isFilled = fill(out, isLoaded);
+    } catch (IOException e) {
+      out.release();
+      failed(e);
+      return;
+    } catch (RuntimeException e) {
+      out.release();
+      release();
+      throw e;
+    }
+    if (!isFilled) {
+      out.release();
+      load(() -> send(true));
+      return;
+    }
+    exchange.headLeaves();
+    if (request.isHead() || isCopied) {
+      release();
+      exchange.write(out, true, this::copied);
+    } else {
+      exchange.connection().writeHead(out);
+      isInUse = true;
+      new BlockTransfer(
+              exchange.connection(),
+              lease,
+              this::nextChunkBytes,
+              isProvedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
+              this::chunkSent,
+              this::transferred)
+          .send(range.offset(), range.length());
+    }
+  }
+
+  private int checksumBytes() {
+    return request.isVerified() ? Integer.BYTES * Blocks.cells(range.length()) : 0;
+  }
+
+  /**
+   * Everything that is not sent by sendfile.
+   *
+   * @return false when that is not to be had at once
+   */
+  private boolean fill(ByteBuf out, boolean isLoaded) throws IOException {
+    ReplyHeads.data(
+        out,
+        request,
+        range,
+        tier,
+        request.isVerified() ? BlockWire.RESIDENT : null,
+        -1,
+        (long) checksumBytes() + range.length(),
+        port.ring().get(),
+        exchange.isLast());
+    if (request.isHead()) {
+      return true;
+    }
+    ByteBuffer checksums = room(out, checksumBytes());
+    if (isCopied && !copy(room(out, range.length()), isLoaded)) {
+      return false;
+    }
+    if (request.isVerified()) {
+      lease.checksums(range.offset() / Blocks.CELL_BYTES, Blocks.cells(range.length()), checksums);
+    }
+    return true;
+  }
+
+  private boolean copy(ByteBuffer target, boolean isLoaded) throws IOException {
+    boolean isRead = lease.readAtOnce(range.offset(), target, isProvedHere());
+    if (!isRead && isLoaded) {
+      throw new IOException("block " + range.key() + " left the page cache right after its load");
+    }
+    return isRead;
+  }
+
+  /** The next bytes of the buffer, for somebody else to write. */
+  private static ByteBuffer room(ByteBuf out, int bytes) {
+    ByteBuffer room = out.nioBuffer(out.writerIndex(), bytes);
+    out.writerIndex(out.writerIndex() + bytes);
+    return room;
+  }
+
+  private void copied(boolean isWritten) {
+    if (isWritten) {
+      exchange.sent(tier, request.isHead() ? 0 : range.length());
+      exchange.end();
+    }
+  }
+
+  private int nextChunkBytes() {
+    int bytes = port.queue().chunkBytes(System.nanoTime());
+    if (ticket != null) {
+      ticket.sends(bytes);
+    }
+    return bytes;
+  }
+
+  private void chunkSent(int chunk) {
+    sent += chunk;
+    exchange.sent(tier, chunk);
+    if (ticket != null && sent == range.blockLength() && request.member() != null) {
+      port.queue().copied(range.key(), request.member());
+    }
+  }
+
+  private void transferred(boolean isWhole) {
+    isInUse = false;
+    release();
+    if (isWhole) {
+      exchange.end();
+    } else if (exchange.connection().channel().isActive()) {
+      exchange.reset();
+    }
+  }
+
+  @Override
+  public void breakOff(Trouble trouble) {
+    exchange.reset();
+  }
+
+  @Override
+  public void abandon() {
+    isAbandoned = true;
+    if (!isInUse) {
+      release();
+    }
+  }
+
+  private void release() {
+    if (!isReleased) {
+      isReleased = true;
+      lease.close();
+      if (ticket != null) {
+        ticket.close();
+      }
+    }
+  }
+}

@@ -1,0 +1,181 @@
+package io.blockring.node.serve.blocks;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.serve.http.BlockTransfer;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a port send 16 whole blocks at once; further replies wait in order. The first readers of a
+ * crowd finish early and go on to other owners, so the crowd does not walk in step behind one
+ * network link. The port's connection limit bounds the queue. See ADR 0028. Safe for many threads.
+ */
+final class SendQueue {
+  static final int AT_ONCE = 16;
+
+  /** A reply waits this many permit timeouts at most, however many slow readers are ahead of it. */
+  private static final int LONGEST_WAIT = 20;
+
+  private static final int COPIES_PER_BLOCK = 16;
+
+  /** A small range is seldom alone: more are expected for this long. */
+  private static final long SMALL_RANGES_NANOS = 1_000_000_000;
+
+  private final long timeoutNanos;
+  private final LongAdder queued;
+  private volatile long smallRangeNanos = System.nanoTime() - SMALL_RANGES_NANOS;
+  // Both guarded by this.
+  private final Set<Ticket> sending = new HashSet<>();
+  private final LinkedHashSet<Ticket> waiting = new LinkedHashSet<>();
+
+  /** The members that last received a block while other replies waited. */
+  private final ConcurrentMap<BlockKey, List<String>> copies =
+      Caffeine.newBuilder()
+          .maximumSize(1_024)
+          .expireAfterWrite(Duration.ofMinutes(1))
+          .executor(Runnable::run)
+          .<BlockKey, List<String>>build()
+          .asMap();
+
+  SendQueue(Duration permitTimeout, LongAdder queued) {
+    this.timeoutNanos = permitTimeout.toNanos();
+    this.queued = queued;
+  }
+
+  void smallRangeCame(long nowNanos) {
+    // Seldom written, because all event loops read it.
+    if (nowNanos - smallRangeNanos > SMALL_RANGES_NANOS / 2) {
+      smallRangeNanos = nowNanos;
+    }
+  }
+
+  /** Small while others wait: small ranges for the event loop, or a crowd for permits. */
+  int chunkBytes(long nowNanos) {
+    return queued.sum() > 0 || nowNanos - smallRangeNanos < SMALL_RANGES_NANOS
+        ? BlockTransfer.SMALL_CHUNK_BYTES
+        : BlockTransfer.LARGE_CHUNK_BYTES;
+  }
+
+  /** A member has received all of a block, and probably keeps a local copy. */
+  void copied(BlockKey block, String member) {
+    if (queued.sum() > 0) {
+      copies.merge(
+          block,
+          List.of(member),
+          (old, added) ->
+              Stream.concat(added.stream(), old.stream())
+                  .distinct()
+                  .limit(COPIES_PER_BLOCK)
+                  .toList());
+    }
+  }
+
+  /** One of the members that copied the block, chosen at random; null when none is known. */
+  @Nullable String memberWithCopy(BlockKey block) {
+    List<String> members = copies.get(block);
+    return members == null
+        ? null
+        : members.get(ThreadLocalRandom.current().nextInt(members.size()));
+  }
+
+  private synchronized boolean tryAcquire(Ticket ticket) {
+    if (sending.size() < AT_ONCE) {
+      return sending.add(ticket);
+    }
+    waiting.add(ticket);
+    queued.increment();
+    return false;
+  }
+
+  private synchronized void release(Ticket ticket) {
+    if (waiting.remove(ticket)) {
+      queued.decrement();
+    } else if (sending.remove(ticket) && !waiting.isEmpty()) {
+      Ticket next = waiting.removeFirst();
+      queued.decrement();
+      sending.add(next);
+      next.connection.onLoop(next::start);
+    }
+  }
+
+  /** One reply's place in the queue, then its permit. Used on its connection's event loop. */
+  final class Ticket {
+    private final Connection connection;
+    private final Runnable send;
+    private @Nullable Future<?> timer;
+    private boolean isWaiting = true;
+    private long dueNanos;
+
+    Ticket(Connection connection, Runnable send) {
+      this.connection = connection;
+      this.send = send;
+    }
+
+    /** Sends now, or later. A reply keeps at least half of its time for sending. */
+    void enter(ReadScope scope) {
+      if (tryAcquire(this)) {
+        start();
+      } else {
+        long half = (scope.deadlineNanos() - System.nanoTime()) / 2;
+        timer =
+            connection.later(this::startWithoutPermit, Math.min(half, LONGEST_WAIT * timeoutNanos));
+      }
+    }
+
+    boolean isWaiting() {
+      return isWaiting;
+    }
+
+    /** A chunk begins to leave. The reader has one permit timeout for each small chunk in it. */
+    void sends(int chunkBytes) {
+      dueNanos = System.nanoTime() + timeoutNanos * (chunkBytes / BlockTransfer.SMALL_CHUNK_BYTES);
+    }
+
+    void close() {
+      stopWaiting();
+      release(this);
+    }
+
+    private void startWithoutPermit() {
+      close();
+      send.run();
+    }
+
+    private void start() {
+      if (isWaiting) {
+        stopWaiting();
+        sends(BlockTransfer.SMALL_CHUNK_BYTES);
+        releaseIfStalled();
+        send.run();
+      }
+    }
+
+    private void stopWaiting() {
+      isWaiting = false;
+      if (timer != null) {
+        timer.cancel(false);
+      }
+    }
+
+    /** A stalled reply does not use the link. It goes on without a permit. */
+    private void releaseIfStalled() {
+      long left = dueNanos - System.nanoTime();
+      if (left > 0) {
+        timer = connection.later(this::releaseIfStalled, Math.min(left, timeoutNanos));
+      } else {
+        release(this);
+      }
+    }
+  }
+}

@@ -1,0 +1,209 @@
+package io.blockring.node.serve.control;
+
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.TokenNegotiator;
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.credentials.TokenGate;
+import io.blockring.node.config.StartException;
+import io.blockring.node.serve.http.ConnectionLimit;
+import io.blockring.node.serve.http.EventLoops;
+import io.grpc.Attributes;
+import io.grpc.BindableService;
+import io.grpc.Codec;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.DecompressorRegistry;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.epoll.Epoll;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import javax.net.ssl.SSLException;
+
+/** Listens on the control port. Calls run on virtual threads, a bounded number at once. */
+public final class ControlServer implements AutoCloseable {
+  /** The address that the current call came from. A call of this node itself has none. */
+  static final Context.Key<InetAddress> CALLER = Context.key("caller");
+
+  private static final int MAX_HEADER_BYTES = 16 << 10;
+  private static final int MAX_CALLS_PER_CONNECTION = 1024;
+
+  /** A connection that cancels more calls in 10 s is closed (HTTP/2 rapid reset). */
+  private static final int MAX_RESETS = 4 * MAX_CALLS_PER_CONNECTION;
+
+  /**
+   * What callers may take.
+   *
+   * @param connections see {@link ConnectionLimit}
+   * @param calls running at once in all; further ones are refused as busy
+   * @param handshake how long a connection may take to say what it is
+   */
+  public record Limits(int connections, int calls, Duration handshake) {
+    /** With a handshake of 10 s. */
+    public static Limits of(int connections) {
+      return new Limits(connections, connections, Duration.ofSeconds(10));
+    }
+  }
+
+  private final String host;
+  private final int port;
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+  private final EventLoops loops = new EventLoops("control", 0, Epoll.isAvailable());
+  private final LongAdder shedConnections = new LongAdder();
+  private final CallLimit calls;
+  private final ConnectionLimit connections;
+  private final Server server;
+
+  /**
+   * @param host address to listen on
+   * @param port 0 for any free one, see {@link #start}
+   * @param admission what callers must show
+   * @param services whose calls are answered
+   */
+  public ControlServer(
+      String host, int port, PeerAdmission admission, Limits limits, BindableService... services) {
+    this.host = host;
+    this.port = port;
+    this.calls = new CallLimit(limits.calls());
+    this.connections = new ConnectionLimit("control", limits.connections(), shedConnections);
+    NettyServerBuilder builder =
+        NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
+            .executor(executor)
+            .maxInboundMessageSize(ControlClient.MAX_MESSAGE_BYTES)
+            .addStreamTracerFactory(new RequestSize())
+            .decompressorRegistry(
+                DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
+            .maxInboundMetadataSize(MAX_HEADER_BYTES)
+            .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+            // Clients ask every 10 s whether the connection still lives; gRPC's default forbids it.
+            .permitKeepAliveTime(5, TimeUnit.SECONDS)
+            .permitKeepAliveWithoutCalls(true)
+            .maxConnectionIdle(10, TimeUnit.MINUTES)
+            .handshakeTimeout(limits.handshake().toMillis(), TimeUnit.MILLISECONDS)
+            .maxRstFramesPerWindow(MAX_RESETS, 10)
+            .bossEventLoopGroup(loops.group())
+            .workerEventLoopGroup(loops.group())
+            .channelFactory(connections.guard(loops::newListener))
+            .intercept(calls)
+            .intercept(new ConnectionCheck(connections));
+    for (BindableService service : services) {
+      builder.addService(service);
+    }
+    if (admission instanceof PeerAdmission.ByCertificate(PeerTls tls)) {
+      builder.sslContext(encrypted(tls));
+    }
+    if (admission instanceof PeerAdmission.ByToken(TokenGate gate)) {
+      builder.protocolNegotiator(new TokenNegotiator(gate::accept));
+    }
+    if (!(admission instanceof PeerAdmission.Everyone)) {
+      // The last interceptor runs first, so a refused call does not count as running.
+      builder.intercept(new RoleCheck());
+      builder.maxConnectionAge(PeerAdmission.MAX_CONNECTION_AGE.toSeconds(), TimeUnit.SECONDS);
+    }
+    this.server = builder.build();
+  }
+
+  /** As {@link PeerTls} has it for the other port. */
+  static SslContext encrypted(PeerTls tls) {
+    try {
+      return GrpcSslContexts.configure(SslContextBuilder.forServer(tls.identity()), SslProvider.JDK)
+          .trustManager(tls.authority())
+          .clientAuth(ClientAuth.REQUIRE)
+          .protocols(PeerTls.PROTOCOL)
+          .sessionTimeout(PeerTls.SESSION_SECONDS)
+          .build();
+    } catch (SSLException e) {
+      throw new IllegalStateException("every Java platform has " + PeerTls.PROTOCOL, e);
+    }
+  }
+
+  /**
+   * Begins to answer.
+   *
+   * @return the port
+   */
+  public int start() throws StartException {
+    try {
+      return server.start().getPort();
+    } catch (IOException e) {
+      loops.close();
+      executor.shutdown();
+      throw StartException.port("control port", "ports.control", host, port, e);
+    }
+  }
+
+  /** For health checks. */
+  public List<Executor> eventLoops() {
+    return loops.executors();
+  }
+
+  /** Calls running now. */
+  public int runningCalls() {
+    return calls.running();
+  }
+
+  /** Connections open now. */
+  int openConnections() {
+    return connections.open();
+  }
+
+  /** Calls and connections refused because there were too many. */
+  public long shedCalls() {
+    return calls.shed() + shedConnections.sum();
+  }
+
+  /** Stops listening, lets running calls end for up to a second, then breaks them off. */
+  @Override
+  public void close() {
+    server.shutdown();
+    try {
+      if (!server.awaitTermination(1, TimeUnit.SECONDS)) {
+        server.shutdownNow();
+      }
+    } catch (InterruptedException e) {
+      server.shutdownNow();
+      Thread.currentThread().interrupt();
+    }
+    loops.close();
+    executor.shutdown();
+  }
+
+  /** Admits the connection of a call whose credentials have been checked. */
+  private record ConnectionCheck(ConnectionLimit connections) implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      Attributes ends = call.getAttributes();
+      if (connections.admit(
+          ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))) {
+        var caller =
+            (InetSocketAddress) Objects.requireNonNull(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        Context context = Context.current().withValue(CALLER, caller.getAddress());
+        return Contexts.interceptCall(context, call, headers, next);
+      }
+      call.close(Status.RESOURCE_EXHAUSTED.withDescription(connections.refusal()), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+  }
+}

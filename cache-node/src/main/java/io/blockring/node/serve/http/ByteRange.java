@@ -1,0 +1,72 @@
+package io.blockring.node.serve.http;
+
+import org.jspecify.annotations.Nullable;
+
+/** What a {@code Range} header asks of an object, or a block, of a certain size. */
+public sealed interface ByteRange {
+  /** The only unit there is. */
+  String UNIT = "bytes=";
+
+  /** No range, or one that S3 ignores: other units, several ranges, an end before its start. */
+  record Whole() implements ByteRange {}
+
+  /** At least one byte, all within the object. */
+  record Part(long offset, long length) implements ByteRange {
+
+    /** The {@code Content-Range} of an object with this many bytes. */
+    public String contentRange(long size) {
+      return "bytes " + offset + "-" + (offset + length - 1) + "/" + size;
+    }
+  }
+
+  /** Well-formed, but no byte of the object is in it. */
+  record Unsatisfiable() implements ByteRange {}
+
+  /** By hand, without a pattern: the block port reads one for every small hit. */
+  static ByteRange of(@Nullable String header, long size) {
+    String text = header == null ? "" : header.strip();
+    int dash = text.indexOf('-');
+    if (!text.startsWith(UNIT) || dash < 0) {
+      return new Whole();
+    }
+    String first = text.substring(UNIT.length(), dash).strip();
+    String last = text.substring(dash + 1).strip();
+    if (!isDigits(first) || !isDigits(last)) {
+      return new Whole();
+    }
+    if (first.isEmpty()) {
+      return last.isEmpty() ? new Whole() : suffix(number(last), size);
+    }
+    long start = number(first);
+    long end = last.isEmpty() ? Long.MAX_VALUE : number(last);
+    if (end < start) {
+      return new Whole();
+    }
+    return start >= size
+        ? new Unsatisfiable()
+        : new Part(start, Math.min(end, size - 1) - start + 1);
+  }
+
+  private static ByteRange suffix(long wanted, long size) {
+    long length = Math.min(wanted, size);
+    return length == 0 ? new Unsatisfiable() : new Part(size - length, length);
+  }
+
+  private static boolean isDigits(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) < '0' || text.charAt(i) > '9') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Digits only; more than a long holds is more than any object has. */
+  private static long number(String digits) {
+    try {
+      return Long.parseLong(digits);
+    } catch (NumberFormatException e) {
+      return Long.MAX_VALUE;
+    }
+  }
+}

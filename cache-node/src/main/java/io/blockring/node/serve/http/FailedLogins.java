@@ -1,0 +1,54 @@
+package io.blockring.node.serve.http;
+
+import io.blockring.client.flow.OncePerMinute;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Bounds how many failed logins of one address learn what was wrong: 20 at once, then one every 6
+ * s. Good credentials never come here, so a guesser cannot lock out other jobs at its address. The
+ * length of secrets keeps guessing hopeless. Safe for many threads.
+ */
+public final class FailedLogins {
+  public static final int AT_ONCE = 20;
+  public static final Duration ONE_PER = Duration.ofSeconds(6);
+  private static final int MAX_ADDRESSES = 10_000;
+  private static final Logger LOG = LoggerFactory.getLogger(FailedLogins.class);
+
+  private final String port;
+  private final LongSupplier nanoClock;
+  private final OncePerMinute warnings;
+
+  /** When each address will have made up for its failures, in order of use. Guarded by this. */
+  private final LinkedHashMap<String, Long> clearAtNanos = new LinkedHashMap<>(16, 0.75f, true);
+
+  /**
+   * @param port its name in the log
+   */
+  public FailedLogins(String port, LongSupplier nanoClock) {
+    this.port = port;
+    this.nanoClock = nanoClock;
+    this.warnings = new OncePerMinute(nanoClock);
+  }
+
+  /** Counts a failed login. Returns how long the address should wait; zero within its limit. */
+  public synchronized Duration add(String address) {
+    long now = nanoClock.getAsLong();
+    long debt = Math.max(0, clearAtNanos.getOrDefault(address, now) - now);
+    long excess = debt - (AT_ONCE - 1) * ONE_PER.toNanos();
+    if (excess > 0) {
+      if (warnings.isDue(address)) {
+        LOG.warn("more than {} failed logins at the {} port from {}", AT_ONCE, port, address);
+      }
+      return Duration.ofNanos(excess);
+    }
+    clearAtNanos.put(address, now + debt + ONE_PER.toNanos());
+    if (clearAtNanos.size() > MAX_ADDRESSES) {
+      clearAtNanos.pollFirstEntry();
+    }
+    return Duration.ZERO;
+  }
+}

@@ -1,0 +1,160 @@
+package io.blockring.node.serve.http;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.SocketChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The listening socket and the open connections of the S3 port or the block port. */
+public final class HttpPort<C extends HttpConnection> {
+  /** Connections that may wait to be accepted. */
+  public static final int BACKLOG = 1024;
+
+  /** A smaller buffer would need two reads for a head. */
+  private static final int LEAST_READ_BYTES = 4096;
+
+  private static final int MOST_READ_BYTES = 64 * 1024;
+
+  private static final int MOST_CLOSED_TRACES = 1024;
+
+  private final Set<C> connections = ConcurrentHashMap.newKeySet();
+  private final BlockingQueue<ReadTrace> closedTraces =
+      new ArrayBlockingQueue<>(MOST_CLOSED_TRACES);
+  private final EventLoops loops;
+  private final ServerBootstrap bootstrap;
+  private @Nullable Channel listener;
+  private volatile boolean isClosing;
+
+  /**
+   * @param loops are closed with the port
+   * @param sendBufferBytes {@code SO_SNDBUF} of each connection
+   * @param accept adds TLS to a new socket where needed, then makes its connection
+   */
+  public HttpPort(
+      EventLoops loops,
+      ConnectionLimit limit,
+      ByteBufAllocator allocator,
+      int sendBufferBytes,
+      Function<SocketChannel, C> accept) {
+    this.loops = loops;
+    this.bootstrap =
+        new ServerBootstrap()
+            .group(loops.group())
+            .channelFactory(limit.guard(loops::newListener))
+            .option(ChannelOption.SO_BACKLOG, BACKLOG)
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childOption(ChannelOption.ALLOCATOR, allocator)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+            .childOption(ChannelOption.SO_SNDBUF, sendBufferBytes)
+            .childOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new AdaptiveRecvByteBufAllocator(
+                        LEAST_READ_BYTES, LEAST_READ_BYTES, MOST_READ_BYTES)
+                    .maxMessagesPerRead(1))
+            .childOption(
+                ChannelOption.WRITE_BUFFER_WATER_MARK,
+                new WriteBufferWaterMark(64 * 1024, 256 * 1024))
+            .childHandler(
+                new ChannelInitializer<SocketChannel>() {
+                  @Override
+                  protected void initChannel(SocketChannel accepted) {
+                    C connection = accept.apply(accepted);
+                    connections.add(connection);
+                    accepted.closeFuture().addListener(_ -> closed(connection));
+                    accepted.pipeline().addLast(connection);
+                    if (isClosing) {
+                      connection.drain(); // It was accepted just before the listener closed.
+                    }
+                  }
+                });
+  }
+
+  /**
+   * Starts to listen.
+   *
+   * @param port 0 for any free one
+   * @return the port
+   * @throws IOException when it is taken, or the host is not this machine's
+   */
+  public int bind(String host, int port) throws IOException {
+    ChannelFuture bound = bootstrap.bind(host, port).awaitUninterruptibly();
+    Throwable cause = bound.cause();
+    if (cause != null) {
+      throw new IOException(
+          "cannot listen on " + host + ":" + port + ": " + cause.getMessage(), cause);
+    }
+    listener = bound.channel();
+    return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+  }
+
+  private void closed(C connection) {
+    connections.remove(connection);
+    closedTraces.offer(connection.trace());
+  }
+
+  /** The traces of the open connections, and of those that closed since the last call. */
+  public List<ReadTrace> traces() {
+    List<ReadTrace> traces = new ArrayList<>();
+    closedTraces.drainTo(traces);
+    traces.forEach(ReadTrace::ended); // A request's thread may have begun a step after the close.
+    connections.forEach(connection -> traces.add(connection.trace()));
+    return traces;
+  }
+
+  /** For health checks. */
+  public List<Executor> eventLoops() {
+    return loops.executors();
+  }
+
+  /** The connections that are open now. */
+  public List<C> connections() {
+    return List.copyOf(connections);
+  }
+
+  /**
+   * Stops listening, lets replies in progress end within the given time, and resets the rest.
+   *
+   * @return whether all connections ended in time
+   */
+  public boolean close(Duration drain) {
+    if (listener != null && listener.isOpen()) {
+      listener.close().awaitUninterruptibly();
+    }
+    isClosing = true;
+    connections.forEach(HttpConnection::drain);
+    boolean isDrained = awaitEmpty(drain.toNanos());
+    if (!isDrained) {
+      connections.forEach(HttpConnection::reset);
+      awaitEmpty(TimeUnit.SECONDS.toNanos(1));
+    }
+    loops.close();
+    return isDrained;
+  }
+
+  private boolean awaitEmpty(long nanos) {
+    long end = System.nanoTime() + nanos;
+    return connections.stream()
+        .map(connection -> connection.channel().closeFuture())
+        .allMatch(
+            closed -> closed.awaitUninterruptibly(end - System.nanoTime(), TimeUnit.NANOSECONDS));
+  }
+}

@@ -1,0 +1,249 @@
+package io.blockring.node.serve.s3;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.cluster.Opens;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.MountId;
+import io.blockring.client.read.BucketDetails;
+import io.blockring.client.read.BucketDetails.Owner;
+import io.blockring.client.read.BucketDetails.Part;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.Namespace.Mount;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+
+/**
+ * Asks a mount's bucket for details, and remembers parts, checksums and owners. Safe for many
+ * threads.
+ */
+final class Details {
+  /** Owns the mounts, and the files of directories. */
+  static final Owner BLOCKRING = new Owner("blockring", "blockring");
+
+  private static final int MAX_PART_NUMBER = 10_000;
+  private static final int MAX_KNOWN_PARTS = 100_000;
+  private static final int MAX_KNOWN_CHECKSUMS = 10_000;
+
+  /** An answer goes out without owners or checksums rather than late. */
+  private static final Duration OPTIONAL_DEADLINE = Duration.ofSeconds(2);
+
+  /** One call of a bucket. */
+  interface Question<T> {
+    T ask(BucketDetails bucket) throws OriginException, BucketDetails.Rejection;
+  }
+
+  private record PartKey(Digest version, int number) {}
+
+  private final Namespace namespace;
+  private final Cache<PartKey, Future<Part>> parts =
+      Caffeine.newBuilder().maximumSize(MAX_KNOWN_PARTS).build();
+  private final Cache<Digest, Future<Map<String, String>>> checksums =
+      Caffeine.newBuilder().maximumSize(MAX_KNOWN_CHECKSUMS).build();
+  private final Cache<MountId, Future<Owner>> owners =
+      Caffeine.newBuilder().expireAfterWrite(Duration.ofHours(1)).build();
+
+  Details(Namespace namespace) {
+    this.namespace = namespace;
+  }
+
+  boolean hasBucket(Mount mount) {
+    try {
+      return namespace.details(mount) != null;
+    } catch (ReadException outage) {
+      return true;
+    }
+  }
+
+  /** Only for a mount that {@linkplain #hasBucket has a bucket}. */
+  <T> T ask(Mount mount, String key, Question<T> question) throws S3Exception, ReadException {
+    try {
+      return question.ask(Objects.requireNonNull(namespace.details(mount)));
+    } catch (BucketDetails.Rejection e) {
+      S3Code code =
+          Arrays.stream(S3Code.values())
+              .filter(one -> one.text().equals(e.code()))
+              .findAny()
+              .orElse(S3Code.INVALID_REQUEST);
+      throw new S3Exception(code, String.valueOf(e.getMessage()));
+    } catch (OriginException e) {
+      throw e.kind() == OriginException.Kind.CHANGED
+          ? new ReadException(ReadException.Kind.CHANGED, String.valueOf(e.getMessage()))
+          : Opens.refusal(mount, key, e);
+    }
+  }
+
+  /**
+   * The given ETag, or one for a file: some clients refuse bytes without an ETag. A file's ETag
+   * looks like that of a multipart upload, so that no client takes it for an MD5.
+   */
+  String etag(Mount mount, String given, long size, long modifiedEpochMillis) {
+    return given.isEmpty() && !hasBucket(mount)
+        ? "\""
+            + HexFormat.of().toHexDigits(modifiedEpochMillis)
+            + HexFormat.of().toHexDigits(size)
+            + "-1\""
+        : given;
+  }
+
+  /** The object with the {@link #etag} that clients see. */
+  OpenObject withEtag(OpenObject object) {
+    if (!object.etag().isEmpty()) {
+      return object;
+    }
+    long modified = object.lastModifiedEpochMillis();
+    String etag = etag(object.mount(), "", object.size(), modified);
+    return new OpenObject(
+        object.mount(),
+        object.name(),
+        object.version(),
+        object.size(),
+        modified,
+        etag,
+        object.headers(),
+        object.versionId());
+  }
+
+  /** The owner of a mount's objects, judged by one of its keys. */
+  Owner owner(Mount mount, String key) {
+    if (!hasBucket(mount)) {
+      return BLOCKRING;
+    }
+    long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
+    try {
+      return once(
+          owners, mount.id(), () -> ask(mount, key, bucket -> bucket.owner(key, deadlineNanos)));
+    } catch (S3Exception | ReadException e) {
+      return Owner.UNKNOWN;
+    }
+  }
+
+  /** The checksum headers of a whole object; none when the bucket does not give them in time. */
+  Map<String, String> checksums(OpenObject object) {
+    Mount mount = object.mount();
+    if (object.etag().isEmpty() || !hasBucket(mount)) {
+      return Map.of();
+    }
+    String key = object.name().key();
+    // The same bytes can be written again with another kind of checksum.
+    String written = object.versionId() + "@" + object.lastModifiedEpochMillis();
+    Digest version = Digest.of("checksums", mount.id().toString(), key, object.etag(), written);
+    long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
+    try {
+      return once(
+          checksums,
+          version,
+          () -> ask(mount, key, bucket -> bucket.checksums(key, object.etag(), deadlineNanos)));
+    } catch (S3Exception | ReadException e) {
+      return Map.of();
+    }
+  }
+
+  /**
+   * The bytes that {@code ?partNumber=} names.
+   *
+   * @throws ReadException of kind CHANGED when the next open will find another version
+   */
+  Part part(OpenObject object, String partNumber, ReadScope scope)
+      throws S3Exception, ReadException {
+    int number = partNumber.matches("\\d{1,5}") ? Integer.parseInt(partNumber) : 0;
+    if (number < 1 || number > MAX_PART_NUMBER) {
+      throw S3Exception.argument(
+          "partNumber",
+          partNumber,
+          "Part number must be an integer between 1 and " + MAX_PART_NUMBER);
+    }
+    boolean isMultipart = object.etag().matches("\".*-\\d+\"") && hasBucket(object.mount());
+    Part first = isMultipart ? knownPart(object, 1, scope) : new Part(0, object.size(), 0);
+    int count = Math.max(1, first.count());
+    if (number > count) {
+      throw new S3Exception(
+              S3Code.INVALID_PART_NUMBER, "The requested partnumber is not satisfiable")
+          .detail("PartNumberRequested", partNumber)
+          .detail("ActualPartCount", Integer.toString(count));
+    }
+    if (number == 1 && (count == 1 || first.length() == object.size())) {
+      // Also right for a bucket that ignores part numbers, or does not count parts.
+      return new Part(0, object.size(), Math.min(1, first.count()));
+    }
+    Part part = knownPart(object, number, scope);
+    long offset = Math.max(0, part.offset());
+    for (int before = 1; part.offset() < 0 && before < number; before++) {
+      offset += knownPart(object, before, scope).length();
+    }
+    long rest = object.size() - offset - part.length();
+    if (part.length() < 0 || rest < 0 || (number == count && rest > 0)) {
+      throw new ReadException(
+          ReadException.Kind.UNAVAILABLE,
+          "%s has %d bytes, but the bucket puts part %d of %d at %d+%d"
+              .formatted(object.name().key(), object.size(), number, count, offset, part.length()));
+    }
+    return new Part(offset, part.length(), count);
+  }
+
+  private Part knownPart(OpenObject object, int number, ReadScope scope)
+      throws S3Exception, ReadException {
+    String key = object.name().key();
+    Question<Part> question =
+        bucket -> {
+          try {
+            return bucket.part(key, object.etag(), number, scope.deadlineNanos());
+          } catch (BucketDetails.Rejection e) {
+            if (number > 1) {
+              throw e;
+            }
+            return new Part(0, object.size(), 0); // This bucket has no part numbers.
+          }
+        };
+    Digest version = Digest.of("parts", object.mount().id().toString(), key, object.etag());
+    try {
+      return once(parts, new PartKey(version, number), () -> ask(object.mount(), key, question));
+    } catch (ReadException e) {
+      if (e.kind() == ReadException.Kind.CHANGED) {
+        namespace.openAnew(object.mount(), key, scope);
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Shares one call among all who wait for it, and keeps a success. The call has a deadline, and
+   * its own thread: a client that leaves fails nobody else.
+   */
+  private static <K, T> T once(Cache<K, Future<T>> known, K key, Callable<T> call)
+      throws S3Exception, ReadException {
+    Future<T> answer =
+        known.get(
+            key,
+            _ -> {
+              FutureTask<T> task = new FutureTask<>(call);
+              Thread.ofVirtual().name("bucket-details").start(task);
+              return task;
+            });
+    try {
+      return answer.get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ReadException(
+          ReadException.Kind.UNAVAILABLE, "interrupted while the bucket was asked");
+    } catch (ExecutionException e) {
+      known.asMap().remove(key, answer);
+      switch (e.getCause()) {
+        case S3Exception refusal -> throw refusal;
+        case ReadException failure -> throw failure;
+        case null, default -> throw new IllegalStateException(e);
+      }
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.blockring.node.serve.s3;
+
+import io.netty.handler.codec.DateFormatter;
+import java.time.Instant;
+import java.util.Date;
+import org.jspecify.annotations.Nullable;
+
+/** Dates in HTTP headers. */
+final class HttpDates {
+  private record Formatted(long second, String text) {}
+
+  /** Each response has two dates, mostly those of the response before. A race formats one again. */
+  private static final @Nullable Formatted[] RECENT = new Formatted[256];
+
+  private HttpDates() {}
+
+  /** A date as HTTP's headers have it, in whole seconds: {@code Wed, 21 Oct 2026 07:28:00 GMT}. */
+  static String date(long epochMillis) {
+    long second = Math.floorDiv(epochMillis, 1000);
+    int index = Math.floorMod(second, RECENT.length);
+    Formatted date = RECENT[index];
+    if (date == null || date.second != second) {
+      date = new Formatted(second, DateFormatter.format(new Date(epochMillis)));
+      RECENT[index] = date;
+    }
+    return date.text;
+  }
+
+  /** Reads what {@link #date} wrote, or HTTP's older forms; null when it is none of them. */
+  static @Nullable Instant parseDate(@Nullable String header) {
+    Date date =
+        header == null
+            ? null
+            : header.length() > 64
+                ? null
+                : DateFormatter.parseHttpDate(header); // Netty throws beyond 64.
+    return date == null ? null : date.toInstant();
+  }
+}

@@ -1,0 +1,65 @@
+package io.blockring.node.serve.s3;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+
+/**
+ * What the S3 endpoint has done since it was made. Cheap to count, safe to read from any thread.
+ */
+public final class S3Counters {
+
+  /** A request waited too long for a permit and got 503. */
+  public final LongAdder shedRequests = new LongAdder();
+
+  /** A connection beyond the limit was closed. */
+  public final LongAdder shedConnections = new LongAdder();
+
+  /** A response could not be finished, so its connection was reset. */
+  public final LongAdder resets = new LongAdder();
+
+  /** A reader took no bytes until its deadline; its connection was reset. */
+  public final LongAdder stalledReaders = new LongAdder();
+
+  /** A reader went away before its response was complete. */
+  public final LongAdder disconnects = new LongAdder();
+
+  /** Open at the moment. */
+  public final AtomicInteger connections = new AtomicInteger();
+
+  /** Read so far, whatever became of them. */
+  public final LongAdder requests = new LongAdder();
+
+  /** Requests at work at the moment, and hits that the event loop is sending. */
+  public final LongAdder active = new LongAdder();
+
+  /** Requests that wait for a permit at the moment. */
+  public final LongAdder queued = new LongAdder();
+
+  /** Write requests that the bucket carried out. */
+  public final LongAdder writesDone = new LongAdder();
+
+  /** Write requests that the node or the bucket refused: rights, conditions, checksums. */
+  public final LongAdder writesRefused = new LongAdder();
+
+  /** Write requests that ended with a fault or an overload of the node or the bucket. */
+  public final LongAdder writesFailed = new LongAdder();
+
+  private final LongAdder[] errors =
+      Stream.of(S3Code.values()).map(_ -> new LongAdder()).toArray(LongAdder[]::new);
+
+  /** Error documents of this code (of HEAD requests too, which have no document). */
+  public long errors(S3Code code) {
+    return errors[code.ordinal()].sum();
+  }
+
+  /** Counts a write that did not succeed. A copy or a completion can fail with status 200. */
+  void addWriteError(int status) {
+    boolean isRefused = status / 100 == 4 || status == 501;
+    (isRefused ? writesRefused : writesFailed).increment();
+  }
+
+  void add(S3Code code) {
+    errors[code.ordinal()].increment();
+  }
+}

@@ -1,0 +1,178 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.Namespace.Mount;
+import io.blockring.client.read.ReadException;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.serve.http.ConnectionLimit;
+import io.blockring.node.serve.http.FailedLogins;
+import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.write.Writes;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What comes between a request's head and its answer: who asks, for what, and whether they may. The
+ * whole API is in {@link #answer}.
+ */
+final class S3Service {
+  /** What S3 can be asked about a bucket or an object besides its content, and we cannot. */
+  private static final Set<String> UNSUPPORTED =
+      Set.of(
+          "accelerate",
+          "acl",
+          "analytics",
+          "cors",
+          "encryption",
+          "intelligent-tiering",
+          "inventory",
+          "legal-hold",
+          "lifecycle",
+          "logging",
+          "metrics",
+          "notification",
+          "object-lock",
+          "ownershipControls",
+          "policy",
+          "policyStatus",
+          "publicAccessBlock",
+          "replication",
+          "requestPayment",
+          "restore",
+          "retention",
+          "select",
+          "session",
+          "torrent",
+          "uploadId",
+          "uploads",
+          "website");
+
+  private final Supplier<ApiKeys> keys;
+  private final SigV4 signatures = new SigV4(InstantSource.system());
+  private final FailedLogins failedLogins = new FailedLogins("S3", System::nanoTime);
+  private final HostNames hostNames;
+  private final ConnectionLimit connections;
+  private final Namespace namespace;
+  private final DetailAnswers detailAnswers;
+  private final BucketAnswers buckets;
+  private final ObjectAnswers objects;
+  private final WriteAnswers writes;
+
+  S3Service(
+      S3Settings settings,
+      Namespace namespace,
+      ConnectionLimit connections,
+      S3Counters counters,
+      @Nullable Writes writes) {
+    this.writes = new WriteAnswers(writes, counters);
+    this.hostNames = settings.hostNames();
+    this.connections = connections;
+    this.keys = settings.keys();
+    this.namespace = namespace;
+    Duration deadline = settings.limits().requestDeadline();
+    Details details = new Details(namespace);
+    this.detailAnswers = new DetailAnswers(namespace, details, deadline);
+    this.buckets = new BucketAnswers(namespace, details, settings.region(), deadline);
+    this.objects = new ObjectAnswers(namespace, details, deadline);
+  }
+
+  /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
+  void answer(S3Request request, S3Reply reply) throws S3Exception, IOException {
+    ApiKeys known = keys.get();
+    ApiKey asker = known.isEmpty() ? anyone(request) : login(reply.connection(), request, known);
+    if (!reply.connection().admit()) {
+      throw new S3Exception(
+              S3Code.SLOW_DOWN, "Please reduce your request rate: " + connections.refusal())
+          .retryAfter(Duration.ofSeconds(1));
+    }
+    boolean isPlainRead = request.isPlainRead();
+    if (!isPlainRead && writes.takes(request, asker)) {
+      writes.answer(request, asker, reply);
+      return;
+    }
+    if (request.bucket().isEmpty()) {
+      reply.begin(200).end(buckets.listBuckets(request, asker));
+      return;
+    }
+    if (!known.isEmpty()) {
+      requireAllowed(request, asker);
+    }
+    Mount mount = namespace.mount(request.bucket());
+    if (mount == null) {
+      throw new S3Exception(
+              S3Code.NO_SUCH_BUCKET,
+              "The specified bucket does not exist: no mount is called '" + request.bucket() + "'")
+          .detail("BucketName", request.bucket());
+    }
+    for (S3Request.Parameter parameter : request.parameters()) {
+      if (UNSUPPORTED.contains(parameter.name())
+          || (request.key().isEmpty() && parameter.name().equals("tagging"))) {
+        throw new S3Exception(
+            S3Code.NOT_IMPLEMENTED,
+            "A header or query you provided implies functionality that is not implemented: ?"
+                + parameter.name());
+      }
+    }
+    try {
+      if (!isPlainRead && DetailAnswers.takes(request)) {
+        detailAnswers.answer(mount, request, reply);
+      } else if (request.key().isEmpty()) {
+        buckets.answer(mount, request, reply);
+      } else {
+        objects.answer(mount, request, reply);
+      }
+    } catch (ReadException e) {
+      throw S3Exception.of(e, request);
+    }
+  }
+
+  private ApiKey anyone(S3Request request) throws S3Exception {
+    String refusal = hostNames.refusal(request.header("host"));
+    if (refusal != null) {
+      throw new S3Exception(
+          S3Code.ACCESS_DENIED,
+          "Access Denied: " + refusal + ". Addresses such as BUCKET.DOMAIN need s3.domain instead");
+    }
+    return ApiKey.ANYONE;
+  }
+
+  /** An address that keeps failing is no longer told whether a key id exists. */
+  private ApiKey login(S3Connection connection, S3Request request, ApiKeys known)
+      throws S3Exception {
+    try {
+      return signatures.check(request, known);
+    } catch (S3Exception e) {
+      String address = connection.address();
+      throw failedLogins.add(address).isZero()
+          ? e
+          : new S3Exception(
+              S3Code.ACCESS_DENIED,
+              "Access Denied: too many requests from " + address + " had no good signature");
+    }
+  }
+
+  /** Runs first: a caller without access must not learn whether a mount or key exists. */
+  private static void requireAllowed(S3Request request, ApiKey asker) throws S3Exception {
+    boolean isOfBucket = request.key().isEmpty();
+    boolean isListing =
+        isOfBucket
+            && !request.isHead()
+            && request.parameter("location") == null
+            && !DetailAnswers.takes(request);
+    String name = isListing ? request.parameterOr("prefix", "") : request.key();
+    String path = "/" + request.bucket() + "/" + name;
+    boolean isAllowed =
+        isOfBucket && !isListing ? asker.maySee(request.bucket()) : asker.mayRead(path);
+    if (!isAllowed) {
+      throw new S3Exception(
+          S3Code.ACCESS_DENIED,
+          "Access Denied: key %s reads %s, not %s"
+              .formatted(asker.name(), String.join(", ", asker.paths()), path));
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.serve.http.ConnectionLimit;
+import io.blockring.node.serve.http.HostNames;
+import java.time.Duration;
+import java.util.function.Supplier;
+
+/**
+ * How the S3 endpoint serves.
+ *
+ * @param keys who may read what, as it is now; without any, requests are not authenticated and the
+ *     endpoint stays on loopback unless {@code isInsecure}
+ * @param isInsecure whether to serve beyond loopback without keys
+ * @param domain where {@code <mount>.<domain>} is a virtual host, without a port; empty for path
+ *     style only
+ * @param region what HeadBucket and GetBucketLocation say; signatures of any region are accepted
+ * @param hostNames checked while there are no keys
+ */
+public record S3Settings(
+    Supplier<ApiKeys> keys,
+    boolean isInsecure,
+    String domain,
+    String region,
+    HostNames hostNames,
+    Limits limits) {
+
+  /** No authentication, loopback only, path style, the default limits. */
+  public static S3Settings loopback() {
+    return new S3Settings(
+        ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, Limits.of(2));
+  }
+
+  /**
+   * What the endpoint may use at most.
+   *
+   * @param maxConnections see {@link ConnectionLimit}
+   * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
+   * @param queueTimeout how long a request waits for a permit before it is answered 503
+   * @param maxHeaderBytes of the request line and all headers together
+   * @param requestDeadline without a byte from any tier before a request fails
+   * @param stallDeadline without a byte taken by the reader before its connection is reset
+   * @param eventLoops threads that move bytes between buffers and sockets
+   * @param sendBufferBytes of each socket ({@code SO_SNDBUF})
+   */
+  public record Limits(
+      int maxConnections,
+      int maxRequests,
+      Duration queueTimeout,
+      int maxHeaderBytes,
+      Duration requestDeadline,
+      Duration stallDeadline,
+      int eventLoops,
+      int sendBufferBytes) {
+
+    /** The limits of a node. No setting changes them. */
+    public static Limits of(int eventLoops) {
+      return new Limits(
+          ConnectionLimit.OF_S3,
+          256,
+          Duration.ofMillis(100),
+          16 * 1024,
+          Duration.ofSeconds(30),
+          Duration.ofSeconds(30),
+          eventLoops,
+          256 * 1024);
+    }
+  }
+}

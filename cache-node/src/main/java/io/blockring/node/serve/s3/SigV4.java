@@ -1,0 +1,392 @@
+package io.blockring.node.serve.s3;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.names.Digest;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.serve.s3.S3Request.Parameter;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks signatures of version 4, as AWS SDKs make them, in a header or in a presigned URL. The
+ * region is whatever the client signed for. {@link CheckedBody} compares a body with what was
+ * signed.
+ */
+record SigV4(InstantSource clock) {
+  /** How far a signer's clock may be off, either way. */
+  static final Duration MAX_SKEW = Duration.ofMinutes(15);
+
+  /** By secret and scope. A key lasts a day, and deriving it takes four of a check's five HMACs. */
+  private static final Cache<List<String>, byte[]> SIGNING_KEYS =
+      Caffeine.newBuilder().maximumSize(256).executor(Runnable::run).build();
+
+  /**
+   * Who signed the request.
+   *
+   * @param keys of whom there is at least one
+   * @throws S3Exception when it is unsigned, or the signature is of someone else, for something
+   *     else or for another time
+   */
+  ApiKey check(S3Request request, ApiKeys keys) throws S3Exception {
+    Claim claim = Claim.of(request);
+    if (claim == null) {
+      throw new S3Exception(
+          S3Code.ACCESS_DENIED, "Access Denied: this endpoint has credentials, sign the request");
+    }
+    ApiKey key = keys.ofAccessKeyId(claim.accessKey());
+    if (key == null) {
+      throw new S3Exception(
+              S3Code.INVALID_ACCESS_KEY_ID,
+              "The AWS Access Key Id you provided does not exist in our records.")
+          .detail("AWSAccessKeyId", claim.accessKey());
+    }
+    requireInTime(claim);
+    requireAllAmzHeadersSigned(request, claim);
+    String canonical = canonicalRequest(request, claim);
+    byte[] expected =
+        signature(claim, key.secretAccessKey().reveal(), canonical)
+            .getBytes(StandardCharsets.US_ASCII);
+    if (!MessageDigest.isEqual(expected, claim.signature().getBytes(StandardCharsets.ISO_8859_1))) {
+      throw new S3Exception(
+              S3Code.SIGNATURE_DOES_NOT_MATCH,
+              "The request signature we calculated does not match the signature you provided."
+                  + " Check your key and signing method.")
+          .detail("AWSAccessKeyId", claim.accessKey())
+          .detail("StringToSign", stringToSign(claim, canonical))
+          .detail("SignatureProvided", claim.signature())
+          .detail("CanonicalRequest", canonical);
+    }
+    return key;
+  }
+
+  private void requireInTime(Claim claim) throws S3Exception {
+    Instant now = clock.instant();
+    Duration validity = claim.validity();
+    boolean isEarly = claim.signedAt().isAfter(now.plus(MAX_SKEW));
+    if (validity == null) {
+      if (isEarly || claim.signedAt().isBefore(now.minus(MAX_SKEW))) {
+        throw new S3Exception(
+                S3Code.REQUEST_TIME_TOO_SKEWED,
+                "The difference between the request time and the server's time is too large.")
+            .detail("RequestTime", claim.signedAt().toString())
+            .detail("ServerTime", now.toString())
+            .detail("MaxAllowedSkewMilliseconds", Long.toString(MAX_SKEW.toMillis()));
+      }
+    } else if (isEarly) {
+      throw new S3Exception(S3Code.ACCESS_DENIED, "Request is not valid yet")
+          .detail("ServerTime", now.toString());
+    } else if (!now.isBefore(claim.signedAt().plus(validity))) {
+      throw new S3Exception(S3Code.ACCESS_DENIED, "Request has expired")
+          .detail("X-Amz-Expires", Long.toString(validity.toSeconds()))
+          .detail("Expires", claim.signedAt().plus(validity).toString())
+          .detail("ServerTime", now.toString());
+    }
+  }
+
+  private static void requireAllAmzHeadersSigned(S3Request request, Claim claim)
+      throws S3Exception {
+    for (String name : request.headers().names()) {
+      String lower = name.toLowerCase(Locale.ROOT);
+      if (lower.startsWith("x-amz-") && !claim.signedHeaders().contains(lower)) {
+        throw new S3Exception(
+                S3Code.ACCESS_DENIED,
+                "There were headers present in the request which were not signed")
+            .detail("HeadersNotSigned", lower);
+      }
+    }
+  }
+
+  private static String canonicalRequest(S3Request request, Claim claim) {
+    StringBuilder text = new StringBuilder(512);
+    text.append(request.method()).append('\n');
+    text.append(PercentCoding.encodeKey(request.path())).append('\n');
+    text.append(canonicalQuery(request.parameters())).append('\n');
+    for (String name : claim.signedHeaders()) {
+      text.append(name).append(':').append(trimmed(request.header(name))).append('\n');
+    }
+    text.append('\n').append(String.join(";", claim.signedHeaders())).append('\n');
+    return text.append(claim.payloadHash()).toString();
+  }
+
+  private static String canonicalQuery(List<Parameter> parameters) {
+    return parameters.stream()
+        .filter(p -> !p.name().equals("X-Amz-Signature"))
+        .map(p -> new Parameter(PercentCoding.encode(p.name()), PercentCoding.encode(p.value())))
+        .sorted(Comparator.comparing(Parameter::name).thenComparing(Parameter::value))
+        .map(p -> p.name() + "=" + p.value())
+        .collect(Collectors.joining("&"));
+  }
+
+  private static String trimmed(@Nullable String value) {
+    return value == null
+        ? ""
+        : value.contains("  ") ? value.strip().replaceAll(" +", " ") : value.strip();
+  }
+
+  private static String stringToSign(Claim claim, String canonicalRequest) {
+    return String.join(
+        "\n",
+        Claim.ALGORITHM,
+        Claim.TIMESTAMP.format(claim.signedAt()),
+        claim.scope(),
+        HexFormat.of().formatHex(sha256(canonicalRequest)));
+  }
+
+  private static String signature(Claim claim, String secret, String canonicalRequest) {
+    return HexFormat.of()
+        .formatHex(hmac(signingKey(claim, secret), stringToSign(claim, canonicalRequest)));
+  }
+
+  /** The secret, hashed with each part of the scope in order. */
+  private static byte[] signingKey(Claim claim, String secret) {
+    return SIGNING_KEYS.get(List.of(secret, claim.scope()), _ -> deriveKey(claim, secret));
+  }
+
+  private static byte[] deriveKey(Claim claim, String secret) {
+    byte[] key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
+    for (String part : claim.scope().split("/")) {
+      key = hmac(key, part);
+    }
+    return key;
+  }
+
+  /** For the body of a request that {@link #check} has found signed by this key. */
+  static Chain chain(S3Request request, ApiKey key) throws S3Exception {
+    return new Chain(Objects.requireNonNull(Claim.of(request)), key.secretAccessKey().reveal());
+  }
+
+  /** The signatures in a streamed body. Each covers the one before; the first, the request's. */
+  static final class Chain {
+    private static final String NO_HEADERS = HexFormat.of().formatHex(sha256(""));
+
+    private final byte[] key;
+    private final String timeAndScope;
+    private String previous;
+
+    private Chain(Claim claim, String secret) {
+      this.key = signingKey(claim, secret);
+      this.timeAndScope = Claim.TIMESTAMP.format(claim.signedAt()) + "\n" + claim.scope();
+      this.previous = claim.signature();
+    }
+
+    void checkChunk(byte[] sha256, String given) throws S3Exception {
+      check("-PAYLOAD", NO_HEADERS + "\n" + HexFormat.of().formatHex(sha256), given);
+    }
+
+    void checkTrailers(byte[] sha256, String given) throws S3Exception {
+      check("-TRAILER", HexFormat.of().formatHex(sha256), given);
+    }
+
+    private void check(String kind, String hashes, String given) throws S3Exception {
+      String text = String.join("\n", Claim.ALGORITHM + kind, timeAndScope, previous, hashes);
+      byte[] expected = HexFormat.of().formatHex(hmac(key, text)).getBytes(StandardCharsets.UTF_8);
+      if (!MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8))) {
+        throw new S3Exception(
+                S3Code.SIGNATURE_DOES_NOT_MATCH, "A part of the body does not match its signature.")
+            .detail("StringToSign", text)
+            .detail("SignatureProvided", given);
+      }
+      previous = given;
+    }
+  }
+
+  private static byte[] sha256(String text) {
+    return Digest.algorithm("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static byte[] hmac(byte[] key, String text) {
+    return Digest.hmac(key, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * The key that a request names, and its signature. Both come from its {@code Authorization}
+   * header, or from the query of a presigned URL.
+   *
+   * @param scope date, region, service and terminator, joined by slashes
+   * @param signedHeaders lower case, in the order they were signed
+   * @param payloadHash the hash of the body that was signed
+   * @param validity of a presigned URL; null for a header
+   */
+  private record Claim(
+      String accessKey,
+      String scope,
+      List<String> signedHeaders,
+      String signature,
+      Instant signedAt,
+      String payloadHash,
+      @Nullable Duration validity) {
+    static final String ALGORITHM = "AWS4-HMAC-SHA256";
+    static final DateTimeFormatter TIMESTAMP =
+        DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    private static final long MAX_VALIDITY_SECONDS = 7 * 24 * 3600;
+
+    /** The claim of a request, null when it makes none. */
+    static @Nullable Claim of(S3Request request) throws S3Exception {
+      String authorization = request.header("Authorization");
+      boolean isPresigned = request.parameter("X-Amz-Algorithm") != null;
+      if (authorization != null && isPresigned) {
+        throw new S3Exception(
+            S3Code.INVALID_ARGUMENT,
+            "Only one auth mechanism allowed: the request has an Authorization header and a"
+                + " presigned query");
+      }
+      if (authorization != null) {
+        return ofHeader(request, authorization);
+      }
+      if (isPresigned) {
+        return ofQuery(request);
+      }
+      if (request.parameter("AWSAccessKeyId") != null) {
+        throw unsupported();
+      }
+      return null;
+    }
+
+    private static S3Exception unsupported() {
+      return new S3Exception(
+          S3Code.INVALID_REQUEST,
+          "The authorization mechanism you have provided is not supported. Please use "
+              + ALGORITHM
+              + ". In boto3 and the AWS CLI, set signature_version to s3v4");
+    }
+
+    private static Claim ofHeader(S3Request request, String authorization) throws S3Exception {
+      if (!authorization.startsWith(ALGORITHM + " ")) {
+        throw unsupported();
+      }
+      Map<String, String> fields = new HashMap<>();
+      for (String field : authorization.substring(ALGORITHM.length()).split(",")) {
+        int equals = field.indexOf('=');
+        if (equals > 0) {
+          fields.put(field.substring(0, equals).strip(), field.substring(equals + 1).strip());
+        }
+      }
+      String payloadHash = request.header("x-amz-content-sha256");
+      if (payloadHash == null) {
+        throw new S3Exception(
+            S3Code.INVALID_REQUEST,
+            "Missing required header for this request: x-amz-content-sha256");
+      }
+      return parse(
+          S3Code.AUTHORIZATION_HEADER_MALFORMED,
+          fields.getOrDefault("Credential", ""),
+          fields.getOrDefault("SignedHeaders", ""),
+          fields.getOrDefault("Signature", ""),
+          signedAt(request),
+          payloadHash,
+          null);
+    }
+
+    private static Claim ofQuery(S3Request request) throws S3Exception {
+      S3Code malformed = S3Code.AUTHORIZATION_QUERY_PARAMETERS_ERROR;
+      if (!ALGORITHM.equals(request.parameter("X-Amz-Algorithm"))) {
+        throw new S3Exception(malformed, "X-Amz-Algorithm only supports \"" + ALGORITHM + "\"");
+      }
+      String expires = request.parameterOr("X-Amz-Expires", "");
+      if (!expires.matches("[0-9]{1,6}")
+          || Integer.parseInt(expires) < 1
+          || Integer.parseInt(expires) > MAX_VALIDITY_SECONDS) {
+        throw new S3Exception(
+            malformed,
+            "X-Amz-Expires is between 1 and " + MAX_VALIDITY_SECONDS + ", not '" + expires + "'");
+      }
+      return parse(
+          malformed,
+          request.parameterOr("X-Amz-Credential", ""),
+          request.parameterOr("X-Amz-SignedHeaders", ""),
+          request.parameterOr("X-Amz-Signature", ""),
+          timestamp(request.parameterOr("X-Amz-Date", ""), malformed),
+          request.parameterOr("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD"),
+          Duration.ofSeconds(Integer.parseInt(expires)));
+    }
+
+    private static Instant signedAt(S3Request request) throws S3Exception {
+      String amzDate = request.header("x-amz-date");
+      if (amzDate != null) {
+        return timestamp(amzDate, S3Code.ACCESS_DENIED);
+      }
+      Instant date = HttpDates.parseDate(request.header("Date"));
+      if (date == null) {
+        throw new S3Exception(
+            S3Code.ACCESS_DENIED, "AWS authentication requires a valid Date or x-amz-date header");
+      }
+      return date;
+    }
+
+    private static Instant timestamp(String text, S3Code malformed) throws S3Exception {
+      try {
+        return TIMESTAMP.parse(text, Instant::from);
+      } catch (DateTimeException e) {
+        throw new S3Exception(
+            malformed, "a signing date is written like 20261120T080000Z, not '" + text + "'");
+      }
+    }
+
+    private static Claim parse(
+        S3Code malformed,
+        String credential,
+        String signedHeaders,
+        String signature,
+        Instant signedAt,
+        String payloadHash,
+        @Nullable Duration validity)
+        throws S3Exception {
+      int slash = credential.indexOf('/');
+      String[] scope = credential.substring(slash + 1).split("/", -1);
+      String day = TIMESTAMP.format(signedAt).substring(0, 8);
+      if (slash < 1
+          || scope.length != 4
+          || !scope[0].equals(day)
+          || !scope[2].equals("s3")
+          || !scope[3].equals("aws4_request")) {
+        throw new S3Exception(
+            malformed,
+            "the credential is ACCESS_KEY/%s/REGION/s3/aws4_request, not '%s'"
+                .formatted(day, credential));
+      }
+      List<String> names = Arrays.asList(signedHeaders.split(";"));
+      if (!names.contains("host") || signature.length() != 64) {
+        throw new S3Exception(
+            malformed,
+            "a signature has 64 hex digits and covers the host header, this one has "
+                + signature.length()
+                + " and covers '"
+                + signedHeaders
+                + "'");
+      }
+      // Repeated names would let a head of 16 KiB make a canonical request of 32 MB.
+      if (names.stream().map(name -> name.toLowerCase(Locale.ROOT)).distinct().count()
+          < names.size()) {
+        throw new S3Exception(
+            malformed, "a signature covers each header once, not '" + signedHeaders + "'");
+      }
+      return new Claim(
+          credential.substring(0, slash),
+          credential.substring(slash + 1),
+          names,
+          signature,
+          signedAt,
+          payloadHash,
+          validity);
+    }
+  }
+}

@@ -1,0 +1,347 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.OriginException;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.volumes.BucketMount;
+import io.blockring.node.write.CacheOnWrite;
+import io.blockring.node.write.UploadSpool;
+import io.blockring.node.write.WriteMarks;
+import io.blockring.node.write.Writes;
+import io.blockring.origin.s3.S3Relay;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One write: checks its keys against the writer's paths, marks them, sends the request with the
+ * bucket's names, and returns the bucket's answer with the mount's names.
+ */
+final class Write {
+  private static final String COPY_SOURCE = "x-amz-copy-source";
+  private static final int MAX_DELETED_KEYS = 1_000;
+
+  /** Of one DeleteObjects. An escaped character takes up to six times its memory. */
+  private static final int MAX_ESCAPED = 20_000;
+
+  private static final Duration HEAD_DEADLINE = Duration.ofSeconds(10);
+  private static final Pattern SOURCE = Pattern.compile("([^?]+)(?:\\?versionId=([^&]+))?");
+  private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
+
+  private final Writes writes;
+  private final BucketMount mount;
+  private final S3Request request;
+  private final ApiKey writer;
+  private final WriteOperation operation;
+  private final Map<String, String> query;
+  private final Map<String, String> headers;
+
+  /** The keys whose current version this write may change. */
+  private final List<String> changed = new ArrayList<>();
+
+  /** Belongs to this write until the spool or the cache takes it over. */
+  private UploadSpool.@Nullable Body spooled;
+
+  /**
+   * @throws S3Exception when the head of the request is reason enough to refuse it
+   */
+  Write(Writes writes, BucketMount mount, S3Request request, ApiKey writer) throws S3Exception {
+    this.writes = writes;
+    this.mount = mount;
+    this.request = request;
+    this.writer = writer;
+    this.operation = WriteOperation.of(request);
+    this.query = WriteOperation.query(request);
+    this.headers = WriteOperation.headers(request);
+    switch (operation) {
+      case PUT_OBJECT, DELETE_OBJECT, COMPLETE_UPLOAD, PUT_TAGS, DELETE_TAGS ->
+          changed.add(allowed(mount.name(), request.key()));
+      case CREATE_UPLOAD, UPLOAD_PART, ABORT_UPLOAD, LIST_PARTS ->
+          allowed(mount.name(), request.key());
+      case LIST_UPLOADS -> {
+        query.put(
+            "prefix", mount.inBucket(allowed(mount.name(), query.getOrDefault("prefix", ""))));
+        query.computeIfPresent(
+            "key-marker", (_, key) -> key.isEmpty() ? null : mount.inBucket(key));
+      }
+      case DELETE_OBJECTS -> {} // The keys are in the body.
+    }
+    for (String id : List.of("uploadId", "versionId")) {
+      withoutDotSegment(id, query.getOrDefault(id, ""));
+    }
+    String source = headers.get(COPY_SOURCE);
+    if (source != null) {
+      headers.put(COPY_SOURCE, sourceInBucket(source));
+    }
+  }
+
+  WriteOperation operation() {
+    return operation;
+  }
+
+  /** Returns the bucket's answer, which the writer has got. */
+  WriteResult run(CheckedBody body, S3Reply reply) throws S3Exception, IOException {
+    byte[] document = request.isUpload() ? new byte[0] : body.next(Integer.MAX_VALUE);
+    if (operation == WriteOperation.DELETE_OBJECTS) {
+      document = deletionInBucket(document);
+    }
+    boolean isCached = mount.settings().cacheOnWrite();
+    spooled = isCached && request.isUpload() ? writes.spool().begin(body.length()) : null;
+    try {
+      WriteResult answer = send(body, document);
+      if (isCached && answer.isSuccess()) {
+        cache(answer, document);
+      }
+      answer.passOn(mount, request, reply);
+      return answer;
+    } finally {
+      takeSpooled().forEach(UploadSpool.Body::discard);
+    }
+  }
+
+  private WriteResult send(CheckedBody body, byte[] document) throws S3Exception {
+    WriteMarks.Mark mark = mark();
+    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, spooled) : null;
+    try {
+      long length = upload != null ? upload.prepare(headers) : document.length;
+      InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
+      String key = operation.isOfBucket() ? "" : mount.inBucket(request.key());
+      var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
+      WriteResult answer = WriteResult.of(Objects.requireNonNull(mount.relay()).send(sent));
+      if (answer.isFinal()) {
+        mark.end();
+      }
+      return answer;
+    } catch (IOException e) {
+      if (e instanceof ConnectException || (upload != null && !upload.isReleased())) {
+        mark.end();
+        S3Exception refusal = upload == null ? null : upload.refusal();
+        throw refusal != null ? refusal : cutOff(e);
+      }
+      throw unavailable("The bucket's answer was lost, so the write may have happened: " + e);
+    }
+  }
+
+  /**
+   * Some buckets answer 412 in the middle of a body and close the connection, which loses that
+   * answer. A 503 would make the client send its body again and again.
+   */
+  private S3Exception cutOff(IOException cause) {
+    String wanted = headers.getOrDefault("if-match", "*").replace("\"", "");
+    boolean mustBeNew = "*".equals(headers.get("if-none-match"));
+    if (operation != WriteOperation.PUT_OBJECT || (!mustBeNew && wanted.equals("*"))) {
+      return notDone(cause);
+    }
+    try {
+      long deadlineNanos = System.nanoTime() + HEAD_DEADLINE.toNanos();
+      String etag = mount.bound().origin().head(request.key(), deadlineNanos).etag();
+      return mustBeNew || !wanted.equals(etag.replace("\"", ""))
+          ? new S3Exception(S3Code.PRECONDITION_FAILED, "The key exists with the ETag " + etag)
+          : notDone(cause);
+    } catch (OriginException e) {
+      return notDone(cause);
+    }
+  }
+
+  private WriteMarks.Mark mark() throws S3Exception {
+    // A write that cannot succeed must not take the last known version from readers.
+    OriginException outage = mount.bound().health().totalOutage();
+    if (outage != null) {
+      throw notDone(outage);
+    }
+    try {
+      return writes.marks().begin(writes.names(mount, changed));
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  private void cache(WriteResult answer, byte[] document) {
+    switch (operation) {
+      case PUT_OBJECT -> cacheObject(answer, takeSpooled());
+      case COMPLETE_UPLOAD ->
+          cacheObject(answer, writes.spool().end(upload(), parts(document, answer.etag())));
+      case UPLOAD_PART -> {
+        var part =
+            new UploadSpool.Part(upload(), request.parameterOr("partNumber", ""), answer.etag());
+        takeSpooled().forEach(body -> writes.spool().keep(part, body));
+      }
+      case ABORT_UPLOAD -> writes.spool().end(upload(), List.of());
+      case CREATE_UPLOAD,
+          DELETE_OBJECT,
+          DELETE_OBJECTS,
+          LIST_PARTS,
+          LIST_UPLOADS,
+          PUT_TAGS,
+          DELETE_TAGS -> {}
+    }
+  }
+
+  private void cacheObject(WriteResult answer, List<UploadSpool.Body> bodies) {
+    writes
+        .cache()
+        .keep(
+            new CacheOnWrite.Written(
+                mount.bound().mount(), request.key(), answer.etag(), answer.versionId(), bodies));
+  }
+
+  private List<UploadSpool.Body> takeSpooled() {
+    List<UploadSpool.Body> taken = spooled == null ? List.of() : List.of(spooled);
+    spooled = null;
+    return taken;
+  }
+
+  private UploadSpool.Upload upload() {
+    return new UploadSpool.Upload(
+        new ObjectName(mount.bound().mount().id(), request.key()),
+        request.parameterOr("uploadId", ""));
+  }
+
+  /**
+   * The parts that the client listed, if the object's ETag proves that the bucket joined these
+   * parts in this order; else none. Some buckets sort the list, or ignore its ETags.
+   */
+  private List<UploadSpool.Part> parts(byte[] document, String etagOfObject) {
+    XmlElement root = XmlElement.parse(document);
+    List<UploadSpool.Part> parts = new ArrayList<>();
+    MessageDigest md5 = Digest.algorithm("MD5");
+    for (XmlElement part : root == null ? List.<XmlElement>of() : root.all("Part")) {
+      String etag = part.textOf("ETag").replace("\"", "");
+      if (!etag.matches("\\p{XDigit}{32}")) {
+        return List.of();
+      }
+      md5.update(HexFormat.of().parseHex(etag));
+      parts.add(new UploadSpool.Part(upload(), part.textOf("PartNumber"), etag));
+    }
+    String expected = HexFormat.of().formatHex(md5.digest()) + "-" + parts.size();
+    return expected.equals(etagOfObject) ? parts : List.of();
+  }
+
+  /** Writes the document anew, so that the bucket's parser finds only keys that were checked. */
+  private byte[] deletionInBucket(byte[] document) throws S3Exception {
+    XmlElement root = XmlElement.parse(document);
+    List<XmlElement> objects = root == null ? List.of() : root.all("Object");
+    if (root == null || objects.isEmpty() || objects.size() > MAX_DELETED_KEYS) {
+      throw new S3Exception(
+          S3Code.MALFORMED_XML,
+          "DeleteObjects takes well-formed XML with 1 to %d objects; found %d"
+              .formatted(MAX_DELETED_KEYS, objects.size()));
+    }
+    long escaped =
+        objects.stream()
+            .flatMap(object -> object.children().stream())
+            .flatMapToInt(field -> field.text().chars())
+            .filter(c -> "&<>\"\r\n\t".indexOf(c) >= 0)
+            .count();
+    if (escaped > MAX_ESCAPED) {
+      throw new S3Exception(
+          S3Code.MALFORMED_XML,
+          "The objects have %d characters that XML escapes, the limit is %d"
+              .formatted(escaped, MAX_ESCAPED));
+    }
+    Xml xml = Xml.ofS3("Delete");
+    for (XmlElement object : objects) {
+      String key = object.textOf("Key");
+      if (key.isEmpty()
+          || key.length() > S3Request.MAX_KEY_BYTES
+          || Xml.firstUnwritable(key) >= 0) {
+        throw new S3Exception(
+            S3Code.MALFORMED_XML,
+            "The key of object %d is not 1 to %d characters of XML 1.0"
+                .formatted(changed.size() + 1, S3Request.MAX_KEY_BYTES));
+      }
+      changed.add(allowed(mount.name(), key));
+      xml.open("Object").element("Key", mount.inBucket(key));
+      for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
+        for (XmlElement given : object.all(field)) {
+          xml.element(field, withoutDotSegment(field, given.text()));
+        }
+      }
+      xml.close();
+    }
+    byte[] rewritten =
+        xml.element("Quiet", Boolean.parseBoolean(root.textOf("Quiet").strip())).toBytes();
+    headers.keySet().removeIf(name -> name.contains("-checksum-"));
+    headers.put(
+        "content-md5",
+        Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(rewritten)));
+    return rewritten;
+  }
+
+  private String sourceInBucket(String source) throws S3Exception {
+    Matcher given = SOURCE.matcher(source);
+    String[] path =
+        PercentCoding.decodeQuery(given.matches() ? given.group(1) : "")
+            .replaceFirst("^/", "")
+            .split("/", 2);
+    if (path.length < 2 || path[1].isEmpty()) {
+      throw S3Exception.argument(
+          COPY_SOURCE, source, "A copy source is BUCKET/KEY, optionally with ?versionId=ID");
+    }
+    String key = allowed(path[0], path[1]);
+    BucketMount from = writes.mount(path[0]);
+    if (from == null) {
+      throw new S3Exception(
+          S3Code.NO_SUCH_BUCKET, "No mount of a bucket is called '" + path[0] + "'");
+    }
+    if (!from.sharesStore(mount)) {
+      throw new S3Exception(
+          S3Code.NOT_IMPLEMENTED,
+          "Mounts %s and %s have different endpoints: download the object and upload it"
+              .formatted(from.name(), mount.name()));
+    }
+    String version =
+        given.group(2) == null
+            ? ""
+            : "?versionId="
+                + PercentCoding.encode(
+                    withoutDotSegment("versionId", PercentCoding.decodePath(given.group(2))));
+    return from.location().bucket() + "/" + PercentCoding.encodeKey(from.inBucket(key)) + version;
+  }
+
+  /** Returns the key if the writer's paths have it. */
+  private String allowed(String bucket, String key) throws S3Exception {
+    String path = "/" + bucket + "/" + withoutDotSegment("Key", key);
+    if (!writer.mayRead(path)) {
+      throw outsideOfPaths(writer, path);
+    }
+    return key;
+  }
+
+  /** Stores on file systems make paths of keys and of ids. */
+  private static String withoutDotSegment(String name, String value) throws S3Exception {
+    if (DOT_SEGMENT.matcher(value).find()) {
+      throw S3Exception.argument(
+          name, value, name + " has a segment . or .., which some stores resolve to another key");
+    }
+    return value;
+  }
+
+  static S3Exception outsideOfPaths(ApiKey writer, String path) {
+    return new S3Exception(
+        S3Code.ACCESS_DENIED,
+        "Access Denied: key %s has the paths %s, not %s"
+            .formatted(writer.name(), String.join(", ", writer.paths()), path));
+  }
+
+  static S3Exception notDone(Exception cause) {
+    return unavailable("Nothing was written: " + cause.getMessage());
+  }
+
+  private static S3Exception unavailable(String message) {
+    return new S3Exception(S3Code.SERVICE_UNAVAILABLE, message).retryAfter(Duration.ofSeconds(1));
+  }
+}

@@ -1,0 +1,84 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.node.volumes.BucketMount;
+import io.blockring.origin.s3.S3Relay;
+import java.io.IOException;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the bucket answered to a write.
+ *
+ * @param document null when the answer has none
+ */
+record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement document) {
+  private static final Pattern PASSED =
+      Pattern.compile("retry-after|last-modified|x-amz-(?!request-id|bucket-region).*");
+
+  /** Errors repeat the request that the node signed, with its key id and session token. */
+  private static final Pattern OF_CREDENTIALS =
+      Pattern.compile("AWSAccessKeyId|(CanonicalRequest|StringToSign|Signature|Token).*");
+
+  /**
+   * @throws IOException when a success breaks off: its status leaves before the work is done
+   */
+  static WriteResult of(S3Relay.Response response) throws IOException {
+    XmlElement document = XmlElement.parse(response.body());
+    if (document == null && response.body().length > 0 && response.status() < 300) {
+      throw new IOException("the answer is no complete XML document");
+    }
+    return new WriteResult(response.status(), response.headers(), document);
+  }
+
+  /** A copy or a completion can fail with status 200. */
+  boolean isSuccess() {
+    return status < 300 && (document == null || !document.name().equals("Error"));
+  }
+
+  /** Whether the write is over. After a gateway's error the bucket may still be at work. */
+  boolean isFinal() {
+    return isSuccess()
+        || (status >= 300 && status < 500)
+        || status == 501
+        || (document != null && document.textOf("Code").equals("SlowDown"));
+  }
+
+  /** Without quotes; empty when there is none. */
+  String etag() {
+    return (document == null ? headers.getOrDefault("etag", "") : document.textOf("ETag"))
+        .replace("\"", "");
+  }
+
+  String versionId() {
+    return headers.getOrDefault("x-amz-version-id", "");
+  }
+
+  /** Gives this answer to the client, with the mount's names in place of the bucket's. */
+  void passOn(BucketMount mount, S3Request request, S3Reply reply) throws IOException {
+    reply.begin(status).header("ETag", headers.getOrDefault("etag", ""));
+    headers.forEach(
+        (name, value) -> {
+          if (PASSED.matcher(name).matches()) {
+            reply.header(name, value);
+          }
+        });
+    if (document != null) {
+      reply.end(document.toBytes(element -> textForClient(element, mount, request)));
+    } else {
+      reply.header("Content-Length", status == 204 ? "" : "0").end();
+    }
+  }
+
+  private static String textForClient(XmlElement element, BucketMount mount, S3Request request) {
+    String text = element.text();
+    String prefix = mount.location().prefix();
+    return switch (element.name()) {
+      case "Bucket", "BucketName" -> mount.name();
+      case "Key", "Prefix", "KeyMarker", "NextKeyMarker" ->
+          text.startsWith(prefix) ? text.substring(prefix.length()) : text;
+      case "Location", "Resource" -> PercentCoding.encodeKey(request.path());
+      default -> OF_CREDENTIALS.matcher(element.name()).matches() ? "" : text;
+    };
+  }
+}

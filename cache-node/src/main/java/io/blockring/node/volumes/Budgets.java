@@ -1,0 +1,125 @@
+package io.blockring.node.volumes;
+
+import io.blockring.client.names.MountId;
+import io.blockring.node.config.PeriodicSave;
+import io.blockring.origin.OriginBudget;
+import io.blockring.origin.OriginCounters;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The budgets of all mounts: this node's share of the cluster's, and the days' counts over
+ * restarts. Counts are written every few seconds while they change; a node that is killed forgets
+ * what it took since.
+ */
+public final class Budgets implements AutoCloseable {
+  /** A mount's budget. */
+  record Budgeted(MountId id, int blockBytes, OriginBudget budget) {}
+
+  // Both guarded by this. Of a mount that is removed the count goes on: it may come back today.
+  private final Map<String, Budgeted> byMount = new TreeMap<>();
+  private final Map<String, OriginBudget.Day> restored = new HashMap<>();
+  private final DoubleSupplier share;
+  private final PeriodicSave save;
+  private String written = "";
+
+  /**
+   * Goes on with the counts in this file, and keeps them there.
+   *
+   * @param share this node's weight among all members', 0 to 1; asked again and again
+   */
+  public Budgets(Path file, DoubleSupplier share) {
+    this.share = share;
+    this.save =
+        new PeriodicSave(file, this::restore, this::snapshot, "today's origin bytes count from 0");
+  }
+
+  /**
+   * The budget of one mount, with these limits from now on. One that was opened before goes on,
+   * whatever is behind the name now.
+   */
+  synchronized OriginBudget open(
+      String mount,
+      MountId id,
+      int blockBytes,
+      OriginBudget.Limits limits,
+      OriginCounters counters) {
+    Budgeted before = byMount.get(mount);
+    if (before != null) {
+      before.budget().limit(limits);
+      byMount.put(mount, new Budgeted(id, blockBytes, before.budget()));
+      return before.budget();
+    }
+    OriginBudget budget =
+        new OriginBudget(
+            mount,
+            limits,
+            share,
+            counters.concurrencyLimit::get,
+            System::currentTimeMillis,
+            System::nanoTime);
+    byMount.put(mount, new Budgeted(id, blockBytes, budget));
+    OriginBudget.Day day = restored.get(id.toString());
+    if (day != null) {
+      budget.restore(day);
+    }
+    return budget;
+  }
+
+  synchronized List<Budgeted> all() {
+    return List.copyOf(byMount.values());
+  }
+
+  /** Budgets without room for another block today, one line each. */
+  public List<String> spent() {
+    return all().stream()
+        .filter(one -> one.budget().isSpentFor(one.blockBytes()))
+        .map(one -> one.budget().describe())
+        .toList();
+  }
+
+  private synchronized void restore(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return;
+    }
+    for (String line : Files.readAllLines(file, StandardCharsets.US_ASCII)) {
+      String[] words = line.split(" ", -1);
+      if (words.length != 3) {
+        throw new IOException(file + ": '" + line + "' is not a mount, a day and bytes");
+      }
+      try {
+        restored.put(
+            words[0], new OriginBudget.Day(Long.parseLong(words[1]), Long.parseLong(words[2])));
+      } catch (NumberFormatException e) {
+        throw new IOException(file + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  private synchronized byte @Nullable [] snapshot() {
+    StringBuilder lines = new StringBuilder();
+    for (Budgeted one : all()) {
+      OriginBudget.Day spent = one.budget().spent();
+      lines.append(one.id()).append(' ').append(spent.epochDay()).append(' ');
+      lines.append(spent.bytes()).append('\n');
+    }
+    if (written.contentEquals(lines)) {
+      return null;
+    }
+    written = lines.toString();
+    return written.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  @Override
+  public void close() {
+    save.close();
+  }
+}

@@ -1,0 +1,100 @@
+package io.blockring.node.warm;
+
+import io.blockring.client.names.Version;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.admin.http.MountPath;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.origin.ObjectChecksum;
+import io.blockring.warmup.WarmupCluster.Comparison;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Compares objects, as readers get them, with the checksums that their buckets keep of them. */
+public final class ChecksumComparison {
+  private static final Comparison IMPOSSIBLE = new Comparison(false, "");
+
+  /** Of one read: each has a deadline of its own, so that a large object needs none. */
+  private static final int READ_BYTES = 64 << 20;
+
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
+
+  private final Namespace namespace;
+  private final MountTable mounts;
+
+  public ChecksumComparison(Namespace namespace, MountTable mounts) {
+    this.namespace = namespace;
+    this.mounts = mounts;
+  }
+
+  Comparison of(String path, String traceId) throws ReadException {
+    MountPath mounted = MountPath.of(namespace, path);
+    OpenObject object =
+        namespace.open(mounted.mount(), mounted.key(), Namespace.Intent.STAT, scope(traceId));
+    Version version = object.version();
+    ObjectChecksum expected = version == null ? null : checksum(version);
+    if (expected == null) {
+      return IMPOSSIBLE;
+    }
+    Summing sink = new Summing(expected.algorithm().begin());
+    for (long offset = 0; offset < object.size(); offset += READ_BYTES) {
+      long length = Math.min(READ_BYTES, object.size() - offset);
+      try {
+        namespace.read(object, offset, length, sink, scope(traceId));
+      } catch (IOException e) {
+        throw new IllegalStateException("adding up in memory cannot fail", e);
+      }
+    }
+    String found = sink.sum.value();
+    String difference =
+        "%s of the cached bytes is %s, the bucket has %s"
+            .formatted(expected.algorithm(), found, expected.value());
+    return new Comparison(true, found.equals(expected.value()) ? "" : difference);
+  }
+
+  private static ReadScope scope(String traceId) {
+    return new ReadScope(traceId, TrafficClass.SCRUB, System.nanoTime() + READ_TIMEOUT.toNanos());
+  }
+
+  private @Nullable ObjectChecksum checksum(Version version) throws ReadException {
+    MountTable.Bound mount = mounts.byId(version.name().mount());
+    if (mount == null) {
+      return null;
+    }
+    long deadlineNanos = System.nanoTime() + READ_TIMEOUT.toNanos();
+    try {
+      return mount.origin().checksum(version.name().key(), version.identity(), deadlineNanos);
+    } catch (OriginException e) {
+      throw new ReadException(
+          ReadException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), Duration.ZERO, e);
+    }
+  }
+
+  /** Adds up what it is given. */
+  private static final class Summing implements ByteSink {
+    private final ObjectChecksum.Sum sum;
+    private final ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
+
+    Summing(ObjectChecksum.Sum sum) {
+      this.sum = sum;
+    }
+
+    @Override
+    public ByteBuffer claim(int maxBytes) {
+      return buffer.slice(0, Math.min(maxBytes, buffer.capacity()));
+    }
+
+    @Override
+    public void commit(int bytes, TierName tier) {
+      sum.add(buffer.slice(0, bytes));
+    }
+  }
+}

@@ -1,0 +1,212 @@
+package io.blockring.node.warm;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.blockring.client.names.Digest;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.cluster.state.StateRecord;
+import io.blockring.warmup.WarmSetRecords;
+import io.blockring.warmup.WarmSets;
+import io.blockring.wire.v1.WarmSet;
+import io.blockring.wire.v1.WarmSetRecord;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
+import io.blockring.wire.v1.WarmSetState;
+import io.blockring.wire.v1.Warmup;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warm sets and what became of them, as records of the cluster state: on every node, also after a
+ * restart.
+ */
+public final class StoredWarmSets implements WarmSetRecords {
+  private static final Logger LOG = LoggerFactory.getLogger(StoredWarmSets.class);
+  private static final String SET = "warm-up";
+  private static final String STATE = "warm-up-state";
+
+  /** Warm-ups that run once, of each node that takes them. */
+  private static final int MOST_SINGLE = 20;
+
+  private final Cluster cluster;
+  private final ClusterState clusterState;
+
+  public StoredWarmSets(Cluster cluster, ClusterState clusterState) {
+    this.cluster = cluster;
+    this.clusterState = clusterState;
+  }
+
+  /** Calls back when a set was put, changed or removed, here or elsewhere. */
+  void onChange(Runnable listener) {
+    clusterState.onChange(
+        changed -> {
+          if (changed.stream().anyMatch(key -> key.kind().equals(SET))) {
+            listener.run();
+          }
+        });
+  }
+
+  @Override
+  public List<Entry> all() {
+    List<Entry> all = new ArrayList<>();
+    for (StateRecord record : clusterState.living(SET)) {
+      String id = record.key().id();
+      WarmSetRecord set = set(record);
+      if (set.getSet().getPathsCount() > 0) {
+        all.add(new Entry(id, set, state(clusterState.get(new RecordKey(STATE, id)))));
+      }
+    }
+    return all;
+  }
+
+  private static WarmSetRecord set(@Nullable StateRecord record) {
+    return read(record, WarmSetRecord.parser(), WarmSetRecord.getDefaultInstance());
+  }
+
+  private static WarmSetState state(@Nullable StateRecord record) {
+    return read(record, WarmSetState.parser(), WarmSetState.getDefaultInstance());
+  }
+
+  private static <T> T read(@Nullable StateRecord record, Parser<T> parser, T otherwise) {
+    try {
+      return record == null || record.isTombstone() ? otherwise : parser.parseFrom(record.body());
+    } catch (InvalidProtocolBufferException e) {
+      LOG.warn("record {} by {} cannot be read: ignored", record.key(), record.author());
+      return otherwise;
+    }
+  }
+
+  @Override
+  public boolean isMine(String id) {
+    return cluster.view().isOwner(Digest.of("record", SET + "/" + id).high());
+  }
+
+  @Override
+  public String owners() {
+    ClusterView view = cluster.view();
+    return view.members().stream()
+        .filter(member -> member.ringWeight() > 0 && !member.isAsked())
+        .map(Member::id)
+        .collect(Collectors.joining(" ", view.ring().fingerprint() + " without ", ""));
+  }
+
+  @Override
+  public boolean isWhole() {
+    return cluster.view().members().stream()
+        .allMatch(member -> member.ringWeight() == 0 || member.isAsked());
+  }
+
+  @Override
+  public String self() {
+    return cluster.view().selfId();
+  }
+
+  @Override
+  public void edit(Entry entry, UnaryOperator<WarmSetState> change) {
+    long asked = entry.record().getAskedEpochMillis();
+    clusterState.edit(
+        new RecordKey(STATE, entry.id()),
+        before -> {
+          if (set(clusterState.get(new RecordKey(SET, entry.id()))).getAskedEpochMillis()
+              != asked) {
+            return null;
+          }
+          return new ClusterState.Content(false, change.apply(state(before)).toByteString());
+        });
+  }
+
+  @Override
+  public void forget(Entry entry) {
+    ClusterState.Content away = new ClusterState.Content(true, ByteString.EMPTY);
+    if (clusterState.edit(
+        new RecordKey(SET, entry.id()),
+        before -> set(before).equals(entry.record()) ? away : null)) {
+      clusterState.edit(new RecordKey(STATE, entry.id()), before -> before == null ? null : away);
+    }
+  }
+
+  /**
+   * Writes down a set, which is run soon: one that lasts, be it by its pins, under its name, in
+   * place of the one that had it; one that runs once in place of one that this node took and that
+   * is over.
+   *
+   * @param isNamed whether a set that runs once stands under its name, too
+   * @throws OperationException of kind BUSY when too many are not over
+   */
+  synchronized void put(WarmSet set, boolean isNamed) throws OperationException {
+    String id = set.getName();
+    if (!isNamed && !WarmSets.hasPins(set) && !WarmSets.isLasting(set)) {
+      id = freeId();
+      clusterState.put(new RecordKey(STATE, id), ByteString.EMPTY); // It is of another set.
+    }
+    if (!clusterState.edit(
+        new RecordKey(SET, id), before -> asked(set(before).toBuilder().setSet(set)))) {
+      throw new OperationException(
+          OperationException.Kind.CONFLICT,
+          "the cluster state is full with "
+              + clusterState.bytes()
+              + " bytes: remove warm sets to make room for "
+              + id);
+    }
+  }
+
+  private String freeId() throws OperationException {
+    String node = cluster.view().selfId();
+    Map<String, Entry> taken =
+        all().stream().collect(Collectors.toMap(Entry::id, Function.identity()));
+    return IntStream.range(0, MOST_SINGLE)
+        .mapToObj(number -> node + "/" + number)
+        .filter(id -> !taken.containsKey(id) || isOver(taken.get(id)))
+        .min(
+            Comparator.comparing(
+                id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
+        .orElseThrow(
+            () ->
+                new OperationException(
+                    OperationException.Kind.BUSY,
+                    MOST_SINGLE + " warm-ups that " + node + " took are not over: the limit"));
+  }
+
+  private static boolean isOver(Entry entry) {
+    Warmup last = entry.last();
+    return entry.record().getGoal() == Goal.CANCEL
+        || (last != null && WarmSetRecords.isEnd(last.getState()));
+  }
+
+  /** Runs that began before do not count any more. */
+  private static ClusterState.Content asked(WarmSetRecord.Builder record) {
+    long now = Math.max(System.currentTimeMillis(), record.getAskedEpochMillis() + 1);
+    record.setAskedEpochMillis(now).setGoal(Goal.RUN);
+    return new ClusterState.Content(false, record.build().toByteString());
+  }
+
+  /** Changes a set's goal: {@code RUN} begins another run. */
+  void setGoal(String id, Goal goal) {
+    clusterState.edit(
+        new RecordKey(SET, id),
+        before -> {
+          WarmSetRecord record = set(before);
+          if (record.getSet().getPathsCount() == 0) {
+            return null; // It was forgotten.
+          }
+          return goal == Goal.RUN
+              ? asked(record.toBuilder())
+              : new ClusterState.Content(
+                  false, record.toBuilder().setGoal(goal).build().toByteString());
+        });
+  }
+}

@@ -1,0 +1,71 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadScope;
+import io.blockring.warmup.WarmupCluster;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.WarmSet;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+
+/** A cluster in whose bucket there is nothing to warm up. */
+public class EmptyCluster implements WarmupCluster {
+  @Override
+  public ListPage list(String prefix, String startAfter, ReadScope scope) {
+    return new ListPage(List.of(), "");
+  }
+
+  @Override
+  public OpenObject stat(String path, String listedEtag, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public Comparison compare(String path, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public String owner(Version version, int block) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public List<FillResult> fill(
+      String member, Version version, List<Integer> blocks, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public BitSet residency(Version version, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public String pin(Version version, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public String unpin(Version version, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public Map<String, Long> needs(Version version) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public Map<String, Long> needsToPin(Version version, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+}

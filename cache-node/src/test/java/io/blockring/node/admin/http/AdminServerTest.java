@@ -1,0 +1,632 @@
+package io.blockring.node.admin.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.blockring.client.read.ReadException;
+import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.warmup.WarmSets;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class AdminServerTest {
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String OBJECT = "/api/v1/object?path=/models/sd/unet.safetensors";
+  private static HttpClient client;
+
+  @TempDir private Path folder;
+  private final CountDownLatch interrupted = new CountDownLatch(1);
+  private LoneNode node;
+  private FakeNamespace namespace;
+  private AdminServer server;
+  private int port;
+
+  @BeforeAll
+  static void startClient() {
+    client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  }
+
+  @AfterAll
+  static void stopClient() {
+    client.close();
+  }
+
+  @BeforeEach
+  void start() throws Exception {
+    node = new LoneNode(folder);
+    namespace = node.namespace;
+    server =
+        node.server(
+            0,
+            Route.of("GET", "stuck", call -> awaitInterrupt()),
+            Route.of("GET", "fails/{kind}", AdminServerTest::fail));
+    port = server.start(new ReadHealth(Runnable::run));
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+    node.close();
+  }
+
+  private Object awaitInterrupt() throws InterruptedException {
+    try {
+      new CountDownLatch(1).await();
+      throw new AssertionError("nobody counts it down");
+    } finally {
+      interrupted.countDown();
+    }
+  }
+
+  private static Object fail(Call call) throws OperationException {
+    throw new OperationException(
+        OperationException.Kind.valueOf(call.variable("kind")), "because of 42");
+  }
+
+  private HttpRequest.Builder request(String pathAndQuery) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + pathAndQuery));
+  }
+
+  private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+    return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private HttpResponse<String> get(String pathAndQuery) throws Exception {
+    return send(request(pathAndQuery));
+  }
+
+  private HttpResponse<String> post(String path, String body) throws Exception {
+    return send("POST", path, body);
+  }
+
+  private HttpResponse<String> send(String method, String path, String body) throws Exception {
+    return send(
+        request(path)
+            .header("content-type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(body)));
+  }
+
+  private static JsonNode error(HttpResponse<String> response, int status, String code)
+      throws Exception {
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    JsonNode error = JSON.readTree(response.body()).path("error");
+    assertThat(error.path("code").asText()).isEqualTo(code);
+    assertThat(error.path("message").asText()).isNotEmpty();
+    assertThat(error.path("traceId").asText())
+        .isEqualTo(response.headers().firstValue("x-blockring-trace-id").orElseThrow());
+    return error;
+  }
+
+  /** Requests as the page shows them; answers with the fields that it shows, in their types. */
+  @Test
+  void every_endpoint_answers_as_the_reference_page_says() throws Exception {
+    for (var entry : new ReferencePage().endpoints.entrySet()) {
+      ReferencePage.Example example = entry.getValue();
+      String endpoint = entry.getKey();
+      if (example.answer().isEmpty() || endpoint.endsWith("remove")) {
+        continue;
+      }
+      // An endpoint before this one may have removed them.
+      put("/api/v1/mounts/models", "{\"settings\": {\"origin.url\": \"s3://acme-models/prod\"}}");
+      post("/api/v1/warmups", "{\"name\": \"sd\", \"paths\": [\"/models/sd\"]}");
+      String method = endpoint.substring(0, endpoint.indexOf(' '));
+      String path =
+          endpoint
+              .substring(method.length() + 1)
+              .replace("{node}", "gpu-01")
+              .replace("{mount}", "models")
+              .replace("imports/{id}", "imports/i-1")
+              .replaceAll("\\{(id|name)}", "sd");
+      path +=
+          switch (endpoint.substring(endpoint.lastIndexOf('/') + 1)) {
+            case "list" -> "?path=/models/sd/&delimiter=/";
+            case "find" -> "?path=/models/sd/&name=*.safetensors&larger=1048576&from=index";
+            case "usage" -> "?path=/models/sd/&depth=1&from=index";
+            case "plan" -> "?add=gpu-04:512:b&weight=gpu-01=512,gpu-03=0";
+            case "stat", "gate" -> "?path=/models/sd/unet.safetensors";
+            case "residency" -> "?path=/models/sd";
+            default -> "";
+          };
+      String body =
+          path.endsWith("origin-probe")
+              ? "{\"url\": \"" + folder.toUri() + "\"}"
+              : example.request();
+      HttpResponse<String> response =
+          body.isEmpty() && !method.equals("POST")
+              ? send(request(path).method(method, HttpRequest.BodyPublishers.noBody()))
+              : send(method, path, body);
+      assertThat(response.statusCode()).as(endpoint + response.body()).isBetween(200, 201);
+      ReferencePage.assertLike(endpoint, JSON.readTree(response.body()));
+    }
+    assertThat(node.listings.asked)
+        .containsExactlyInAnyOrder(
+            "import models",
+            "changed [ChangedObject[bucket=acme-models, key=prod/sd/new model.bin]]");
+  }
+
+  @Test
+  void an_estimate_lists_only_its_own_directory() throws Exception {
+    // The namespace has names only for the prefix with the slash.
+    JsonNode estimate = JSON.readTree(get("/api/v1/residency?path=/models/sd").body());
+    assertThat(estimate.path("sizeBytes").asLong()).isEqualTo(namespace.size);
+  }
+
+  @Test
+  void what_operators_change_about_a_node_is_so_at_once() throws Exception {
+    String at = "/api/v1/nodes/gpu-01/";
+    JsonNode changed = JSON.readTree(post(at + "weight", "{\"weight\": 7}").body());
+    assertThat(changed.path("weight").asInt()).isEqualTo(7);
+    assertThat(changed.path("weightIsPinned").asBoolean()).isTrue();
+    changed = JSON.readTree(post(at + "isolate", "{\"because\": \"its disk lies\"}").body());
+    assertThat(changed.path("isolatedBecause").asText()).isEqualTo("its disk lies");
+    assertThat(JSON.readTree(post(at + "readmit", "{}").body()).path("isolated").asBoolean())
+        .isFalse();
+    long before = System.currentTimeMillis();
+    changed = JSON.readTree(post(at + "maintenance", "{\"forSeconds\": 1800}").body());
+    assertThat(changed.path("maintenanceUntilEpochMillis").asLong() - before)
+        .isGreaterThanOrEqualTo(1_800_000);
+    changed = JSON.readTree(post(at + "drain", "{\"bytesPerSecond\": 1000}").body());
+    assertThat(changed.path("draining").asBoolean()).isTrue();
+    assertThat(node.cluster.view().member("gpu-01").orElseThrow().drainRateBytes()).isEqualTo(1000);
+    post(at + "undrain", "{}");
+    error(post(at + "remove", "{\"force\": true}"), 409, "conflict");
+    error(post("/api/v1/nodes/gpu-07/weight", "{\"weight\": 7}"), 404, "not_found");
+  }
+
+  @Test
+  void a_change_that_leaves_no_owner_is_refused_unless_it_is_forced() throws Exception {
+    post("/api/v1/nodes/gpu-03/weight", "{\"weight\": 0}");
+    String weight = "/api/v1/nodes/gpu-01/weight";
+    assertThat(error(post(weight, "{\"weight\": 0}"), 409, "conflict").path("message").asText())
+        .startsWith("no member would have weight");
+    assertThat(post(weight, "{\"weight\": 0, \"force\": true}").statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void a_declaration_is_refused_with_the_keys_that_are_wrong() throws Exception {
+    JsonNode error =
+        error(
+            put("/api/v1/mounts/models", "{\"settings\": {\"replicas\": [2]}}"), 400, "bad_input");
+    assertThat(error.path("input").asText()).isEqualTo("settings.replicas");
+    error(put("/api/v1/mounts/models", "{\"owner\": \"a b\", \"settings\": {}}"), 400, "bad_input");
+    error(put("/api/v1/mounts/models?dry-run=yes", "{\"settings\": {}}"), 400, "bad_input");
+    error(put("/api/v1/mounts/models", "{\"settings\": {\"replicas\": 9}}"), 400, "invalid");
+  }
+
+  private HttpResponse<String> put(String path, String body) throws Exception {
+    return send("PUT", path, body);
+  }
+
+  @Test
+  void where_nothing_was_imported_the_bucket_is_asked() throws Exception {
+    node.listings.isKnown = false;
+    JsonNode found = JSON.readTree(get("/api/v1/find?path=/models/sd/&name=u*&from=index").body());
+    assertThat(found.path("asOfEpochMillis").asLong()).isZero();
+    assertThat(found.path("entries").findValuesAsText("path"))
+        .containsExactly("/models/sd/unet.safetensors");
+    JsonNode usage = JSON.readTree(get("/api/v1/usage?path=/models/sd/&from=index").body());
+    assertThat(usage.path("objects").asLong()).isPositive();
+    assertThat(usage.path("asOfEpochMillis").asLong()).isZero();
+    error(get("/api/v1/list?path=/models/&from=memory"), 400, "bad_input");
+  }
+
+  @Test
+  void events_need_the_right_signature_where_there_is_a_secret() throws Exception {
+    String event =
+        """
+        {"Records": [
+          {"eventName": "s3:ObjectRemoved:Delete",
+           "s3": {"bucket": {"name": "b"}, "object": {"key": "a%2Fb+c%252F"}}},
+          {"eventName": "s3:ObjectAccessed:Head",
+           "s3": {"bucket": {"name": "b"}, "object": {"key": "x"}}}]}\
+        """;
+    node.listings.mustBeSigned = true;
+    error(post("/api/v1/events", event), 401, "unauthorized");
+    error(signed(event, "sha256=00"), 401, "unauthorized");
+    assertThat(node.listings.asked).isEmpty();
+    JsonNode taken = JSON.readTree(signed(event, FakeListings.SIGNATURE).body());
+    assertThat(taken.path("taken").asInt()).isEqualTo(1);
+    assertThat(taken.path("ignored").asInt()).isEqualTo(1);
+    assertThat(node.listings.asked)
+        .containsExactly("changed [ChangedObject[bucket=b, key=a/b c%2F]]");
+  }
+
+  @Test
+  void senders_that_cannot_sign_show_the_secret_as_a_password_or_in_the_address() throws Exception {
+    node.listings.mustBeSigned = true;
+    String event = "{\"Event\": \"s3:TestEvent\"}";
+    var sns =
+        request("/api/v1/events")
+            .header("content-type", "text/plain; charset=UTF-8")
+            .POST(HttpRequest.BodyPublishers.ofString(event));
+    error(send(sns), 415, "not_json");
+    sns.header("x-amz-sns-message-type", "Notification");
+    assertThat(send(sns).headers().allValues("www-authenticate"))
+        .containsExactly("Basic realm=\"blockring\"");
+    error(send(sns.setHeader("authorization", "Basic !")), 401, "unauthorized");
+    sns.setHeader("authorization", "Basic c25zOmdlaGVpbQ=="); // sns:geheim
+    assertThat(send(sns).statusCode()).isEqualTo(200);
+    error(post("/api/v1/events?token=wrong", event), 401, "unauthorized");
+    assertThat(post("/api/v1/events?token=geheim", event).statusCode()).isEqualTo(200);
+    error(post("/api/v1/events?token=geheim", "{}"), 400, "bad_input");
+  }
+
+  private HttpResponse<String> signed(String event, String signature) throws Exception {
+    return send(
+        request("/api/v1/events")
+            .header("content-type", "application/json")
+            .header("x-blockring-signature", signature)
+            .POST(HttpRequest.BodyPublishers.ofString(event)));
+  }
+
+  @Test
+  void the_reference_page_has_every_endpoint_and_no_other() throws Exception {
+    List<String> routes =
+        server.routes().stream()
+            .map(route -> route.method() + " " + route.template())
+            .filter(route -> !route.matches("GET (/|/ui.*|.*/stuck|.*/fails/.*)"))
+            .toList();
+    assertThat(new ReferencePage().endpoints.keySet())
+        .containsAll(routes)
+        .hasSize(routes.size() + 1)
+        .contains("GET /healthz");
+  }
+
+  @Test
+  void the_reference_page_states_the_limits_that_are_kept() throws Exception {
+    String text = new ReferencePage().text;
+    assertThat(text)
+        .contains("| " + AdminLimits.MAX_BODY_BYTES + " bytes |")
+        .contains("| " + AdminLimits.MAX_HEADER_BYTES + " bytes each |")
+        .contains("| connections to one node | " + AdminLimits.MAX_CONNECTIONS + " |")
+        .contains(
+            "| "
+                + AdminLimits.MAX_REQUESTS
+                + "; "
+                + AdminLimits.MAX_STREAMS
+                + "; "
+                + AdminLimits.MAX_PROBES
+                + " |")
+        .contains("| requests of gates under way | " + AdminLimits.MAX_GATES + " |")
+        .contains("| a path | " + AdminLimits.MAX_PATH_BYTES + " bytes |")
+        .contains(AdminLimits.MAX_LIST_ENTRIES + " (" + AdminLimits.DEFAULT_LIST_ENTRIES + " when")
+        .contains("| `depth` of a usage | " + AdminLimits.MAX_DEPTH + " |")
+        .contains("| `paths` of one warm-up | " + WarmSets.MOST_PATHS + " |")
+        .contains("| " + AdminLimits.MAX_WARMUPS_SHOWN + "; ")
+        .contains("| `seconds` of history | " + AdminLimits.MAX_HISTORY.toSeconds() + " |")
+        .contains("| a weight | " + AdminLimits.MAX_WEIGHT + " |")
+        .contains("| `forSeconds` | " + AdminLimits.MAX_FOR.toSeconds() + " |")
+        .contains("take 16 MiB | " + AdminLimits.MAX_STALL.toSeconds() + " s |")
+        .contains(
+            "(1 to "
+                + AdminLimits.MAX_DEADLINE.toMillis()
+                + "; without it "
+                + AdminLimits.DEFAULT_DEADLINE.toMillis()
+                + ")");
+    assertThat(ObjectStream.WINDOW_BYTES).isEqualTo(16 << 20);
+  }
+
+  @Test
+  void bad_input_names_the_input_its_value_and_the_limit() throws Exception {
+    JsonNode weight =
+        error(post("/api/v1/nodes/gpu-01/weight", "{\"weight\":-1}"), 400, "bad_input");
+    assertThat(weight.path("input").asText()).isEqualTo("weight");
+    assertThat(weight.path("value").asText()).isEqualTo("-1");
+    assertThat(weight.path("limit").asText()).isEqualTo("a whole number from 0 to 1000000");
+    for (String body :
+        List.of(
+            "",
+            "{",
+            "[]",
+            "{}",
+            "{\"weight\":1.5}",
+            "{\"weight\":\"1\"}",
+            "{\"weight\":1000001}",
+            "{\"weight\":1,\"wait\":2}",
+            "{\"weight\":99999999999}")) {
+      error(post("/api/v1/nodes/gpu-01/weight", body), 400, "bad_input");
+    }
+  }
+
+  @Test
+  void refuses_times_paths_and_parameters_that_are_out_of_range() throws Exception {
+    error(post("/api/v1/mounts/models/bypass", "{\"on\":true}"), 400, "bad_input");
+    error(post("/api/v1/mounts/models/bypass", "{\"on\":true,\"forSeconds\":0}"), 400, "bad_input");
+    error(post("/api/v1/nodes/gpu-01/maintenance", "{\"forSeconds\":604801}"), 400, "bad_input");
+    error(post("/api/v1/warmups", "{\"paths\":[]}"), 400, "invalid");
+    error(post("/api/v1/warmups", "{\"paths\":[\"models\"]}"), 400, "bad_input");
+    error(post("/api/v1/warmups", "{\"paths\":[\"/nowhere/x\"]}"), 404, "not_found");
+    for (String field : List.of("\"bytesPerSecond\":-1", "\"copies\":2")) {
+      error(
+          post("/api/v1/warmups", "{\"paths\":[\"/models/sd\"]," + field + "}"), 400, "bad_input");
+    }
+    error(post("/api/v1/warmups", "{\"paths\":[\"/models/sd\"],\"replicas\":4}"), 400, "invalid");
+    error(post("/api/v1/origin-probe", "{\"url\":\"http://x/\"}"), 400, "bad_input");
+    error(get("/api/v1/list?path=/models/&limit=10001"), 400, "bad_input");
+    error(get("/api/v1/list?path=/models/&limit=x"), 400, "bad_input");
+    error(get("/api/v1/list"), 400, "bad_input");
+    error(get("/api/v1/list?path=/models/&lmit=3"), 400, "bad_input");
+    error(get("/api/v1/stat?path=/models"), 400, "bad_input");
+    for (String change :
+        List.of("add=x", "add=:1", "add=x:-1", "add=x:1,", "weight=x", "weight=x=1000001")) {
+      error(get("/api/v1/ring/plan?" + change), 400, "bad_input");
+    }
+    error(get("/api/v1/stat?path=/" + "x".repeat(1200)), 400, "bad_input");
+    error(
+        send(request("/api/v1/status").header("x-blockring-deadline-millis", "0")),
+        400,
+        "bad_input");
+  }
+
+  @Test
+  void an_unknown_mount_is_told_with_those_that_are_known() throws Exception {
+    JsonNode error = error(get("/api/v1/stat?path=/modles/x"), 404, "not_found");
+    assertThat(error.path("message").asText())
+        .isEqualTo("no mount is called 'modles'; there is: models");
+  }
+
+  @Test
+  void unknown_endpoints_methods_and_types_are_told_apart() throws Exception {
+    error(get("/api/v1/statsu"), 404, "not_found");
+    error(get("/api/v1/nodes/gpu-01/weight"), 405, "method_not_allowed");
+    error(
+        send(request("/api/v1/warmups").POST(HttpRequest.BodyPublishers.ofString("{}"))),
+        415,
+        "not_json");
+  }
+
+  @Test
+  void a_body_beyond_the_limit_is_refused() throws Exception {
+    String body = "{\"paths\":[\"/models/" + "x".repeat(AdminLimits.MAX_BODY_BYTES) + "\"]}";
+    error(post("/api/v1/warmups", body), 413, "too_large");
+  }
+
+  @Test
+  void failures_have_the_status_and_code_of_the_reference_page() throws Exception {
+    String page = new ReferencePage().text;
+    for (OperationException.Kind kind : OperationException.Kind.values()) {
+      HttpResponse<String> response = get("/api/v1/fails/" + kind);
+      assertThat(page).contains("| " + kind.status() + " | `" + kind.code() + "` |");
+      assertThat(error(response, kind.status(), kind.code()).path("message").asText())
+          .isEqualTo("because of 42");
+      assertThat(response.headers().firstValue("retry-after").isPresent())
+          .isEqualTo(kind == OperationException.Kind.BUSY);
+    }
+  }
+
+  @Test
+  void a_path_keeps_its_awkward_characters() throws Exception {
+    String key = "sd/ü + 100%/#?&.bin";
+    String encoded = URLEncoder.encode("/models/" + key, StandardCharsets.UTF_8);
+    JsonNode error = error(get("/api/v1/stat?path=" + encoded), 404, "not_found");
+    assertThat(error.path("message").asText()).isEqualTo("no such key: /models/" + key);
+    error = error(send(request("/api/v1/warmups/a%2Fb+c").DELETE()), 404, "not_found");
+    assertThat(error.path("message").asText()).contains("'a/b+c'");
+  }
+
+  @Test
+  void a_warm_up_is_paused_resumed_and_told_with_its_runs() throws Exception {
+    post("/api/v1/warmups", "{\"name\": \"sd\", \"paths\": [\"/models/sd\"]}");
+    assertThat(JSON.readTree(post("/api/v1/warmups/sd/pause", "").body()).path("state").asText())
+        .isEqualTo("paused");
+    assertThat(JSON.readTree(post("/api/v1/warmups/sd/resume", "").body()).path("state").asText())
+        .isEqualTo("waiting");
+    assertThat(JSON.readTree(get("/api/v1/warmups/sd/history").body()).path("runs")).hasSize(1);
+  }
+
+  @Test
+  void a_warm_set_is_shown_as_it_was_sent() throws Exception {
+    String body =
+        """
+        {"name": "sd", "paths": ["/models", "/models/sd"], "include": ["*.safetensors"], "pin": true, "keep": true,
+         "ttlSeconds": 604800, "priority": "high", "bytesPerSecond": 5000000000, "maxOriginRequests": 64,
+         "schedule": "0 3 * * *", "dryRun": false}
+        """;
+    JsonNode taken = JSON.readTree(post("/api/v1/warmups", body).body()).path("set");
+    assertThat(taken.path("paths").toString()).isEqualTo("[\"/models/\",\"/models/sd\"]");
+    for (var field : JSON.readTree(body).properties()) {
+      if (!field.getKey().equals("paths")) {
+        assertThat(taken.path(field.getKey())).as(field.getKey()).isEqualTo(field.getValue());
+      }
+    }
+  }
+
+  @Test
+  void gives_the_objects_bytes_whole_and_by_range() throws Exception {
+    namespace.size = 40_000_001;
+    HttpResponse<byte[]> whole = bytes(request(OBJECT));
+    assertThat(whole.statusCode()).isEqualTo(200);
+    assertThat(whole.body()).isEqualTo(FakeNamespace.bytes(0, 40_000_001));
+    assertThat(whole.headers().firstValue("x-cache")).contains("peer");
+    assertThat(whole.headers().firstValue("etag")).contains("\"9b2cf5\"");
+
+    HttpResponse<byte[]> part = bytes(request(OBJECT).header("range", "bytes=5000000-5999999"));
+    assertThat(part.statusCode()).isEqualTo(206);
+    assertThat(part.body()).isEqualTo(FakeNamespace.bytes(5_000_000, 1_000_000));
+    assertThat(part.headers().firstValue("content-range"))
+        .contains("bytes 5000000-5999999/40000001");
+
+    assertThat(bytes(request(OBJECT).header("range", "bytes=-7")).body())
+        .isEqualTo(FakeNamespace.bytes(39_999_994, 7));
+    assertThat(bytes(request(OBJECT).header("range", "bytes=39999999-99999999")).body())
+        .isEqualTo(FakeNamespace.bytes(39_999_999, 2));
+  }
+
+  private static HttpResponse<byte[]> bytes(HttpRequest.Builder request) throws Exception {
+    return client.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+  }
+
+  @Test
+  void an_empty_object_has_an_empty_body_and_no_range() throws Exception {
+    namespace.size = 0;
+    HttpResponse<byte[]> response = bytes(request(OBJECT));
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(response.headers().firstValue("content-length")).contains("0");
+    error(send(request(OBJECT).header("range", "bytes=0-")), 416, "range");
+  }
+
+  @Test
+  void ranges_that_cannot_be_answered_are_refused() throws Exception {
+    for (String range : List.of("bytes=10485760-", "bytes=-0")) {
+      error(send(request(OBJECT).header("range", range)), 416, "range");
+    }
+    for (String range :
+        List.of("bytes=a-b", "bytes=-", "bytes=0-1,3-4", "rows=1-2", "bytes=1", "bytes=9-8")) {
+      error(send(request(OBJECT).header("range", range)), 400, "bad_input");
+    }
+  }
+
+  @Test
+  void a_failure_before_the_first_chunk_has_its_own_status() throws Exception {
+    namespace.failsAt = 100;
+    namespace.failure = ReadException.Kind.CHANGED;
+    error(get(OBJECT), 409, "changed");
+    namespace.failure = ReadException.Kind.BUSY;
+    error(get(OBJECT), 503, "busy");
+  }
+
+  @Test
+  void a_failure_in_the_middle_breaks_the_connection_after_right_bytes() throws Exception {
+    namespace.failsAt = 6_000_000;
+    HttpResponse<InputStream> response =
+        client.send(request(OBJECT).build(), HttpResponse.BodyHandlers.ofInputStream());
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(response.headers().firstValue("content-length")).contains("10485760");
+    byte[] got = new byte[10_485_760];
+    int[] count = new int[1];
+    assertThatThrownBy(
+            () -> {
+              InputStream in = response.body();
+              for (int n = 0; n >= 0; n = in.read(got, count[0], got.length - count[0])) {
+                count[0] += n;
+              }
+            })
+        .isInstanceOf(IOException.class);
+    assertThat(count[0]).isLessThanOrEqualTo(6_000_000);
+    assertThat(java.util.Arrays.copyOf(got, count[0])).isEqualTo(FakeNamespace.bytes(0, count[0]));
+  }
+
+  @Test
+  void a_reader_that_stops_reading_stops_the_reads_behind_it() throws Exception {
+    namespace.size = 1L << 34;
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      socket.setReceiveBufferSize(64 * 1024);
+      socket
+          .getOutputStream()
+          .write(
+              ("GET " + OBJECT + " HTTP/1.1\r\nhost: x\r\n\r\n")
+                  .getBytes(StandardCharsets.US_ASCII));
+      socket.getInputStream().readNBytes(1000);
+      awaitStandstill();
+      // Two chunks of ours, and what the two sockets buffer.
+      assertThat(namespace.committed.get()).isLessThan(64L << 20);
+    }
+    awaitNothingUnderWay();
+  }
+
+  private void awaitStandstill() {
+    long before = -1;
+    for (int same = 0; same < 5; ) {
+      long now = namespace.committed.get();
+      same = now == before ? same + 1 : 0;
+      before = now;
+      java.util.concurrent.locks.LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(40));
+    }
+  }
+
+  private void awaitNothingUnderWay() {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    while (server.statistics().stream().anyMatch(kind -> kind.underWay() > 0)) {
+      assertThat(System.nanoTime()).as("under way: " + server.statistics()).isLessThan(deadline);
+      Thread.onSpinWait();
+    }
+  }
+
+  @Test
+  void an_operation_that_never_ends_is_answered_at_the_deadline_and_interrupted() throws Exception {
+    HttpResponse<String> response =
+        send(request("/api/v1/stuck").header("x-blockring-deadline-millis", "50"));
+    assertThat(error(response, 504, "deadline").path("message").asText())
+        .isEqualTo("no answer within the deadline of 50 ms");
+    assertThat(interrupted.await(60, TimeUnit.SECONDS)).isTrue();
+    awaitNothingUnderWay();
+  }
+
+  @Test
+  void one_request_too_many_is_refused_at_once_and_metrics_are_not() throws Exception {
+    var waiting =
+        java.util.stream.IntStream.range(0, AdminLimits.MAX_REQUESTS)
+            .mapToObj(
+                i ->
+                    client.sendAsync(
+                        request("/api/v1/stuck").build(), HttpResponse.BodyHandlers.ofString()))
+            .toList();
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+    while (server.statistics().getFirst().underWay() < AdminLimits.MAX_REQUESTS) {
+      assertThat(System.nanoTime()).isLessThan(deadline);
+      Thread.onSpinWait();
+    }
+    HttpResponse<String> refused = get("/api/v1/nodes");
+    error(refused, 503, "busy");
+    assertThat(refused.headers().firstValue("retry-after")).contains("1");
+    assertThat(server.statistics().getFirst().refused()).isEqualTo(1);
+    assertThat(get("/metrics").body()).isEqualTo("reads_total 42\n");
+    waiting.forEach(future -> future.cancel(true));
+    awaitNothingUnderWay();
+  }
+
+  @Test
+  void health_and_readiness_say_what_they_are_for() throws Exception {
+    assertThat(get("/healthz").body()).isEqualTo("ok\n");
+    assertThat(get("/readyz").body()).isEqualTo("{\"ready\":true}");
+  }
+
+  @Test
+  void an_object_without_identity_is_shown_as_never_stored() throws Exception {
+    namespace.isWithoutIdentity = true;
+    JsonNode stat = JSON.readTree(get("/api/v1/stat?path=/models/sd/unet.safetensors").body());
+    assertThat(stat.path("identity").asText()).isEmpty();
+    assertThat(stat.path("residentPercent").asDouble()).isZero();
+  }
+
+  @Test
+  void the_root_lists_the_mounts() throws Exception {
+    JsonNode listing = JSON.readTree(get("/api/v1/list?path=/").body());
+    assertThat(listing.path("entries").get(0).path("path").asText()).isEqualTo("/models/");
+  }
+
+  @Test
+  void a_port_in_use_is_named() throws IOException {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      try (AdminServer blocked = node.server(taken.getLocalPort())) {
+        assertThatThrownBy(() -> blocked.start(new ReadHealth(Runnable::run)))
+            .isInstanceOf(IOException.class)
+            .hasMessageStartingWith(
+                "admin port " + taken.getLocalPort() + " on 127.0.0.1 cannot be opened: ");
+      }
+    }
+  }
+}

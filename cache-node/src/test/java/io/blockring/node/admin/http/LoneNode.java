@@ -1,0 +1,169 @@
+package io.blockring.node.admin.http;
+
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.node.admin.api.BlocksApi;
+import io.blockring.node.admin.api.DeclaredObjects;
+import io.blockring.node.admin.api.EmptyCluster;
+import io.blockring.node.admin.api.MountsApi;
+import io.blockring.node.admin.api.NodesApi;
+import io.blockring.node.admin.api.RingApi;
+import io.blockring.node.admin.api.StatusApi;
+import io.blockring.node.admin.doctor.DoctorApi;
+import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.admin.why.ReadsApi;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.StateAlone;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.config.AllowedOrigins;
+import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.Settings;
+import io.blockring.node.config.SettingsException;
+import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.serve.control.FakeMember;
+import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.volumes.DeclaredMounts;
+import io.blockring.node.volumes.Mirrors;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.node.warm.ChecksumComparison;
+import io.blockring.node.warm.DeclaredWarmSets;
+import io.blockring.node.warm.OwnerCalls;
+import io.blockring.node.warm.StoredWarmSets;
+import io.blockring.node.warm.Warmups;
+import io.blockring.origin.IdentityMode;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLimits;
+import io.blockring.origin.file.FileOrigin;
+import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.Examination;
+import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.Problem;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+/**
+ * The API of node gpu-01, whose parts are real but for the bucket, the listing indexes and what it
+ * holds. Its cluster has one more member, gpu-03, which never answers.
+ */
+final class LoneNode implements AutoCloseable {
+  final FakeNamespace namespace = new FakeNamespace();
+  final FakeListings listings = new FakeListings();
+  final List<Problem> problems = new CopyOnWriteArrayList<>();
+  final Cluster cluster;
+  final List<Route> routes;
+  private final ControlClient control = new ControlClient();
+  private final Warmups warmups;
+
+  LoneNode(Path folder) throws SettingsException {
+    ClusterState clusterState = ClusterState.open(folder.resolve("cluster-state"), "gpu-01");
+    MemberRecord silent =
+        MemberRecord.newBuilder()
+            .setWeight(512)
+            .setHost("127.0.0.1")
+            .setBlockPort(1)
+            .setControlPort(1)
+            .setS3Port(1)
+            .setAdminPort(1)
+            .build();
+    clusterState.put(new RecordKey("member", "gpu-03"), silent.toByteString());
+    cluster =
+        new Cluster(
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12, 20_000, 0),
+            clusterState,
+            new StateAlone(),
+            control::exchange,
+            List::of,
+            Duration.ofSeconds(1),
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
+    FakeMember self = new FakeMember();
+    control.answerSelf(self.names(cluster), self.blocks());
+    cluster.start(() -> 1024, "a", new MemberAddress("127.0.0.1", 7071, 7072, 7070, 7073, 0));
+    Gatherer gatherer = Gatherer.of(cluster, control);
+    StoredWarmSets sets = new StoredWarmSets(cluster, clusterState);
+    warmups = new Warmups(cluster, control, sets, new EmptyCluster(), new EmptyCluster());
+    NodeSettings own =
+        Settings.read(
+            List.of(
+                "--mounts.own.origin.url=s3://own",
+                "--security.declaredOrigins=s3://,file://" + folder),
+            Map.of());
+    Origin origin =
+        new FileOrigin(folder, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
+    MountTable mounts =
+        new MountTable(
+            List.of(MountTable.bind(namespace.mounts().getFirst(), origin, Duration.ZERO)));
+    OwnerCalls owners =
+        new OwnerCalls(cluster, control, namespace, new ChecksumComparison(namespace, mounts));
+    RingApi ring = new RingApi(cluster, gatherer, 1_000_000_000);
+    routes =
+        Stream.of(
+                List.of(
+                    new DoctorApi(
+                            gatherer,
+                            (_, _) ->
+                                Examination.newBuilder()
+                                    .addFindings(Finding.getDefaultInstance())
+                                    .build())
+                        .route()),
+                new StatusApi(
+                        "models",
+                        cluster,
+                        gatherer,
+                        FigureSample::getDefaultInstance,
+                        List.of(() -> problems))
+                    .routes(),
+                new NodesApi(cluster, gatherer, ring).routes(),
+                ring.routes(),
+                new ReadsApi(gatherer, namespace).routes(),
+                new MountsApi(
+                        cluster, mounts, name -> own.mounts().get("own"), new AllowedOrigins(own))
+                    .routes(),
+                List.of(
+                    new Mirrors(cluster, clusterState).route(), AdminServer.readiness(() -> true)),
+                new DeclaredObjects(
+                        clusterState,
+                        Map.of(
+                            DeclaredObject.Kind.MOUNT,
+                            new DeclaredMounts(clusterState, own),
+                            DeclaredObject.Kind.WARM_SET,
+                            new DeclaredWarmSets(sets)))
+                    .routes(),
+                new BlocksApi(cluster, namespace, control, owners, listings).routes(),
+                new ListingApi(listings, namespace).routes(),
+                warmups.routes(namespace))
+            .flatMap(List::stream)
+            .toList();
+  }
+
+  /** A server of this API and of more endpoints, open to anyone; not yet started. */
+  AdminServer server(int port, Route... more) {
+    List<Route> all = new ArrayList<>(routes);
+    all.addAll(List.of(more));
+    return new AdminServer(
+        "127.0.0.1",
+        port,
+        null,
+        new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
+        all,
+        () -> "reads_total 42\n");
+  }
+
+  @Override
+  public void close() {
+    warmups.close();
+    cluster.close();
+    control.close();
+  }
+}

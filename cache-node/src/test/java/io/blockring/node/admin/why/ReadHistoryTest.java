@@ -1,0 +1,154 @@
+package io.blockring.node.admin.why;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.TierName;
+import io.blockring.node.serve.http.ReadTrace;
+import io.blockring.node.serve.http.SendState;
+import io.blockring.wire.v1.BlockRead;
+import io.blockring.wire.v1.ReadsQuery;
+import io.blockring.wire.v1.SampledReads;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** From the traces of connections to one node's report. */
+class ReadHistoryTest {
+  private static final int BLOCK = 4096;
+  private static final Namespace.Mount MOUNT =
+      new Namespace.Mount("models", MountId.of("s3://models", "", BLOCK, "auto"), BLOCK);
+
+  private long now = 1_000_000;
+  private int socketCalls;
+  private final ReadHistory history = new ReadHistory("a", () -> List.of(MOUNT), () -> now);
+  private final List<ReadTrace> traces = new ArrayList<>();
+
+  private ReadTrace connect(int number) {
+    InetAddress address = InetAddress.ofLiteral("10.0." + number / 256 + "." + number % 256);
+    traces.add(new ReadTrace(address, this::askSocket, () -> now));
+    return traces.getLast();
+  }
+
+  private SendState askSocket() {
+    socketCalls++;
+    return SendState.CLEAR;
+  }
+
+  private static Version file(String key) {
+    return new Version(
+        new ObjectName(MOUNT.id(), key), new Identity(Identity.Kind.ETAG, "1"), 3 * BLOCK, BLOCK);
+  }
+
+  private static void hit(ReadTrace trace, Version file) {
+    trace.reads(file.name(), file, 0, BLOCK);
+    trace.sent(BLOCK, TierName.SSD);
+    trace.ended();
+  }
+
+  private void tick(@Nullable Wait wait) {
+    now += Window.TICK_MILLIS;
+    traces.stream()
+        .map(ReadTrace::sample)
+        .filter(Objects::nonNull)
+        .forEach(sample -> history.add(now, sample, wait, _ -> "b"));
+    history.endTick(now);
+  }
+
+  private SampledReads report(String key, long callerMillis) {
+    return history.report(
+        ReadsQuery.newBuilder()
+            .setKey(key)
+            .setNowEpochMillis(callerMillis)
+            .setUntilEpochMillis(callerMillis)
+            .build());
+  }
+
+  @Test
+  void an_ipv6_reader_has_one_name_on_all_nodes() {
+    assertThat(ReadTrace.Reader.at(InetAddress.ofLiteral("fe80:0::7%2")).id()).isEqualTo("fe80::7");
+  }
+
+  @Test
+  void a_request_in_progress_is_listed_block_by_block() {
+    ReadTrace trace = connect(1);
+    Version file = file("sd/unet");
+    trace.reads(file.name(), file, 96, 3 * BLOCK - 96);
+    now += 30;
+    trace.sent(4000, TierName.SSD);
+    trace.sent(10, TierName.PEER);
+    tick(null);
+
+    assertThat(report("sd", now).getBlocksList())
+        .extracting(
+            BlockRead::getBlock,
+            BlockRead::getTier,
+            BlockRead::getPeer,
+            BlockRead::getMillis,
+            BlockRead::getRunning)
+        .containsExactly(tuple(1, "peer", "b", 100L, true), tuple(0, "ssd", "", 30L, false));
+    assertThat(report("s", now).getBlocksList()).isEmpty();
+  }
+
+  @Test
+  void neither_a_hit_nor_an_idle_connection_asks_the_kernel() {
+    hit(connect(1), file("x"));
+    assertThat(socketCalls).isZero();
+    tick(null);
+    tick(null);
+    assertThat(socketCalls).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 20, 50", "400, 1, 1"})
+  void a_flood_is_counted_within_the_bound_and_leaves_other_readers_alone(
+      int readers, int connections, int hits) {
+    hit(connect(999), file("rare"));
+    Version hot = file("hot");
+    List<ReadTrace> flood =
+        IntStream.range(0, readers * connections).mapToObj(i -> connect(i % readers)).toList();
+    for (int i = 0; i < Window.TICKS; i++) {
+      flood.forEach(trace -> IntStream.range(0, hits).forEach(_ -> hit(trace, hot)));
+      tick(Wait.READER);
+      assertThat(history.size() * ReadHistory.EVENT_BYTES).isLessThan(ReadHistory.MOST_BYTES);
+    }
+
+    long bytes = (long) Window.TICKS * flood.size() * hits * BLOCK;
+    assertThat(report("hot", now).getPaths(0).getBytes()).isCloseTo(bytes, withinPercentage(5));
+    assertThat(report("rare", now).getBlocksList()).hasSize(1);
+  }
+
+  @Test
+  void a_node_with_a_wrong_clock_answers_on_the_callers_clock() {
+    hit(connect(1), file("x"));
+    tick(null);
+    assertThat(report("x", 500_100).getBlocks(0).getBegunEpochMillis()).isEqualTo(500_000);
+  }
+
+  @Test
+  void missed_ticks_are_stalls_and_old_reads_are_forgotten() {
+    hit(connect(1), file("x"));
+    tick(null);
+    now += 3 * Window.TICK_MILLIS;
+    tick(null);
+    assertThat(BitSet.valueOf(report("x", now).getStalledTicks().toByteArray()))
+        .hasToString("{97, 98, 99}");
+
+    now += ReadHistory.KEPT.toMillis();
+    tick(null);
+    assertThat(history.size()).isZero();
+  }
+}

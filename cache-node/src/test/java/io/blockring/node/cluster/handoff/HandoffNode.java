@@ -1,0 +1,213 @@
+package io.blockring.node.cluster.handoff;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.Version;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.PeerAddress;
+import io.blockring.client.peer.PeerClient;
+import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.StateAlone;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.read.BlockService;
+import io.blockring.node.read.fill.Filling;
+import io.blockring.node.serve.blocks.BlockPort;
+import io.blockring.node.serve.blocks.BlockPortSettings;
+import io.blockring.node.serve.control.ControlServer;
+import io.blockring.node.serve.control.FakeMember;
+import io.blockring.store.BlockLease;
+import io.blockring.store.BlockStore;
+import io.blockring.store.MountKeeping;
+import io.blockring.store.SsdBlockStore;
+import io.blockring.store.StoreSettings;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What of a node moves blocks, all real: store, cluster state, cluster, both ports and the two ends
+ * of the handoff. It has no bucket at all.
+ */
+final class HandoffNode implements AutoCloseable {
+  static final int BLOCK_BYTES = 4 << 20;
+  static final MountId MOUNT = MountId.of("s3://b/p", "", BLOCK_BYTES, "etag");
+  static final MountId TWICE = MountId.of("s3://b/twice", "", BLOCK_BYTES, "etag");
+  static final MountId PACKING = MountId.of("s3://b/packed", "", BLOCK_BYTES, "etag");
+
+  /**
+   * What a test makes of a node.
+   *
+   * @param room for so many blocks that other nodes give it
+   */
+  record Plan(String id, int weight, long bytesPerSecond, int room) {
+    static Plan of(String id, int weight) {
+      return new Plan(id, weight, 1L << 32, Integer.MAX_VALUE);
+    }
+  }
+
+  volatile List<Namespace.Mount> mounts = mounts();
+  final Plan plan;
+  final SsdBlockStore store;
+  final FakeMember service = new FakeMember();
+  final Cluster cluster;
+  final Handoff handoff;
+  private final Path folder;
+  private final List<AutoCloseable> parts = new CopyOnWriteArrayList<>();
+  private final ControlServer server;
+
+  /**
+   * @param seeds control addresses of all nodes; its own is added
+   */
+  HandoffNode(Plan plan, Path parent, Collection<ControlAddress> seeds) throws Exception {
+    this.plan = plan;
+    this.folder = Files.createDirectories(parent.resolve(plan.id()));
+    store = SsdBlockStore.open(storeSettings());
+    ControlClient client = new ControlClient();
+    PeerClient peers =
+        PeerClient.ofMember(
+            plan.id(), PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
+    BlockPort port =
+        new BlockPort(
+            BlockPortSettings.defaults(),
+            PeerAdmission.everyone(),
+            new HeldBlocks(store),
+            () -> "",
+            ring -> {});
+    int blockPort = port.bind("127.0.0.1", 0);
+    cluster =
+        new Cluster(
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12, 20_000, 0),
+            ClusterState.open(folder.resolve("cluster-state"), plan.id()),
+            new StateAlone(),
+            client::exchange,
+            () -> seeds,
+            Duration.ofSeconds(2),
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
+    handoff =
+        new Handoff(
+            cluster,
+            store,
+            () -> mounts,
+            (member, blocks) ->
+                client.offer(member.address().control(), plan.id(), blocks, Duration.ofSeconds(10)),
+            view -> {},
+            new Handoff.Limits(
+                plan.bytesPerSecond(), Duration.ofMillis(50), Duration.ofMillis(200)));
+    Takeover takeover =
+        new Takeover(
+            cluster::view,
+            withRoom(store, plan.room()),
+            () -> mounts,
+            (previousOwner, key, length, sink, scope) ->
+                peers.readHeld(
+                    new PeerAddress(previousOwner.host(), previousOwner.blockPort()),
+                    key,
+                    length,
+                    sink,
+                    scope),
+            new ByteBudget(16L * BLOCK_BYTES, BLOCK_BYTES),
+            handoff.counters(),
+            Duration.ofSeconds(8));
+    service.taking = takeover::take;
+    server = service.server(cluster, 0);
+    int controlPort = server.start();
+    seeds.add(new ControlAddress("127.0.0.1", controlPort));
+    cluster.start(
+        plan::weight, "", new MemberAddress("127.0.0.1", blockPort, controlPort, 1, 1, 0));
+    handoff.start();
+    parts.addAll(List.of(handoff, cluster, server, port, peers, client, store));
+  }
+
+  private StoreSettings storeSettings() {
+    return StoreSettings.of(
+            List.of(
+                new StoreSettings.DiskSettings(
+                    folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)))
+        .withMounts(
+            Map.of(PACKING, MountKeeping.DEFAULT.withCompression(MountKeeping.Compression.LZ4)));
+  }
+
+  /** A store that takes so many blocks, then none. */
+  private static BlockStore withRoom(BlockStore store, int room) {
+    AtomicInteger left = new AtomicInteger(room);
+    return (BlockStore)
+        Proxy.newProxyInstance(
+            BlockStore.class.getClassLoader(),
+            new Class<?>[] {BlockStore.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("reserve") && left.getAndDecrement() <= 0
+                    ? null
+                    : method.invoke(store, arguments));
+  }
+
+  static List<Namespace.Mount> mounts() {
+    return List.of(
+        new Namespace.Mount("plain", MOUNT, BLOCK_BYTES),
+        new Namespace.Mount("packing", PACKING, BLOCK_BYTES),
+        new Namespace.Mount("twice", TWICE, BLOCK_BYTES, 2));
+  }
+
+  String id() {
+    return plan.id();
+  }
+
+  /** As kill -9 does it, but for what the store has not flushed. */
+  @Override
+  public void close() throws Exception {
+    for (AutoCloseable part : parts) {
+      part.close();
+    }
+    parts.clear();
+  }
+
+  /** Serves what its store holds, to whoever takes it over. */
+  private record HeldBlocks(BlockStore store) implements BlockService {
+    @Override
+    public @Nullable BlockLease held(BlockKey key) {
+      return store.lease(key);
+    }
+
+    @Override
+    public int blockBytes(MountId mount) {
+      return -1;
+    }
+
+    @Override
+    public @Nullable BlockLease lease(Version version, int blockIndex) {
+      return null;
+    }
+
+    @Override
+    public Filling fill(BlockRange wanted, ReadScope scope, BlockWire.Kind kind) {
+      throw new AssertionError("no handoff fills: " + wanted);
+    }
+
+    @Override
+    public void suspect(BlockKey key) {}
+
+    @Override
+    public void delivered(TierName tier, TrafficClass trafficClass, long bytes) {}
+  }
+}

@@ -1,0 +1,224 @@
+package io.blockring.node.serve.blocks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.PeerClient;
+import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.node.serve.http.BlockTransfer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A crowd at one block port. Its first 16 readers take no bytes until a test lets them. */
+class SendQueueTest {
+  private static final Version FILE = FakeBlocks.version("model.bin", FakeBlocks.BLOCK_BYTES);
+  private static final BlockRange BLOCK = BlockRange.whole(FILE, 0);
+  private static final int HOUR_MILLIS = 3_600_000;
+
+  @TempDir Path folder;
+  private String memberId = "gpu-07";
+  private final List<PortFixture> ports = new ArrayList<>();
+  private final List<RawReader> readers = new ArrayList<>();
+  private final PeerClient client =
+      new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), (_, _) -> {});
+
+  @AfterEach
+  void stop() throws IOException {
+    client.close();
+    for (RawReader reader : readers) {
+      reader.close();
+    }
+    for (PortFixture port : ports) {
+      port.close();
+      assertThat(port.port.counters().queued.sum()).isZero();
+    }
+  }
+
+  @Test
+  void further_readers_wait_in_order_with_keep_alives() throws Exception {
+    PortFixture owner = crowded(Duration.ofHours(1));
+    RawReader first = enqueue(owner, 1);
+    RawReader leaving = enqueue(owner, 2);
+    RawReader last = enqueue(owner, 3);
+    assertThat(first.bytes(ReplyHeads.PROCESSING.length)).isEqualTo(ReplyHeads.PROCESSING);
+    leaving.close();
+    awaitQueued(owner, 2);
+    readers.getFirst().close();
+    awaitQueued(owner, 1);
+    assertThat(first.reply(false).body()).endsWith(FakeBlocks.content(FILE, 0));
+    assertThat(last.reply(false).status()).isEqualTo(206);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"range: bytes=0-131071", "x-blockring-kind: peek", "x-blockring-class: repair"})
+  void small_ranges_peeks_and_background_traffic_do_not_wait(String field) throws Exception {
+    assertThat(
+            ask(crowded(Duration.ofHours(1)), BlockWire.DEADLINE + ": 600000", field)
+                .reply(false)
+                .status())
+        .isIn(200, 206);
+  }
+
+  @Test
+  void stalled_readers_lose_their_permits_and_still_get_their_bytes() throws Exception {
+    PortFixture owner = crowded(Duration.ofMillis(50));
+    // A reader without a keep-alive has not waited.
+    for (int tries = 0; !askVerified(owner).reply(false).field("signs").equals("0"); tries++) {
+      assertThat(tries).isLessThan(30);
+    }
+    assertThat(readers.getFirst().bytes(FakeBlocks.BLOCK_BYTES + 1024))
+        .endsWith(FakeBlocks.content(FILE, 0));
+  }
+
+  @Test
+  void chunks_are_small_while_a_crowd_waits_or_small_ranges_come() {
+    LongAdder queued = new LongAdder();
+    SendQueue queue = new SendQueue(Duration.ofHours(1), queued);
+    long now = System.nanoTime();
+    assertThat(queue.chunkBytes(now)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
+
+    queue.smallRangeCame(now);
+    assertThat(queue.chunkBytes(now + 1)).isEqualTo(BlockTransfer.SMALL_CHUNK_BYTES);
+
+    long later = now + TimeUnit.SECONDS.toNanos(2);
+    assertThat(queue.chunkBytes(later)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
+    queued.increment();
+    assertThat(queue.chunkBytes(later)).isEqualTo(BlockTransfer.SMALL_CHUNK_BYTES);
+  }
+
+  @Test
+  void a_reader_does_not_spend_its_deadline_in_the_queue() throws Exception {
+    RawReader hurried =
+        ask(
+            crowded(Duration.ofHours(1)),
+            BlockWire.FORM + ": verified",
+            BlockWire.DEADLINE + ": 3000");
+    assertThat(hurried.reply(true).status()).isEqualTo(206);
+  }
+
+  @Test
+  void a_waiting_reader_goes_to_the_member_that_the_owner_names() throws Exception {
+    PortFixture other = port(Duration.ofHours(1));
+    other.blocks.store(FILE, 0);
+    expectBlock(readBehindCopier(crowded(Duration.ofHours(1)), other));
+    assertThat(client.counters().leftQueued.sum()).isEqualTo(1);
+  }
+
+  @Test
+  void a_reader_returns_to_the_owner_when_the_copy_is_bad() throws Exception {
+    PortFixture other = port(Duration.ofHours(1));
+    other.blocks.store(FILE, 0).rot(600_000);
+    Future<byte[]> read = readBehindCopier(crowded(Duration.ofHours(1)), other);
+    PortFixture.eventually("the copy failed", () -> !other.blocks.suspects.isEmpty());
+    readers.get(1).close();
+    expectBlock(read);
+  }
+
+  @Test
+  void a_malformed_name_from_another_reader_is_not_held_against_the_owner() throws Exception {
+    memberId = "%zz";
+    PortFixture owner = crowded(Duration.ofHours(1));
+    Future<byte[]> read = readBehindCopier(owner, owner);
+    PortFixture.eventually(
+        "keep-alives", () -> read.isDone() || client.counters().keepAlives.sum() > 1);
+    readers.get(1).close();
+    expectBlock(read);
+  }
+
+  private static void expectBlock(Future<byte[]> read) throws Exception {
+    assertThat(read.get(60, TimeUnit.SECONDS)).isEqualTo(FakeBlocks.content(FILE, 0));
+  }
+
+  /** One member takes its block, another reader takes the free permit, then the client comes. */
+  private Future<byte[]> readBehindCopier(PortFixture owner, PortFixture other) throws IOException {
+    enqueue(owner, 1);
+    readers.getFirst().bytes(FakeBlocks.BLOCK_BYTES + 1024);
+    awaitQueued(owner, 0);
+    var copier = Optional.of(new Routes.Member("gpu-07", "127.0.0.1", other.number, 1, false));
+    var question =
+        new PeerClient.Question(
+            owner.address(),
+            BlockWire.Kind.READ,
+            List.of(),
+            "",
+            id -> copier.filter(member -> member.id().equals(id)));
+    FutureTask<byte[]> read =
+        new FutureTask<>(
+            () -> {
+              ByteBuffer bytes = ByteBuffer.allocate(BLOCK.length());
+              assertThat(
+                      client.read(
+                          question,
+                          BLOCK,
+                          new ByteSink.IntoBuffer(bytes),
+                          ReadScope.forReader(600_000)))
+                  .isEqualTo(new Answer.Complete());
+              return bytes.array();
+            });
+    Thread.ofVirtual().start(read);
+    return read;
+  }
+
+  private PortFixture port(Duration permitTimeout) throws IOException {
+    ports.add(
+        new PortFixture(
+            Files.createDirectory(folder.resolve("port-" + ports.size())),
+            _ -> PortFixture.settings(100, HOUR_MILLIS, HOUR_MILLIS, HOUR_MILLIS, 1, permitTimeout),
+            true));
+    return ports.getLast();
+  }
+
+  private PortFixture crowded(Duration permitTimeout) throws IOException {
+    PortFixture owner = port(permitTimeout);
+    owner.blocks.store(FILE, 0);
+    for (int i = 0; i < 16; i++) {
+      assertThat(askVerified(owner).reply(true).status()).isEqualTo(206);
+    }
+    return owner;
+  }
+
+  private RawReader enqueue(PortFixture owner, int place) throws IOException {
+    RawReader reader = askVerified(owner);
+    awaitQueued(owner, place);
+    return reader;
+  }
+
+  private static void awaitQueued(PortFixture owner, int count) {
+    PortFixture.eventually(count + " queued", () -> owner.port.counters().queued.sum() == count);
+  }
+
+  private RawReader askVerified(PortFixture owner) throws IOException {
+    return ask(
+        owner,
+        BlockWire.FORM + ": verified",
+        BlockWire.DEADLINE + ": 600000",
+        BlockWire.MEMBER + ": " + memberId);
+  }
+
+  private RawReader ask(PortFixture owner, String... fields) throws IOException {
+    readers.add(new RawReader(owner.number, 65_536));
+    return readers.getLast().send(PortFixture.request(FILE, 0, fields));
+  }
+}

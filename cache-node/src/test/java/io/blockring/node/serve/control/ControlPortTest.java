@@ -1,0 +1,624 @@
+package io.blockring.node.serve.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.blockring.client.cluster.ClusterWatch;
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.MemoryTier;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Tier;
+import io.blockring.client.read.TierName;
+import io.blockring.node.cluster.handoff.Handoff;
+import io.blockring.node.cluster.handoff.Takeover;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.StateAlone;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.StartException;
+import io.blockring.node.config.security.Certificates;
+import io.blockring.node.metadata.KnownVersions;
+import io.blockring.node.metadata.OwnResolver;
+import io.blockring.node.metadata.Resolver;
+import io.blockring.node.metadata.VersionHandover;
+import io.blockring.node.read.fill.FakeOrigin;
+import io.blockring.node.read.fill.FakeStore;
+import io.blockring.node.read.fill.FillCounters;
+import io.blockring.node.read.fill.Fills;
+import io.blockring.node.read.fill.FixedTiers;
+import io.blockring.node.volumes.BucketHealth;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.origin.OriginSource;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.Figures;
+import io.blockring.wire.v1.FiguresRequest;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest;
+import io.blockring.wire.v1.OfferedBlock;
+import io.blockring.wire.v1.OpenReply;
+import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Topology;
+import io.blockring.wire.v1.Warmup;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.roaringbitmap.RoaringBitmap;
+
+class ControlPortTest {
+  private static final Duration DEADLINE = Duration.ofSeconds(60);
+  private static final Namespace.Mount MOUNT = FakeMember.MOUNT;
+
+  /** Another name of the same bytes. */
+  private static final Namespace.Mount ALIAS =
+      new Namespace.Mount("alias", MOUNT.id(), MOUNT.blockBytes());
+
+  @TempDir Path directory;
+  private final FakeOrigin origin = new FakeOrigin();
+  private final FakeStore store = new FakeStore();
+  private final ControlClient client = new ControlClient();
+  private Duration handshakeTimeout = DEADLINE;
+  private Cluster cluster;
+  private ControlServer server;
+  private ControlAddress address;
+
+  @BeforeEach
+  void start() throws Exception {
+    ClusterSettings settings =
+        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
+    cluster =
+        new Cluster(
+            settings,
+            ClusterState.open(directory.resolve("cluster-state"), "gpu-01"),
+            new StateAlone(),
+            client::exchange,
+            List::of,
+            DEADLINE,
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
+    server = newServer(0);
+    int port = server.start();
+    address = new ControlAddress("127.0.0.1", port);
+    cluster.start(() -> 5, "a", new MemberAddress("127.0.0.1", 7071, port, 7070, 7073, 0));
+  }
+
+  private ControlServer newServer(int port) {
+    return newServer(port, PeerAdmission.everyone());
+  }
+
+  private ControlServer newServer(int port, PeerAdmission admission) {
+    ByteBudget buffers = new ByteBudget(8L * MOUNT.blockBytes(), MOUNT.blockBytes());
+    Fills fills =
+        new Fills(
+            buffers,
+            store,
+            new FixedTiers(
+                List.of(), List.of(new Tier("bucket", new OriginSource(origin, TierName.ORIGIN)))),
+            new Fills.Limits(10, DEADLINE, DEADLINE, DEADLINE),
+            new FillCounters(),
+            List.of());
+    Resolver resolver =
+        new Resolver(
+            new KnownVersions(_ -> {}, System::nanoTime),
+            _ -> null,
+            fills,
+            DEADLINE,
+            name -> false,
+            System::nanoTime);
+    BucketHealth health =
+        new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
+    MountTable mounts =
+        new MountTable(
+            List.of(
+                MountTable.bind(MOUNT, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
+                MountTable.bind(ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
+    OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
+    Takeover takeover =
+        new Takeover(
+            cluster::view,
+            store,
+            mounts::mounts,
+            (previousOwner, key, length, sink, scope) -> {
+              throw new AssertionError("nobody offers blocks");
+            },
+            buffers,
+            new Handoff.Counters(),
+            DEADLINE);
+    return new ControlServer(
+        "127.0.0.1",
+        port,
+        admission,
+        new ControlServer.Limits(4, 8, handshakeTimeout),
+        new ControlCalls(
+            "test",
+            cluster,
+            keys,
+            new VersionHandover(resolver.versions(), mounts, client, cluster::view),
+            request -> figures(Duration.ofMillis(request.getWindowMillis())),
+            MountTable.Bound::list,
+            _ -> Warmup.getDefaultInstance()),
+        new BlockCalls(
+            keys,
+            store,
+            fills,
+            new MemoryTier(1 << 20, 1 << 16),
+            takeover,
+            Thread.ofVirtual().factory()));
+  }
+
+  /** One sample whose time is the window; a window of 0 breaks it. */
+  private static Figures figures(Duration window) {
+    if (window.isZero()) {
+      throw new IllegalStateException("broken");
+    }
+    return Figures.newBuilder()
+        .addSamples(FigureSample.newBuilder().setEpochMillis(window.toMillis()))
+        .build();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+    server.close();
+    client.close();
+  }
+
+  private PeerCredentials ofSecret(String secret) throws IOException {
+    Path file = Files.writeString(directory.resolve("secret-" + secret.charAt(0)), secret);
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+    return PeerCredentials.ofToken(file);
+  }
+
+  @Test
+  void with_a_cluster_secret_only_who_has_it_is_answered() throws Exception {
+    PeerCredentials members = ofSecret("0123456789-0123456789-0123456789");
+    PeerCredentials strangers = ofSecret("9876543210-9876543210-9876543210");
+    try (ControlServer closed = newServer(0, PeerAdmission.of(members))) {
+      ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
+      try (ControlClient member = new ControlClient(members);
+          ControlClient stranger = new ControlClient(strangers)) {
+        assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
+        assertThatThrownBy(() -> client.topology(there, DEADLINE))
+            .hasMessageContaining("UNAUTHENTICATED: this port needs a token of its cluster");
+        assertThatThrownBy(() -> stranger.topology(there, DEADLINE))
+            .hasMessageContaining("not made with a secret of this cluster");
+        assertThatThrownBy(() -> member.topology(address, DEADLINE))
+            .as("a port without a token")
+            .hasMessageContaining("has not proved that it is a member");
+        Eventually.within(DEADLINE, () -> closed.runningCalls() == 0, closed::runningCalls);
+      }
+    }
+  }
+
+  @Test
+  void with_certificates_only_who_has_one_of_the_authority_is_answered() throws Exception {
+    Certificates ours = new Certificates(directory.resolve("ours"));
+    Certificates others = new Certificates(directory.resolve("others"));
+    PeerCredentials members =
+        PeerCredentials.ofCertificate(ours.issue("node"), ours.key("node"), ours.ca);
+    PeerCredentials strangers =
+        PeerCredentials.ofCertificate(others.issue("node"), others.key("node"), ours.ca);
+    try (ControlServer closed = newServer(0, PeerAdmission.of(members))) {
+      ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
+      try (ControlClient member = new ControlClient(members);
+          ControlClient stranger = new ControlClient(strangers)) {
+        assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
+        for (ControlClient refused : List.of(client, stranger)) {
+          assertThatThrownBy(() -> refused.topology(there, DEADLINE))
+              .isInstanceOfSatisfying(
+                  ControlException.class,
+                  e -> assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT));
+        }
+      }
+    }
+  }
+
+  @Test
+  void with_certificates_tls_is_1_3_and_a_session_ends_after_10_minutes() throws Exception {
+    Certificates ours = new Certificates(directory.resolve("ours"));
+    PeerTls tls = PeerTls.open(ours.issue("node"), ours.key("node"), ours.ca);
+    assertThat(ControlServer.encrypted(tls).sessionTimeout()).isEqualTo(600);
+    SSLContext member = SSLContext.getInstance("TLS");
+    member.init(new KeyManager[] {tls.identity()}, new TrustManager[] {tls.authority()}, null);
+    try (ControlServer closed = newServer(0, new PeerAdmission.ByCertificate(tls))) {
+      int port = closed.start();
+      handshake(member, port, "TLSv1.3");
+      assertThatThrownBy(() -> handshake(member, port, "TLSv1.2"))
+          .isInstanceOf(SSLHandshakeException.class)
+          .hasMessageContaining("protocol_version");
+    }
+  }
+
+  private static void handshake(SSLContext context, int port, String protocol) throws IOException {
+    try (SSLSocket socket =
+        (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
+      socket.setSoTimeout((int) DEADLINE.toMillis());
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setProtocols(new String[] {protocol});
+      parameters.setApplicationProtocols(new String[] {"h2"});
+      socket.setSSLParameters(parameters);
+      socket.startHandshake();
+    }
+  }
+
+  @Test
+  @Timeout(120)
+  void one_connection_more_than_may_be_open_is_refused_until_another_ends() throws Exception {
+    List<ControlClient> clients = new ArrayList<>();
+    try (ControlClient late = new ControlClient()) {
+      for (int i = 0; i < 4; i++) {
+        clients.add(new ControlClient());
+        clients.getLast().topology(address, DEADLINE);
+      }
+      assertThat(server.openConnections()).isEqualTo(4);
+      assertThatThrownBy(() -> late.topology(address, DEADLINE))
+          .isInstanceOf(ControlException.class)
+          .hasMessageContaining("4 connections");
+    } finally {
+      clients.forEach(ControlClient::close);
+    }
+    while (server.openConnections() > 0) {
+      Thread.sleep(20);
+    }
+    assertThat(client.topology(address, DEADLINE).getCluster()).isEqualTo("test");
+  }
+
+  @Test
+  void a_connection_that_never_says_a_word_is_closed() throws Exception {
+    handshakeTimeout = Duration.ofMillis(200);
+    try (ControlServer impatient = newServer(0);
+        Socket silent = new Socket("127.0.0.1", impatient.start())) {
+      silent.setSoTimeout(20_000);
+      assertThat(silent.getInputStream().readAllBytes()).as("all until the end").isNotNull();
+    }
+  }
+
+  @Test
+  void topology_names_members_mounts_and_the_same_ring() throws Exception {
+    cluster.setBypass("models", Long.MAX_VALUE);
+    Topology topology = client.topology(address, DEADLINE);
+
+    assertThat(topology.getCluster()).isEqualTo("test");
+    assertThat(topology.getRingFingerprint()).isEqualTo(cluster.view().ring().fingerprint());
+    io.blockring.wire.v1.Member member = topology.getMembers(0);
+    assertThat(member.getId()).isEqualTo("gpu-01");
+    assertThat(member.getWeight()).isEqualTo(5);
+    assertThat(member.getControlPort()).isEqualTo(address.port());
+    assertThat(member.getAlive()).isTrue();
+    assertThat(topology.getMountsList())
+        .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(MOUNT, Long.MAX_VALUE));
+    try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null)) {
+      assertThat(watch.ring().fingerprint()).isEqualTo(topology.getRingFingerprint());
+      assertThat(watch.mounts()).containsExactly(ALIAS, MOUNT);
+    }
+  }
+
+  @Test
+  void open_carries_intent_and_freshness_there_and_the_version_back() throws Exception {
+    origin.put("k", "\"1\"", new byte[7]);
+    ReadScope scope = ReadScope.forReader(5000);
+    ControlClient.LastAnswer answer =
+        client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
+    ObjectMetadata metadata = answer.metadata();
+    assertThat(answer.reuse()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(metadata.identity()).isEqualTo(new Identity(Identity.Kind.ETAG, "\"1\""));
+    assertThat(metadata.size()).isEqualTo(7);
+    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
+    assertThat(origin.heads).as("known by now").hasValue(1);
+    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, true, null, scope);
+    assertThat(origin.heads).hasValue(2);
+    assertThat(origin.gets).hasValue(0);
+
+    origin.put("cold", "\"1\"", new byte[7]);
+    open("cold");
+    assertThat(origin.gets).as("with its first block").hasValue(1);
+  }
+
+  @Test
+  void offers_and_what_became_of_them_get_through() throws Exception {
+    OfferedBlock first =
+        ControlWire.offered(version(9 << 20).block(1))
+            .setLength(4 << 20)
+            .setPlacementHash(-5)
+            .setMount(-7)
+            .setPinned(false)
+            .build();
+    OfferedBlock last =
+        ControlWire.offered(version(5 << 20).block(0))
+            .setLength(1)
+            .setPlacementHash(5)
+            .setMount(7)
+            .setPinned(true)
+            .build();
+    FakeMember member = new FakeMember();
+    member.taking =
+        (from, blocks) ->
+            BlockOfferReply.newBuilder()
+                .addOutcomes(Outcome.HAD)
+                .addOutcomes(Outcome.MOVED)
+                .setReason(from + " offered " + blocks.getLast())
+                .build();
+    try (ControlServer other = member.server(cluster, 0)) {
+      ControlAddress there = new ControlAddress("127.0.0.1", other.start());
+      BlockOfferReply answer = client.offer(there, "gpu-02", List.of(first, last), DEADLINE);
+      assertThat(answer.getOutcomesList()).containsExactly(Outcome.HAD, Outcome.MOVED);
+      assertThat(answer.getReason()).isEqualTo("gpu-02 offered " + last);
+    }
+  }
+
+  private static Version version(long size) {
+    return new Version(
+        new ObjectName(MOUNT.id(), "k" + size),
+        new Identity(Identity.Kind.ETAG, "\"e\""),
+        size,
+        MOUNT.blockBytes());
+  }
+
+  @Test
+  void a_slow_bucket_is_waited_for_beyond_the_silence_that_gives_a_node_up() throws Exception {
+    origin.put("slow", "\"1\"", new byte[7]);
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    Thread.ofVirtual()
+        .start(
+            () -> {
+              // Real time, because what it outlasts is: the caller's patience with a silent node.
+              LockSupport.parkNanos(Duration.ofMillis(3_500).toNanos());
+              gate.countDown();
+            });
+    ObjectMetadata metadata =
+        client
+            .open(
+                address,
+                MOUNT.id(),
+                "slow",
+                Namespace.Intent.READ,
+                false,
+                null,
+                ReadScope.forReader(20_000))
+            .metadata();
+    assertThat(metadata.size()).isEqualTo(7);
+  }
+
+  @Test
+  void a_node_that_accepts_and_says_nothing_is_given_up_long_before_the_readers_deadline()
+      throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
+      ControlAddress nobody = new ControlAddress("127.0.0.1", silent.getLocalPort());
+      ReadScope scope = ReadScope.forReader(60_000);
+      ControlException e =
+          catchThrowableOfType(
+              ControlException.class,
+              () ->
+                  client.open(nobody, MOUNT.id(), "k", Namespace.Intent.READ, false, null, scope));
+      assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT);
+      assertThat(e).hasMessageContaining("no keep-alive");
+      assertThat(scope.remainingMillis()).isGreaterThan(30_000);
+    }
+  }
+
+  @Test
+  void a_caller_whose_time_is_over_says_nothing_about_the_node() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getByName("127.0.0.1"))) {
+      ControlAddress slow = new ControlAddress("127.0.0.1", silent.getLocalPort());
+      ReadScope scope = ReadScope.forReader(100);
+      ControlException e =
+          catchThrowableOfType(
+              ControlException.class,
+              () -> client.open(slow, MOUNT.id(), "k", Namespace.Intent.READ, false, null, scope));
+      assertThat(e.kind()).isEqualTo(ControlException.Kind.GIVEN_UP);
+    }
+  }
+
+  @Test
+  void what_the_bucket_said_arrives_as_it_was_said() {
+    assertThat(trouble("missing").kind()).isEqualTo(OriginException.Kind.NOT_FOUND);
+    origin.refusal = OriginException.Kind.DENIED;
+    assertThat(trouble("denied")).hasMessage("scripted DENIED");
+    assertThat(trouble("denied").kind()).isEqualTo(OriginException.Kind.DENIED);
+    OriginException throttled =
+        new OriginException(OriginException.Kind.THROTTLED, "503", Duration.ofSeconds(3), null);
+    OpenReply reply = OpenReply.newBuilder().setTrouble(ControlWire.wire(throttled)).build();
+    assertThat(catchThrowableOfType(OriginException.class, () -> ControlWire.metadata("k", reply)))
+        .extracting(OriginException::retryAfter)
+        .isEqualTo(Duration.ofSeconds(3));
+  }
+
+  @Test
+  void wrong_requests_are_refused_with_the_reason_and_crashes_are_not_the_callers_fault() {
+    ReadScope scope = ReadScope.forReader(5000);
+    MountId stranger = MountId.of("s3://other", "", 4 << 20, "auto");
+    ControlException refused =
+        catchThrowableOfType(
+            ControlException.class,
+            () -> client.open(address, stranger, "k", Namespace.Intent.READ, false, null, scope));
+    assertThat(refused.kind()).isEqualTo(ControlException.Kind.REFUSED);
+    assertThat(refused).hasMessageContaining("no mount with id " + stranger);
+
+    ControlException crashed =
+        catchThrowableOfType(
+            ControlException.class,
+            () -> client.figures(address, FiguresRequest.getDefaultInstance(), DEADLINE));
+    assertThat(crashed.kind()).isEqualTo(ControlException.Kind.UNAVAILABLE);
+    assertThat(crashed).hasMessageContaining(address.toString());
+  }
+
+  @Test
+  void a_mount_is_listed_as_its_bucket_says() throws Exception {
+    ReadScope scope = ReadScope.forReader(5000);
+    origin.put("p/a", "\"1\"", new byte[7]);
+    origin.put("q", "\"1\"", new byte[7]);
+    ListPage page = client.list(address, MOUNT.id(), "p/", "", "", 10, scope);
+    assertThat(page.entries()).extracting(ListPage.Entry::name).containsExactly("p/a");
+    assertThatThrownBy(() -> client.list(address, MOUNT.id(), "", "", "", 10_001, scope))
+        .isInstanceOf(ControlException.class)
+        .hasMessageContaining("10001");
+    origin.refusal = OriginException.Kind.DENIED;
+    assertThatThrownBy(() -> client.list(address, MOUNT.id(), "", "", "", 10, scope))
+        .isInstanceOf(OriginException.class);
+  }
+
+  @Test
+  void blocks_are_brought_in_kept_and_forgotten() throws Exception {
+    ReadScope scope = ReadScope.forReader(20_000);
+    origin.put("k", "\"1\"", new byte[MOUNT.blockBytes() + 7]);
+    Version version = origin.version(new ObjectName(MOUNT.id(), "k"), MOUNT.blockBytes());
+
+    List<FillResult> filled = Collections.synchronizedList(new ArrayList<>());
+    client.fill(address, version, List.of(0), scope, filled::add);
+    client.fill(address, version, List.of(0), scope, filled::add);
+    assertThat(filled)
+        .containsExactly(
+            ControlWire.filled(0, FillResult.Outcome.FETCHED, ""),
+            ControlWire.filled(0, FillResult.Outcome.RESIDENT_BEFORE, ""));
+    assertThat(client.residency(address, version, DEADLINE).toArray()).containsExactly(0);
+
+    store.setCopy(version.block(0), true);
+    assertThat(client.residency(address, version, DEADLINE).toArray()).isEmpty();
+    client.fill(address, version, List.of(0), scope, filled::add);
+    assertThat(store.isCopy(version.block(0))).as("a warm-up makes a copy owned").isFalse();
+    assertThat(origin.gets).hasValue(1);
+
+    RoaringBitmap both = RoaringBitmap.bitmapOf(0, 1);
+    KeepBlocksReply kept =
+        client.keepBlocks(address, version, both, KeepBlocksRequest.Action.PIN, DEADLINE);
+    assertThat(kept.getDone()).isEqualTo(1);
+    assertThat(kept.getDoneBytes()).isEqualTo(MOUNT.blockBytes());
+    assertThat(kept.getAbsent()).isEqualTo(1);
+    assertThatThrownBy(
+            () ->
+                client.keepBlocks(address, version, both, KeepBlocksRequest.Action.NONE, DEADLINE))
+        .isInstanceOf(ControlException.class)
+        .hasMessageContaining("PIN, UNPIN, EVICT");
+
+    open("k");
+    assertThat(client.forgetKnown(address, MOUNT.id(), "", Duration.ZERO, scope))
+        .containsExactly(version);
+    assertThat(client.purge(address, List.of(version), scope).getDone()).isEqualTo(1);
+    assertThat(client.residency(address, version, DEADLINE).isEmpty()).isTrue();
+  }
+
+  @Test
+  void small_objects_are_brought_in_many_at_a_time() throws Exception {
+    ReadScope scope = ReadScope.forReader(20_000);
+    origin.put("a", "\"e\"", new byte[7]);
+    origin.put("b", "\"newer\"", new byte[9]);
+    List<Version> listed = Stream.of("a", "b", "gone").map(ControlPortTest::listed).toList();
+
+    List<FillResult> filled = client.fillObjects(address, listed, scope);
+
+    Version newer = origin.version(listed.get(1).name(), MOUNT.blockBytes());
+    assertThat(ControlWire.version(filled.get(1).getVersion())).isEqualTo(newer);
+    assertThat(filled.get(2).hasVersion()).isFalse();
+    assertThat(ControlWire.version(filled.getFirst().getVersion())).isEqualTo(listed.getFirst());
+    assertThat(client.heldObjects(address, listed, scope).toArray()).containsExactly(0);
+  }
+
+  private static Version listed(String key) {
+    Identity etag = new Identity(Identity.Kind.ETAG, "\"e\"");
+    return new Version(new ObjectName(MOUNT.id(), key), etag, 7, MOUNT.blockBytes());
+  }
+
+  @Test
+  void refuses_the_cluster_state_of_another_cluster() {
+    StateExchange foreign =
+        StateExchange.newBuilder().setCluster("prod").setFromMember("x").build();
+    assertThatThrownBy(() -> client.exchange(address, foreign, DEADLINE))
+        .isInstanceOf(ControlException.class)
+        .hasMessageContaining("this is cluster 'test'")
+        .hasMessageContaining("'prod'");
+  }
+
+  @Test
+  void a_port_in_use_names_port_and_setting() {
+    assertThatThrownBy(() -> newServer(address.port()).start())
+        .isInstanceOf(StartException.class)
+        .hasMessageContaining("127.0.0.1:" + address.port())
+        .hasMessageContaining("another process has it")
+        .hasMessageContaining("ports.control");
+  }
+
+  private ObjectMetadata open(String key) throws Exception {
+    return client
+        .open(
+            address, MOUNT.id(), key, Namespace.Intent.READ, false, null, ReadScope.forReader(5000))
+        .metadata();
+  }
+
+  private OriginException trouble(String key) {
+    return catchThrowableOfType(OriginException.class, () -> open(key));
+  }
+
+  @Test
+  void figures_carry_the_window_there_and_the_samples_back() throws Exception {
+    FiguresRequest request = FiguresRequest.newBuilder().setWindowMillis(30_000).build();
+    assertThat(client.figures(address, request, DEADLINE).getSamplesList())
+        .containsExactly(FigureSample.newBuilder().setEpochMillis(30_000).build());
+  }
+
+  @Test
+  void a_resolver_without_its_bucket_returns_the_callers_last_answer() throws Exception {
+    origin.refusal = OriginException.Kind.UNAVAILABLE;
+    ObjectMetadata version =
+        new ObjectMetadata(Identity.parse("v:7"), 10, 5, "\"1\"", "text/plain");
+    var last = new ControlClient.LastAnswer(version, System.nanoTime());
+    assertThat(
+            client
+                .open(
+                    address,
+                    MOUNT.id(),
+                    "k",
+                    Namespace.Intent.READ,
+                    false,
+                    last,
+                    ReadScope.forReader(20_000))
+                .metadata())
+        .isEqualTo(version);
+    assertThat(trouble("k").kind())
+        .as("a reader cannot plant a version for others")
+        .isEqualTo(OriginException.Kind.UNAVAILABLE);
+  }
+}

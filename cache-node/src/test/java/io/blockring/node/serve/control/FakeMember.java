@@ -1,0 +1,149 @@
+package io.blockring.node.serve.control;
+
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.wire.v1.AdmitReply;
+import io.blockring.wire.v1.AdmitRequest;
+import io.blockring.wire.v1.BlockOffer;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.Figures;
+import io.blockring.wire.v1.FiguresRequest;
+import io.blockring.wire.v1.ForgetKnownRequest;
+import io.blockring.wire.v1.HeldObjects;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest;
+import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.OfferedBlock;
+import io.blockring.wire.v1.ResidencyReply;
+import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.VersionOffer;
+import io.blockring.wire.v1.VersionOfferReply;
+import io.grpc.BindableService;
+import io.grpc.stub.StreamObserver;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * The control port of a member that has a cluster state, one mount, and of every object the blocks
+ * 0, 2 and 100000.
+ */
+public class FakeMember {
+  public static final Namespace.Mount MOUNT =
+      new Namespace.Mount("models", MountId.of("s3://b", "", 4 << 20, "auto"), 4 << 20);
+
+  /** What becomes of offered blocks; by default all are taken. */
+  public volatile BiFunction<String, List<OfferedBlock>, BlockOfferReply> taking =
+      (from, blocks) ->
+          BlockOfferReply.newBuilder()
+              .addAllOutcomes(Collections.nCopies(blocks.size(), BlockOfferReply.Outcome.MOVED))
+              .build();
+
+  /** A control port of a node of a cluster; not yet started. */
+  public ControlServer server(Cluster cluster, int port) {
+    return server(cluster, port, PeerAdmission.everyone());
+  }
+
+  public ControlServer server(Cluster cluster, int port, PeerAdmission admission) {
+    return new ControlServer(
+        "127.0.0.1", port, admission, ControlServer.Limits.of(100), names(cluster), blocks());
+  }
+
+  /** Takes what another member knew of keys. */
+  protected void learn(String fromMember, byte[] versions) {}
+
+  protected RoaringBitmap residency(Version version) {
+    return RoaringBitmap.bitmapOf(0, 2, 100_000);
+  }
+
+  /** Places in a list of small objects; by default the last. */
+  protected RoaringBitmap held(List<Version> versions) {
+    return RoaringBitmap.bitmapOf(versions.size() - 1);
+  }
+
+  public BindableService names(Cluster cluster) {
+    return new ControlGrpc.ControlImplBase() {
+      @Override
+      public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
+        ControlCalls.answer(reply, () -> cluster.answer(request));
+      }
+
+      @Override
+      public void admitConnection(AdmitRequest request, StreamObserver<AdmitReply> reply) {
+        ControlCalls.answer(reply, () -> ControlCalls.admit(cluster, request));
+      }
+
+      @Override
+      public void offerVersions(VersionOffer request, StreamObserver<VersionOfferReply> reply) {
+        ControlCalls.answer(
+            reply,
+            () -> {
+              learn(request.getFromMember(), request.getVersions().toByteArray());
+              return VersionOfferReply.getDefaultInstance();
+            });
+      }
+
+      @Override
+      public void getFigures(FiguresRequest request, StreamObserver<Figures> reply) {
+        ControlCalls.answer(
+            reply,
+            () -> Figures.newBuilder().addSamples(FigureSample.getDefaultInstance()).build());
+      }
+
+      @Override
+      public void forgetKnown(ForgetKnownRequest request, StreamObserver<ObjectList> reply) {
+        ControlCalls.answer(reply, ObjectList::getDefaultInstance);
+      }
+    };
+  }
+
+  public BindableService blocks() {
+    return new BlocksGrpc.BlocksImplBase() {
+      @Override
+      public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
+        ControlCalls.answer(
+            reply,
+            () ->
+                ResidencyReply.newBuilder()
+                    .setBlocks(
+                        ControlWire.wire(residency(ControlWire.version(request.getVersion()))))
+                    .build());
+      }
+
+      @Override
+      public void getHeldObjects(ObjectList request, StreamObserver<HeldObjects> reply) {
+        ControlCalls.answer(
+            reply,
+            () ->
+                HeldObjects.newBuilder()
+                    .setIndexes(ControlWire.wire(held(ControlWire.versions(request))))
+                    .build());
+      }
+
+      @Override
+      public void keepBlocks(KeepBlocksRequest request, StreamObserver<KeepBlocksReply> reply) {
+        ControlCalls.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
+      }
+
+      @Override
+      public void purgeVersions(ObjectList request, StreamObserver<KeepBlocksReply> reply) {
+        ControlCalls.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
+      }
+
+      @Override
+      public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
+        ControlCalls.answer(
+            reply, () -> taking.apply(request.getFromMember(), request.getBlocksList()));
+      }
+    };
+  }
+}

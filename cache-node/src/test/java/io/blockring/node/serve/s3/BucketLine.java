@@ -1,0 +1,82 @@
+package io.blockring.node.serve.s3;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The network between nodes and a bucket: it notes request lines, and loses answers on demand. */
+final class BucketLine implements AutoCloseable {
+  private static final Pattern REQUEST = Pattern.compile("([A-Z]+ /\\S*) HTTP/1.1\r\n");
+
+  final List<String> requests = new CopyOnWriteArrayList<>();
+
+  /** Gets the request line when the bucket answers; false cuts the connection. */
+  volatile Predicate<String> passesAnswer = _ -> true;
+
+  private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+
+  BucketLine(int bucketPort) throws IOException {
+    Thread.startVirtualThread(
+        () -> {
+          try {
+            while (true) {
+              connect(server.accept(), new Socket(server.getInetAddress(), bucketPort));
+            }
+          } catch (IOException e) {
+            // The line was closed.
+          }
+        });
+  }
+
+  int port() {
+    return server.getLocalPort();
+  }
+
+  private void connect(Socket node, Socket bucket) {
+    AtomicReference<String> last = new AtomicReference<>("");
+    copy(
+        node,
+        bucket,
+        text -> {
+          Matcher line = REQUEST.matcher(text);
+          if (line.lookingAt()) {
+            last.set(line.group(1));
+            requests.add(line.group(1));
+          }
+          return true;
+        });
+    copy(bucket, node, _ -> passesAnswer.test(last.get()));
+  }
+
+  private static void copy(Socket from, Socket to, Predicate<String> passes) {
+    Thread.startVirtualThread(
+        () -> {
+          try (from;
+              to) {
+            to.setTcpNoDelay(true);
+            byte[] bytes = new byte[65_536];
+            for (int count; (count = from.getInputStream().read(bytes)) > 0; ) {
+              if (!passes.test(new String(bytes, 0, count, StandardCharsets.ISO_8859_1))) {
+                return;
+              }
+              to.getOutputStream().write(bytes, 0, count);
+            }
+          } catch (IOException e) {
+            // One side has closed.
+          }
+        });
+  }
+
+  @Override
+  public void close() throws IOException {
+    server.close();
+  }
+}

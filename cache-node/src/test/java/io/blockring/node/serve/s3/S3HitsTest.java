@@ -1,0 +1,228 @@
+package io.blockring.node.serve.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
+import io.blockring.node.RunningNode;
+import io.blockring.store.disk.DiskFile;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Random;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Hits from a real store: on the event loop, by sendfile, and after damage on the device. */
+@Timeout(180)
+class S3HitsTest {
+  private static final int BLOCK = 4 << 20;
+  private static final byte[] CONTENT = new byte[2 * BLOCK + 1_000_000];
+
+  @TempDir static Path folder;
+  private static RunningNode node;
+
+  @BeforeAll
+  static void start() throws Exception {
+    new Random(1).nextBytes(CONTENT);
+    Path bucket = Files.createDirectory(folder.resolve("bucket"));
+    Files.write(bucket.resolve("k"), CONTENT);
+    Path settings =
+        Files.writeString(
+            folder.resolve("node.yaml"),
+            "store: {disks: [{path: %s, budget: 1GiB, freeSpaceFloor: 0}]}"
+                .formatted(folder.resolve("disk")));
+    node =
+        new RunningNode(
+            folder,
+            "--config=" + settings,
+            "--mounts.m.origin.url=" + bucket.toUri(),
+            "--memory.size=0",
+            "--mounts.m.freshness=immutable");
+  }
+
+  @AfterAll
+  static void stop() {
+    node.close();
+  }
+
+  @BeforeEach
+  void warmUp() throws Exception {
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      for (int at = 0; at < CONTENT.length; at += BLOCK) {
+        awaitResident(http, at);
+      }
+    }
+  }
+
+  private static void awaitResident(RawHttp http, int offset) throws Exception {
+    while (!http.get("/m/k", range(offset, BLOCK)).header("x-cache").equals(TierName.SSD.label())) {
+      Thread.sleep(20);
+    }
+  }
+
+  private static String range(int offset, int length) {
+    return "Range: bytes=" + offset + "-" + (offset + length - 1);
+  }
+
+  private static void assertRight(RawHttp.Response response, int offset, int length) {
+    assertThat(
+            Arrays.mismatch(response.body(), Arrays.copyOfRange(CONTENT, offset, offset + length)))
+        .as("first wrong byte of %d+%d", offset, length)
+        .isEqualTo(-1);
+  }
+
+  @Test
+  void pipelined_ranges_of_every_kind_come_right_and_in_order() throws IOException {
+    int[][] ranges = {
+      {7, 1},
+      {0, CONTENT.length},
+      {4_000, 5_000},
+      {1_001, 65_536},
+      {BLOCK - 10, 20},
+      {BLOCK - 9_000, BLOCK + 20_000},
+      {2 * BLOCK, 70_000},
+      {BLOCK + 5, BLOCK + 70_000},
+      {5, BLOCK - 5}
+    };
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      for (int[] range : ranges) {
+        http.send("GET", "/m/k", range(range[0], range[1]));
+      }
+      for (int[] range : ranges) {
+        assertRight(http.receive(false), range[0], range[1]);
+      }
+    }
+  }
+
+  /** A cold stream leaves from the buffers of its fills, and other fills want those buffers. */
+  @Test
+  void a_reader_that_pauses_in_a_cold_object_gets_its_own_bytes() throws IOException {
+    byte[] paused = new byte[3 * BLOCK];
+    new Random(2).nextBytes(paused);
+    Files.write(folder.resolve("bucket/paused"), paused);
+    Files.write(folder.resolve("bucket/other"), new byte[6 * BLOCK]);
+    int pauseAt = BLOCK + 100_000;
+
+    try (RawHttp slow = new RawHttp(node.address.s3Port());
+        RawHttp other = new RawHttp(node.address.s3Port())) {
+      slow.send("GET", "/m/paused");
+      slow.receiveHead();
+      ByteBuffer got = ByteBuffer.allocate(paused.length).put(slow.readFully(pauseAt));
+      assertThat(Arrays.mismatch(other.get("/m/other").body(), new byte[6 * BLOCK])).isEqualTo(-1);
+      got.put(slow.readFully(got.remaining()));
+
+      assertThat(Arrays.mismatch(got.array(), paused)).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void the_headers_of_one_read_do_not_reach_the_next() throws IOException {
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      RawHttp.Response overridden = http.get("/m/k?response-content-type=text/x", range(0, 9));
+      RawHttp.Response plain = http.get("/m/k", range(5, 3));
+
+      assertThat(overridden.header("content-type")).isEqualTo("text/x");
+      assertThat(plain.header("content-type")).isEqualTo("binary/octet-stream");
+      assertThat(plain.header("content-range")).isEqualTo("bytes 5-7/" + CONTENT.length);
+      assertThat(plain.header("etag")).isNotEmpty().isEqualTo(overridden.header("etag"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4_096, 65_536, 2 * BLOCK})
+  void a_block_that_rots_after_its_proof_is_fetched_again(int length) throws IOException {
+    rot(0);
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      assertRight(http.get("/m/k", range(0, length)), 0, length);
+      assertRight(http.get("/m/k"), 0, CONTENT.length);
+    }
+  }
+
+  /** Half a block is the largest page of the cache. */
+  @Test
+  void a_block_that_rots_while_it_is_sent_is_finished_from_the_bucket() throws IOException {
+    try (RawHttp http = slowReader()) {
+      http.get("/m/k", range(0, BLOCK));
+      http.send("GET", "/m/k", range(0, BLOCK));
+      RawHttp.Response head = http.receiveHead();
+
+      rot(BLOCK / 2);
+
+      assertRight(new RawHttp.Response(206, head.headers(), http.readFully(BLOCK)), 0, BLOCK);
+      assertRight(http.get("/m/k", range(7, 9)), 7, 9);
+    }
+  }
+
+  /** The store has not yet noticed that the later blocks are rotten. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void a_hit_goes_on_from_the_bucket_behind_its_last_good_block(int goodBlocks) throws Exception {
+    rot(0);
+    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+      for (int block = 0; block < goodBlocks; block++) {
+        awaitResident(http, block * BLOCK);
+      }
+
+      assertRight(http.get("/m/k", range(9, CONTENT.length - 9)), 9, CONTENT.length - 9);
+      assertRight(http.get("/m/k", range(7, 9)), 7, 9);
+    }
+  }
+
+  /** A hit needs a thread for as long as one of its blocks lacks a proof, so the test retries. */
+  @Test
+  void a_hit_of_several_blocks_takes_no_thread() throws IOException {
+    assertThat(takesThread("/m/k?response-content-type=text/x")).isTrue();
+    Instant deadline = Instant.now().plusSeconds(90);
+    while (takesThread("/m/k")) {
+      assertThat(Instant.now()).as("every hit took a thread").isBefore(deadline);
+    }
+  }
+
+  /** A thread dump would be simpler, but can crash the JVM (JDK-8364343). */
+  private static boolean takesThread(String target) throws IOException {
+    String trace = ReadScope.newTraceId();
+    Path starts = folder.resolve("threads.jfr");
+    try (Recording recording = new Recording();
+        RawHttp http = new RawHttp(node.address.s3Port())) {
+      recording.enable("jdk.VirtualThreadStart");
+      recording.start();
+      assertThat(http.get(target, "x-blockring-trace: " + trace).body()).isEqualTo(CONTENT);
+      recording.dump(starts);
+    }
+    return RecordingFile.readAllEvents(starts).stream()
+        .anyMatch(start -> start.getThread().getJavaName().equals("s3-" + trace));
+  }
+
+  /** The sockets to this reader hold less than half a block. */
+  private static RawHttp slowReader() throws IOException {
+    Socket socket = new Socket();
+    socket.setReceiveBufferSize(64 << 10);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.address.s3Port()));
+    return new RawHttp(socket);
+  }
+
+  /** Zeroes every slot from this byte on. */
+  private static void rot(int from) throws IOException {
+    try (DiskFile file = DiskFile.open(folder.resolve("disk/segment-000000"))) {
+      for (long slot = BLOCK; slot < file.size(); slot += BLOCK) {
+        // Unlike a write, this takes the pages out of the page cache even if a socket holds them.
+        file.punch(slot + from, BLOCK - from);
+      }
+    }
+  }
+}

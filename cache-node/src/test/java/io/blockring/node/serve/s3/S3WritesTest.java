@@ -1,0 +1,598 @@
+package io.blockring.node.serve.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.names.Digest;
+import io.blockring.node.RunningNode;
+import io.blockring.wire.v1.WriteMark;
+import io.blockring.wire.v1.WrittenKey;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.gaul.s3proxy.S3Proxy;
+import org.gaul.s3proxy.auth.AuthenticationType;
+import org.gaul.s3proxy.nio2blob.TransientNio2BlobStore;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.checksums.DefaultChecksumAlgorithm;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.ContentStreamProvider;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
+import software.amazon.awssdk.services.s3.model.S3Object;
+
+/**
+ * docs/operate/writes.md, with two nodes, a real S3 server and the AWS SDK. All mounts are
+ * immutable, so only a write's mark makes a node ask the bucket again.
+ */
+@Timeout(180)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class S3WritesTest {
+  private static final String SECRET = "secret-of-sixteen-characters";
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Deque<AutoCloseable> OPEN = new ArrayDeque<>();
+  private static BucketLine line;
+  private static RunningNode first;
+  private static RunningNode second;
+  private static S3Client bucket;
+  private static S3Client one;
+  private static S3Client two;
+
+  @BeforeAll
+  static void start(@TempDir Path folder) throws Exception {
+    TransientNio2BlobStore store = new TransientNio2BlobStore();
+    store.createContainer("bucket");
+    S3Proxy server =
+        S3Proxy.builder()
+            .blobStore(store)
+            .endpoint(URI.create("http://127.0.0.1:0"))
+            .awsAuthentication(AuthenticationType.AWS_V4, "NODE", SECRET)
+            .build();
+    server.start();
+    OPEN.push(server::stop);
+    bucket = client(server.getPort(), "NODE");
+    // A node takes a server that is still loading its classes for an outage.
+    put(bucket, "bucket", "prod/untouched", content(9));
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "missing"));
+    line = closing(new BucketLine(server.getPort()));
+    Files.writeString(
+        SecretFile.recreate(folder.resolve("keys")),
+        """
+        keys:
+          writer: {role: writer, accessKeyId: WRITER, secretAccessKey: %1$s}
+          team: {role: writer, accessKeyId: TEAM, secretAccessKey: %1$s, paths: [/data/team]}
+          reader: {accessKeyId: READER, secretAccessKey: %1$s}
+          oncall: {role: operator, token: %1$s}
+        """
+            .formatted(SECRET));
+    Files.writeString(SecretFile.recreate(folder.resolve("credentials")), "NODE\n" + SECRET);
+    first = node(folder, "one");
+    second = node(folder, "two", "--cluster.join=127.0.0.1:" + first.address.controlPort());
+    awaitOnBoth("blockring_members\\{state=\"alive\"} 2");
+    one = client(first.address.s3Port(), "WRITER");
+    two = client(second.address.s3Port(), "WRITER");
+  }
+
+  private static RunningNode node(Path folder, String id, String... more) throws Exception {
+    String origin =
+        "endpoint: 'http://127.0.0.1:%d', pathStyle: true, hedgeAfter: 1m, credentials: {entry: own}"
+            .formatted(line.port());
+    Path settings =
+        Files.writeString(
+            SecretFile.recreate(folder.resolve(id + ".yaml")),
+            """
+        security: {keysFile: %1$s/keys, openMetrics: true}
+        timeouts: {peer: 30s, control: 30s}
+        store: {disks: [{path: %1$s/%2$s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
+        credentials: {own: {file: %1$s/credentials}}
+        mounts:
+          data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
+          all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
+          kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: true,
+                 cacheOnWrite: true, blockBytes: 512KiB}
+        """
+                .formatted(folder, id, origin));
+    Stream<String> flags = Stream.of("--config=" + settings, "--node.id=" + id);
+    return closing(
+        new RunningNode(
+            folder.resolve(id), Stream.concat(flags, Stream.of(more)).toArray(String[]::new)));
+  }
+
+  @AfterEach
+  void mend() {
+    line.passesAnswer = _ -> true;
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    while (!OPEN.isEmpty()) {
+      OPEN.pop().close();
+    }
+  }
+
+  @Test
+  void every_node_and_every_mount_of_the_key_has_a_write_at_the_next_open() {
+    String key = "a b+c&ü%.bin";
+    assertRefused("NoSuchKey", () -> get(two, "data", key));
+    for (int size : new int[] {0, 7, CheckedBody.PIECE_BYTES, 1_100_000}) {
+      put(one, "data", key, content(size));
+      assertEverywhere("data", key, content(size));
+      assertEverywhere("all", "prod/" + key, content(size));
+    }
+    put(one, "data", "copy", content(1));
+    assertEverywhere("data", "copy", content(1));
+    copy(two, "all", "prod/" + key, "copy");
+    assertEverywhere("data", "copy", content(1_100_000));
+
+    one.deleteObject(d -> d.bucket("data").key("copy"));
+    assertRefused("NoSuchKey", () -> get(two, "data", "copy"));
+    assertThat(delete(one, key)).containsExactly(key);
+    assertRefused("NoSuchKey", () -> get(two, "data", key));
+  }
+
+  @Test
+  void a_write_ends_the_reuse_of_a_version_that_both_nodes_have_just_read() {
+    for (String key : List.of("first", "second", "third")) {
+      put(bucket, "bucket", "prod/reused/" + key, content(5));
+      assertEverywhere("data", "reused/" + key, content(5));
+
+      put(one, "data", "reused/" + key, content(6));
+
+      assertEverywhere("data", "reused/" + key, content(6));
+    }
+  }
+
+  @Test
+  void the_bucket_gets_the_headers_and_decides_conditions() {
+    RequestBody body = RequestBody.fromString("mine");
+    one.putObject(
+        p ->
+            p.bucket("data")
+                .key("lock")
+                .ifNoneMatch("*")
+                .contentEncoding("gzip")
+                .contentType("text/x-lock")
+                .metadata(Map.of("owner", "me")),
+        body);
+    var head = bucket.headObject(h -> h.bucket("bucket").key("prod/lock"));
+    assertThat(head.metadata()).containsEntry("owner", "me");
+    assertThat(head.contentEncoding()).isEqualTo("gzip");
+    assertThat(head.contentType()).isEqualTo("text/x-lock");
+    assertRefused(
+        "PreconditionFailed",
+        () -> two.putObject(p -> p.bucket("data").key("lock").ifNoneMatch("*"), body));
+    two.putObject(p -> p.bucket("data").key("lock").ifMatch(head.eTag()), body);
+  }
+
+  @Test
+  void only_writers_write_and_only_within_their_paths() {
+    S3Client team = client(first.address.s3Port(), "TEAM");
+    S3Client reader = client(first.address.s3Port(), "READER");
+    put(one, "data", "secret", content(5));
+    put(team, "data", "team/a", content(6));
+    copy(team, "data", "team/a", "team/b");
+    line.requests.clear();
+
+    assertRefused("AccessDenied", () -> put(reader, "data", "secret", content(1)));
+    assertRefused("AccessDenied", () -> delete(reader, "secret"));
+    assertRefused("AccessDenied", () -> put(team, "data", "secret", content(1)));
+    assertRefused("AccessDenied", () -> delete(team, "team/a", "secret"));
+    assertRefused("AccessDenied", () -> copy(team, "data", "secret", "team/c"));
+    assertRefused("AccessDenied", () -> copy(team, "all", "prod/secret", "team/c"));
+    assertRefused(
+        "AccessDenied", () -> team.deleteObjectTagging(d -> d.bucket("data").key("secret")));
+    assertRefused("AccessDenied", () -> team.listMultipartUploads(l -> l.bucket("data")));
+    assertRefused("AccessDenied", () -> get(team, "data", "team/../secret"));
+    assertRefused("AccessDenied", () -> get(reader, "kept", "../prod/secret"));
+    assertRefused("InvalidArgument", () -> delete(team, "team/../secret"));
+    assertRefused("InvalidArgument", () -> copy(team, "data", "team/../secret", "team/c"));
+    assertRefused(
+        "InvalidArgument",
+        () ->
+            team.abortMultipartUpload(
+                a -> a.bucket("data").key("team/a").uploadId("../../../prod")));
+    assertRefused(
+        "InvalidArgument",
+        () -> team.deleteObject(d -> d.bucket("data").key("team/a").versionId("../secret")));
+    assertRefused("NoSuchBucket", () -> copy(one, "bucket", "prod/secret", "c"));
+    assertRefused("NotImplemented", () -> one.deleteBucket(d -> d.bucket("data")));
+    assertRefused(
+        "NotImplemented",
+        () -> one.putObjectAcl(p -> p.bucket("data").key("secret").acl("private")));
+    assertRefused(
+        "NotImplemented",
+        () ->
+            one.putObject(p -> p.bucket("data").key("c").acl("public-read"), RequestBody.empty()));
+    assertThatThrownBy(() -> put(one, "all", "c", content(1)))
+        .hasMessageContaining("405")
+        .hasMessageContaining("mounts.all.writable");
+    assertThat(line.requests).noneMatch(request -> request.matches("(PUT|POST|DELETE) .*"));
+  }
+
+  /** The last column counts bytes from the end of the body, as it travels. */
+  @ParameterizedTest
+  @CsvSource({
+    "true, false, '', XAmzContentSHA256Mismatch, 1",
+    "true, true, '', SignatureDoesNotMatch, 1000",
+    "true, true, '', SignatureDoesNotMatch, 10",
+    "true, true, CRC32, SignatureDoesNotMatch, 10",
+    "false, true, CRC32, BadDigest, 1000",
+    "false, false, CRC32, BadDigest, 1",
+    "false, false, MD5, BadDigest, 1"
+  })
+  void a_body_that_was_changed_on_its_way_becomes_no_object(
+      boolean isSigned, boolean isChunked, String checksum, String code, int fromEnd)
+      throws Exception {
+    byte[] content = content(300_000);
+    String key = UUID.randomUUID().toString();
+    // The signer signs every body that goes to an http address.
+    URI uri = URI.create("https://127.0.0.1:" + first.address.s3Port() + "/kept/" + key);
+    var request =
+        SdkHttpRequest.builder()
+            .method(SdkHttpMethod.PUT)
+            .uri(uri)
+            .putHeader("Content-Length", "" + content.length);
+    if (checksum.equals("MD5")) {
+      request.putHeader(
+          "Content-MD5",
+          Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(content)));
+    }
+    var signed =
+        AwsV4HttpSigner.create()
+            .sign(
+                s ->
+                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                        .request(request.build())
+                        .payload(ContentStreamProvider.fromByteArray(content))
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
+                        .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, isSigned)
+                        .putProperty(AwsV4HttpSigner.CHUNK_ENCODING_ENABLED, isChunked)
+                        .putProperty(
+                            AwsV4HttpSigner.CHECKSUM_ALGORITHM,
+                            checksum.equals("CRC32") ? DefaultChecksumAlgorithm.CRC32 : null));
+    byte[] body = signed.payload().orElseThrow().newStream().readAllBytes();
+
+    body[body.length - fromEnd] ^= 1;
+    // The node itself refuses, for buckets that compare nothing: only its errors have a trace id.
+    assertThat(send(signed.request(), body)).contains("<Code>" + code + "<", "<TraceId>");
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "kept/" + key));
+    assertRefused("NoSuchKey", () -> get(two, "kept", key));
+
+    body[body.length - fromEnd] ^= 1;
+    assertThat(send(signed.request(), body)).isEmpty();
+    assertThat(get(bucket, "bucket", "kept/" + key)).isEqualTo(content);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MissingContentLength, Content-Type=text/plain",
+    "InvalidArgument, Content-Length=0;x-amz-decoded-content-length=3",
+    "NotImplemented, Content-Length=0;Content-Range=bytes */9",
+    "NotImplemented, Content-Length=0;x-goog-if-generation-match=0"
+  })
+  void a_put_that_means_something_else_leaves_the_object(String code, String headers)
+      throws Exception {
+    put(one, "data", "whole", content(9));
+    assertThat(putWithoutBody("whole", headers)).contains("<Code>" + code + "<");
+    assertThat(get(bucket, "bucket", "prod/whole")).isEqualTo(content(9));
+  }
+
+  @Test
+  void a_deletion_that_escaping_would_inflate_is_refused() {
+    String[] keys = Collections.nCopies(21, "\"".repeat(1_000)).toArray(String[]::new);
+    assertThatThrownBy(() -> delete(one, keys)).hasMessageContaining("21000 characters");
+  }
+
+  @Test
+  void a_plus_in_a_copy_source_is_a_blank() throws Exception {
+    put(one, "data", "x y", content(1));
+    put(one, "data", "x+y", content(2));
+    putWithoutBody("blank", "x-amz-copy-source=data/x+y");
+    assertEverywhere("data", "blank", content(1));
+  }
+
+  @Test
+  void a_key_with_doubled_slashes_also_marks_the_key_without_them() {
+    put(one, "data", "slash/k", content(1));
+    assertEverywhere("data", "slash/k", content(1));
+    bucket.deleteObject(d -> d.bucket("bucket").key("prod/slash/k")); // As some stores would.
+    delete(one, "slash//k");
+    assertRefused("NoSuchKey", () -> get(two, "data", "slash/k"));
+  }
+
+  private static String putWithoutBody(String key, String headers) throws IOException {
+    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + "/data/" + key);
+    var request = SdkHttpRequest.builder().method(SdkHttpMethod.PUT).uri(uri);
+    Stream.of(headers.split(";"))
+        .map(header -> header.split("=", 2))
+        .forEach(field -> request.putHeader(field[0], field[1]));
+    var signed =
+        AwsV4HttpSigner.create()
+            .sign(
+                s ->
+                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                        .request(request.build())
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"));
+    return send(signed.request(), new byte[0]);
+  }
+
+  private static String send(SdkHttpRequest request, byte[] body) throws IOException {
+    StringBuilder head = new StringBuilder("PUT " + request.encodedPath() + " HTTP/1.1\r\n");
+    request.forEachHeader((name, values) -> head.append(name + ": " + values.getFirst() + "\r\n"));
+    try (RawHttp http = new RawHttp(request.port())) {
+      http.socket.setSoTimeout((int) PATIENCE.toMillis());
+      http.socket.getOutputStream().write((head + "\r\n").getBytes(StandardCharsets.US_ASCII));
+      http.socket.getOutputStream().write(body);
+      return new String(http.receive(false).body(), StandardCharsets.UTF_8);
+    }
+  }
+
+  @Test
+  void after_a_lost_answer_every_open_and_listing_asks_the_bucket() throws Exception {
+    put(one, "data", "lost/k", content(1));
+    assertEverywhere("data", "lost/k", content(1));
+    line.passesAnswer = request -> !request.startsWith("PUT");
+    assertThatThrownBy(() -> put(one, "data", "lost/k", content(2)))
+        .hasMessageContaining("503")
+        .hasMessageContaining("may have happened");
+    await(first, "blockring_write_requests_total\\{outcome=\"ok\"} [1-9]");
+    await(first, "blockring_write_requests_total\\{outcome=\"failed\"} [1-9]");
+    assertEverywhere("data", "lost/k", content(2));
+
+    importData();
+    put(bucket, "bucket", "prod/lost/k", content(3)); // As if the bucket had acted only now.
+    assertEverywhere("data", "lost/k", content(3));
+    assertListed("lost/", 3L);
+
+    line.passesAnswer = _ -> true;
+    put(one, "data", "new/k", content(4));
+    assertListed("new/", 4L);
+  }
+
+  @Test
+  void a_write_that_a_member_does_not_mark_is_refused_before_it_is_sent() throws Exception {
+    WriteMark.Builder mark = WriteMark.newBuilder();
+    WrittenKey other = WrittenKey.newBuilder().setMountId("0".repeat(32)).setKey("k").build();
+    mark.addAllKeys(Collections.nCopies(9_999, other));
+    try (ControlClient control = new ControlClient()) {
+      for (int id = 0; id < 5; id++) { // Leaves room for 5 keys at most.
+        control.markWrite(second.control(), mark.setId("" + id).build(), PATIENCE);
+      }
+      line.requests.clear();
+      Throwable refusal = catchThrowable(() -> delete(one, "u", "v", "w", "x", "y", "z"));
+      for (int id = 0; id < 5; id++) {
+        control.markWrite(
+            second.control(), mark.clearKeys().setId("" + id).setHasEnded(true).build(), PATIENCE);
+      }
+      assertThat(refusal).hasMessageContaining("503").hasMessageContaining("member two");
+      assertThat(line.requests).noneMatch(request -> request.startsWith("POST"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_multipart_upload_is_resident_when_it_is_saved(boolean isThroughOneNode) throws Exception {
+    String key = "parts-" + isThroughOneNode;
+    byte[] whole = content(6_000_000);
+    int cut = 5_300_000;
+    var created = one.createMultipartUpload(c -> c.bucket("kept").key(key));
+    assertThat(created.bucket() + "/" + created.key()).isEqualTo("kept/" + key);
+    String id = created.uploadId();
+    part(one, key, id, 2, content(whole.length - cut)); // Is replaced by a part of the same size.
+    var tail =
+        part(
+            isThroughOneNode ? one : two, key, id, 2, Arrays.copyOfRange(whole, cut, whole.length));
+    var head = part(one, key, id, 1, Arrays.copyOf(whole, cut));
+    assertThat(two.listParts(l -> l.bucket("kept").key(key).uploadId(id)).parts()).hasSize(2);
+    assertThat(two.listMultipartUploads(l -> l.bucket("kept").prefix(key)).uploads())
+        .extracting(upload -> upload.key())
+        .containsExactly(key);
+
+    one.completeMultipartUpload(
+        c -> c.bucket("kept").key(key).uploadId(id).multipartUpload(m -> m.parts(head, tail)));
+    await(first, "blockring_write_spool_bytes 0");
+    if (!isThroughOneNode) {
+      line.requests.clear();
+    }
+    assertEverywhere("kept", key, whole);
+    assertThat(line.requests).doesNotContain("GET /bucket/kept/" + key);
+    assertThat(get(bucket, "bucket", "kept/" + key)).isEqualTo(whole);
+  }
+
+  @Test
+  void an_aborted_upload_leaves_the_spool() throws Exception {
+    String id = one.createMultipartUpload(c -> c.bucket("kept").key("given-up")).uploadId();
+    part(one, "given-up", id, 1, content(1234));
+    await(first, "blockring_write_spool_bytes 1234");
+    one.abortMultipartUpload(a -> a.bucket("kept").key("given-up").uploadId(id));
+    await(first, "blockring_write_spool_bytes 0");
+  }
+
+  @Test
+  void written_bytes_are_kept_only_under_their_own_version() throws Exception {
+    put(one, "kept", "race", content(999));
+    await(first, "blockring_write_spool_bytes 0");
+    assertEverywhere("kept", "race", content(999));
+    assertThat(line.requests).doesNotContain("GET /bucket/kept/race");
+
+    line.passesAnswer =
+        request -> {
+          if (request.startsWith("PUT")) {
+            put(bucket, "bucket", "kept/race", new byte[1000]);
+          }
+          return true;
+        };
+    put(one, "kept", "race", content(1000));
+    assertEverywhere("kept", "race", new byte[1000]);
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void no_write_is_overlooked_when_a_member_and_then_the_bucket_are_gone() throws Exception {
+    importData();
+    List<String> keys = List.of("p", "q", "r", "s", "t", "u");
+    for (String key : keys) {
+      put(one, "data", key, content(1));
+      assertEverywhere("data", key, content(1));
+    }
+    line.passesAnswer = request -> !request.startsWith("PUT");
+    keys.forEach(
+        key -> assertRefused("ServiceUnavailable", () -> put(two, "data", key, content(2))));
+    mend();
+    OPEN.remove(second);
+    second.close();
+    keys.forEach(key -> assertThat(get(one, "data", key)).isEqualTo(content(2)));
+
+    await(first, "blockring_members\\{state=\"alive\"} 1");
+    put(one, "data", "p", content(3));
+    assertThat(get(one, "data", "p")).isEqualTo(content(3));
+
+    line.passesAnswer = _ -> false;
+    assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("untouched")).contents()).hasSize(1);
+    assertRefused("ServiceUnavailable", () -> one.listObjectsV2(l -> l.bucket("data").prefix("p")));
+  }
+
+  private static void importData() throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      URI imports = URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/imports");
+      var request =
+          HttpRequest.newBuilder(imports)
+              .header("Authorization", "Bearer " + SECRET)
+              .header("Content-Type", "application/json")
+              .POST(HttpRequest.BodyPublishers.ofString("{\"path\": \"/data\"}"));
+      assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isBetween(200, 201);
+    }
+    awaitOnBoth("blockring_listing_index_bytes [1-9]");
+  }
+
+  private static byte[] content(int size) {
+    byte[] bytes = new byte[size];
+    new Random(size).nextBytes(bytes);
+    return bytes;
+  }
+
+  private static void put(S3Client s3, String mount, String key, byte[] bytes) {
+    s3.putObject(p -> p.bucket(mount).key(key), RequestBody.fromBytes(bytes));
+  }
+
+  private static CompletedPart part(S3Client s3, String key, String id, int number, byte[] bytes) {
+    var answer =
+        s3.uploadPart(
+            p -> p.bucket("kept").key(key).uploadId(id).partNumber(number),
+            RequestBody.fromBytes(bytes));
+    return CompletedPart.builder().partNumber(number).eTag(answer.eTag()).build();
+  }
+
+  private static void copy(S3Client s3, String mount, String from, String to) {
+    s3.copyObject(
+        c -> c.sourceBucket(mount).sourceKey(from).destinationBucket("data").destinationKey(to));
+  }
+
+  private static List<String> delete(S3Client s3, String... keys) {
+    var objects = Stream.of(keys).map(key -> ObjectIdentifier.builder().key(key).build()).toList();
+    return s3
+        .deleteObjects(d -> d.bucket("data").delete(all -> all.objects(objects)))
+        .deleted()
+        .stream()
+        .map(deleted -> deleted.key())
+        .toList();
+  }
+
+  private static byte[] get(S3Client s3, String mount, String key) {
+    return s3.getObjectAsBytes(g -> g.bucket(mount).key(key)).asByteArray();
+  }
+
+  private static void assertEverywhere(String mount, String key, byte[] bytes) {
+    assertThat(Arrays.mismatch(get(two, mount, key), bytes)).isEqualTo(-1);
+    assertThat(Arrays.mismatch(get(one, mount, key), bytes)).isEqualTo(-1);
+  }
+
+  private static void assertListed(String prefix, long size) {
+    for (S3Client s3 : List.of(two, one)) {
+      assertThat(s3.listObjectsV2(l -> l.bucket("data").prefix(prefix)).contents())
+          .extracting(S3Object::size)
+          .containsExactly(size);
+    }
+  }
+
+  private static void assertRefused(String code, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            AwsServiceException.class,
+            e -> assertThat(e.awsErrorDetails().errorCode()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  private static void awaitOnBoth(String metric) throws Exception {
+    await(first, metric);
+    await(second, metric);
+  }
+
+  private static void await(RunningNode node, String metric) throws Exception {
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (!Pattern.compile(metric)
+        .matcher(new String(node.get(node.address.adminPort(), "/metrics"), StandardCharsets.UTF_8))
+        .find()) {
+      assertThat(System.nanoTime()).as(metric).isLessThan(deadline);
+      Thread.sleep(200);
+    }
+  }
+
+  private static S3Client client(int port, String keyId) {
+    return closing(
+        S3Client.builder()
+            .endpointOverride(URI.create("http://127.0.0.1:" + port))
+            .region(Region.US_EAST_1)
+            .forcePathStyle(true)
+            .credentialsProvider(() -> AwsBasicCredentials.create(keyId, SECRET))
+            .overrideConfiguration(o -> o.retryStrategy(AwsRetryStrategy.doNotRetry()))
+            .build());
+  }
+
+  private static <T extends AutoCloseable> T closing(T part) {
+    OPEN.push(part);
+    return part;
+  }
+}

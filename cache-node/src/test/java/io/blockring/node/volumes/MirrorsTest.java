@@ -1,0 +1,68 @@
+package io.blockring.node.volumes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.read.Namespace;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.ReferencePage;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.StateAlone;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.MountSettings;
+import io.blockring.node.config.Settings;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.read.fill.FakeOrigin;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MirrorsTest {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  @Test
+  void answers_as_the_reference_page_says(@TempDir Path directory) throws Exception {
+    MountSettings set =
+        Objects.requireNonNull(
+            Settings.read(List.of("--mounts.models.source.url=file:///far"), Map.of())
+                .mounts()
+                .get("models"));
+    Namespace.Mount mount = new Namespace.Mount("models", set.id(), 1 << 22);
+
+    ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
+    try (ControlClient client = new ControlClient();
+        Cluster cluster = cluster(clusterState, client);
+        Mirrors mirrors = new Mirrors(cluster, clusterState)) {
+      mirrors.add(MountTable.bind(mount, new FakeOrigin(), Duration.ZERO), set);
+      Call call = new Call(Map.of(), Map.of(), new byte[0], null, null, "", 0, ApiKey.ANYONE);
+      Object answer = mirrors.route().handler().answer(call);
+      ReferencePage.assertLike("GET /api/v1/mirrors", answer);
+      // cachectl takes no null for it, also of a mount that nobody replicates.
+      assertThat(answer.toString()).contains("copied {");
+    }
+  }
+
+  private static Cluster cluster(ClusterState clusterState, ControlClient client) {
+    ClusterSettings settings =
+        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
+    Cluster cluster =
+        new Cluster(
+            settings,
+            clusterState,
+            new StateAlone(),
+            client::exchange,
+            List::of,
+            SECOND,
+            () -> true,
+            System::nanoTime,
+            System::currentTimeMillis);
+    cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
+    return cluster;
+  }
+}

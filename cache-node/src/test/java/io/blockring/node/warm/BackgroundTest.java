@@ -1,0 +1,41 @@
+package io.blockring.node.warm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadFactory;
+import org.junit.jupiter.api.Test;
+
+class BackgroundTest {
+  private final ThreadFactory background = new Background(1).threads();
+
+  /** The nice value of the thread that carries this one. */
+  private static int nice() throws Exception {
+    String stat = Files.readString(Path.of("/proc/thread-self/stat"));
+    return Integer.parseInt(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[16]);
+  }
+
+  private static <T> T on(ThreadFactory threads, Callable<T> call) throws Exception {
+    FutureTask<T> task = new FutureTask<>(call);
+    threads.newThread(task).start();
+    return task.get();
+  }
+
+  @Test
+  void its_threads_and_those_they_start_give_way_to_all_others() throws Exception {
+    ThreadFactory ordinary = Thread.ofVirtual().factory();
+
+    assertThat(on(ordinary, BackgroundTest::nice)).isZero();
+    assertThat(on(background, BackgroundTest::nice)).isEqualTo(10);
+    assertThat(on(background, () -> on(Thread.ofVirtual().factory(), BackgroundTest::nice)))
+        .isEqualTo(10);
+  }
+
+  @Test
+  void one_that_waits_leaves_its_carrier_to_others() throws Exception {
+    assertThat(on(background, () -> on(background, () -> "done"))).isEqualTo("done");
+  }
+}

@@ -1,0 +1,101 @@
+package io.blockring.node.warm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.MountId;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.TierName;
+import io.blockring.node.volumes.MountTable;
+import io.blockring.origin.ObjectChecksum;
+import io.blockring.origin.ObjectChecksum.Algorithm;
+import io.blockring.origin.Origin;
+import io.blockring.warmup.WarmupCluster.Comparison;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** An object of 80 MB, so that one read does not do. */
+class ChecksumComparisonTest {
+  private static final int SIZE = 80_000_000;
+  private static final int BLOCK = 4 << 20;
+  private static final Namespace.Mount MODELS =
+      new Namespace.Mount("models", MountId.of("file:///fake", "", BLOCK, "auto"), BLOCK);
+
+  private static Comparison compare(@Nullable ObjectChecksum ofBucket) throws Exception {
+    Origin origin =
+        (Origin)
+            Proxy.newProxyInstance(
+                Origin.class.getClassLoader(),
+                new Class<?>[] {Origin.class},
+                (_, method, _) ->
+                    switch (method.getName()) {
+                      case "checksum" -> ofBucket;
+                      case "retries" -> new RetryBudget(System::nanoTime);
+                      default -> throw new AssertionError(method);
+                    });
+    Namespace namespace =
+        (Namespace)
+            Proxy.newProxyInstance(
+                Namespace.class.getClassLoader(),
+                new Class<?>[] {Namespace.class},
+                (_, method, given) ->
+                    switch (method.getName()) {
+                      case "mount" -> MODELS;
+                      case "open" -> object();
+                      case "read" -> read((long) given[1], (long) given[2], (ByteSink) given[3]);
+                      default -> throw new AssertionError(method);
+                    });
+    MountTable mounts =
+        new MountTable(List.of(MountTable.bind(MODELS, origin, Duration.ofSeconds(30))));
+    return new ChecksumComparison(namespace, mounts).of("/models/a", "test");
+  }
+
+  private static OpenObject object() {
+    Identity identity = new Identity(Identity.Kind.ETAG, "\"1\"");
+    ObjectMetadata metadata = new ObjectMetadata(identity, SIZE, 0, "\"1\"", "");
+    return OpenObject.of(MODELS, new ObjectName(MODELS.id(), "a"), metadata);
+  }
+
+  private static byte at(long offset) {
+    return (byte) (offset / 1000);
+  }
+
+  private static TierName read(long offset, long length, ByteSink sink) throws IOException {
+    for (long at = offset; at < offset + length; ) {
+      ByteBuffer room = sink.claim((int) Math.min(1 << 20, offset + length - at));
+      int bytes = room.remaining();
+      while (room.hasRemaining()) {
+        room.put(at(at++));
+      }
+      sink.commit(bytes, TierName.SSD);
+    }
+    return TierName.SSD;
+  }
+
+  @Test
+  void the_bytes_of_all_reads_are_compared_with_the_buckets_checksum() throws Exception {
+    ObjectChecksum.Sum sum = Algorithm.CRC64NVME.begin();
+    byte[] all = new byte[SIZE];
+    for (int i = 0; i < SIZE; i++) {
+      all[i] = at(i);
+    }
+    sum.add(ByteBuffer.wrap(all));
+    String right = sum.value();
+
+    assertThat(compare(new ObjectChecksum(Algorithm.CRC64NVME, right)))
+        .isEqualTo(new Comparison(true, ""));
+    assertThat(compare(new ObjectChecksum(Algorithm.CRC64NVME, "AAAAAAAAAAA=")).difference())
+        .contains("CRC64NVME", right, "AAAAAAAAAAA=");
+    assertThat(compare(null).hasChecksum()).isFalse();
+  }
+}

@@ -1,0 +1,135 @@
+package io.blockring.origin;
+
+import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.BucketDetails;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.TrafficClass;
+import java.nio.ByteBuffer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An origin within a budget: every body waits for a grant of its bytes. What moves no objects'
+ * bytes (metadata, listings) costs nothing and is never refused.
+ */
+public final class BudgetedOrigin implements Origin {
+  private final Origin origin;
+  private final OriginBudget budget;
+  private final Supplier<TrafficClass> trafficClass;
+
+  /** As readers ask. */
+  public BudgetedOrigin(Origin origin, OriginBudget budget) {
+    this(origin, budget, () -> TrafficClass.READ);
+  }
+
+  private BudgetedOrigin(Origin origin, OriginBudget budget, Supplier<TrafficClass> trafficClass) {
+    this.origin = origin;
+    this.budget = budget;
+    this.trafficClass = trafficClass;
+  }
+
+  @Override
+  public Origin askedFor(Supplier<TrafficClass> other) {
+    return new BudgetedOrigin(origin, budget, other);
+  }
+
+  @Override
+  public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
+    return origin.head(key, deadlineNanos);
+  }
+
+  @Override
+  public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
+    return within(maxBytes, deadlineNanos, () -> origin.getFirst(key, maxBytes, deadlineNanos));
+  }
+
+  @Override
+  public Body getRange(
+      String key, Identity identity, long size, long offset, int length, long deadlineNanos)
+      throws OriginException {
+    return within(
+        length,
+        deadlineNanos,
+        () -> origin.getRange(key, identity, size, offset, length, deadlineNanos));
+  }
+
+  @Override
+  public ListPage list(
+      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
+      throws OriginException {
+    return origin.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+  }
+
+  @Override
+  public String md5(String key, long deadlineNanos) throws OriginException {
+    return origin.md5(key, deadlineNanos);
+  }
+
+  @Override
+  public @Nullable ObjectChecksum checksum(String key, Identity identity, long deadlineNanos)
+      throws OriginException {
+    return origin.checksum(key, identity, deadlineNanos);
+  }
+
+  @Override
+  public @Nullable BucketDetails details() {
+    return origin.details();
+  }
+
+  @Override
+  public RetryBudget retries() {
+    return origin.retries();
+  }
+
+  @Override
+  public void close() {
+    origin.close();
+  }
+
+  private interface Request {
+    Body send() throws OriginException;
+  }
+
+  private Body within(int mostBytes, long deadlineNanos, Request request) throws OriginException {
+    OriginBudget.Grant grant = budget.take(mostBytes, trafficClass, deadlineNanos);
+    Body body = null;
+    try {
+      body = request.send();
+      return new BudgetedBody(body, grant);
+    } finally {
+      if (body == null) {
+        grant.close();
+      }
+    }
+  }
+
+  private record BudgetedBody(Body body, OriginBudget.Grant grant) implements Body {
+    @Override
+    public ObjectMetadata metadata() {
+      return body.metadata();
+    }
+
+    @Override
+    public int length() {
+      return body.length();
+    }
+
+    @Override
+    public int read(ByteBuffer target) throws OriginException {
+      int count = body.read(target);
+      if (count > 0) {
+        grant.received(count);
+      }
+      return count;
+    }
+
+    @Override
+    public void close() {
+      body.close();
+      grant.close();
+    }
+  }
+}

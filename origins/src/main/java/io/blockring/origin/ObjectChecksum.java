@@ -1,0 +1,135 @@
+package io.blockring.origin;
+
+import io.blockring.client.names.Digest;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.function.Supplier;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
+
+/**
+ * A checksum that a bucket keeps of all bytes of an object.
+ *
+ * @param value in Base64, as S3 writes it
+ */
+public record ObjectChecksum(Algorithm algorithm, String value) {
+
+  /** Those that S3 has, the cheapest first. */
+  public enum Algorithm {
+    CRC32C(() -> new Crc(new CRC32C(), Integer.BYTES)),
+    CRC32(() -> new Crc(new CRC32(), Integer.BYTES)),
+    CRC64NVME(() -> new Crc(new Crc64Nvme(), Long.BYTES)),
+    SHA1(() -> new Hash(Digest.algorithm("SHA-1"))),
+    SHA256(() -> new Hash(Digest.algorithm("SHA-256")));
+
+    private final Supplier<Sum> sum;
+
+    Algorithm(Supplier<Sum> sum) {
+      this.sum = sum;
+    }
+
+    /** Begins to compute one. */
+    public Sum begin() {
+      return sum.get();
+    }
+  }
+
+  /** A checksum that is being computed, by one thread. */
+  public interface Sum {
+    /** Takes the buffer's remaining bytes. */
+    void add(ByteBuffer bytes);
+
+    /** Of all that was added, as {@link ObjectChecksum#value}. */
+    String value();
+  }
+
+  private record Crc(Checksum checksum, int bytes) implements Sum {
+    @Override
+    public void add(ByteBuffer more) {
+      checksum.update(more);
+    }
+
+    @Override
+    public String value() {
+      byte[] all = ByteBuffer.allocate(Long.BYTES).putLong(checksum.getValue()).array();
+      byte[] last = Arrays.copyOfRange(all, Long.BYTES - bytes, Long.BYTES);
+      return Base64.getEncoder().encodeToString(last);
+    }
+  }
+
+  private record Hash(MessageDigest digest) implements Sum {
+    @Override
+    public void add(ByteBuffer more) {
+      digest.update(more);
+    }
+
+    @Override
+    public String value() {
+      return Base64.getEncoder().encodeToString(digest.digest());
+    }
+  }
+
+  /**
+   * CRC-64/NVME, which S3 keeps of whole objects. The JDK has none, and the AWS SDK only in native
+   * code. Looks up eight bytes at a time.
+   */
+  static final class Crc64Nvme implements Checksum {
+    private static final long POLYNOMIAL = 0x9A6C9329AC4BC9B5L;
+
+    /** The checksum of a byte with 0 to 7 bytes behind it. */
+    private static final long[][] TABLE = new long[Long.BYTES][256];
+
+    static {
+      for (int value = 0; value < 256; value++) {
+        long crc = value;
+        for (int bit = 0; bit < 8; bit++) {
+          crc = (crc & 1) == 0 ? crc >>> 1 : crc >>> 1 ^ POLYNOMIAL;
+        }
+        TABLE[0][value] = crc;
+      }
+      for (int behind = 1; behind < Long.BYTES; behind++) {
+        for (int value = 0; value < 256; value++) {
+          long before = TABLE[behind - 1][value];
+          TABLE[behind][value] = TABLE[0][(int) before & 0xFF] ^ before >>> 8;
+        }
+      }
+    }
+
+    private long crc = -1L;
+
+    @Override
+    public void update(int value) {
+      crc = TABLE[0][(int) (crc ^ value) & 0xFF] ^ crc >>> 8;
+    }
+
+    @Override
+    public void update(byte[] bytes, int offset, int length) {
+      ByteBuffer words = ByteBuffer.wrap(bytes, offset, length).order(ByteOrder.LITTLE_ENDIAN);
+      while (words.remaining() >= Long.BYTES) {
+        long word = crc ^ words.getLong();
+        long next = 0;
+        for (int at = 0; at < Long.BYTES; at++) {
+          next ^= TABLE[Long.BYTES - 1 - at][(int) (word >>> 8 * at) & 0xFF];
+        }
+        crc = next;
+      }
+      while (words.hasRemaining()) {
+        update(words.get());
+      }
+    }
+
+    @Override
+    public long getValue() {
+      return ~crc;
+    }
+
+    @Override
+    public void reset() {
+      crc = -1L;
+    }
+  }
+}

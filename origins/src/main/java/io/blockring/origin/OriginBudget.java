@@ -1,0 +1,384 @@
+package io.blockring.origin;
+
+import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.client.read.TrafficClass;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.DoubleSupplier;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * What one node may take from one mount's origin: bytes of a second and of a day (UTC), and how
+ * much of both, and of the requests at once, is left to readers. Reads go before read-ahead,
+ * read-ahead before everything else; background work waits until the readers' share would not be
+ * touched.
+ *
+ * <p>A node has its share of the cluster's budget. Bytes are taken before a request and what did
+ * not come is given back, so a day's limit is never exceeded.
+ */
+public final class OriginBudget {
+
+  /**
+   * For the whole cluster.
+   *
+   * @param bytesPerSecond 0 for no limit
+   * @param bytesPerDay 0 for no limit
+   * @param readerReserve percent that only readers may use, 0 to 90
+   */
+  public record Limits(long bytesPerSecond, long bytesPerDay, int readerReserve) {
+    /** No limit on bytes; a quarter of the requests at once is the readers'. */
+    public static final Limits NONE = new Limits(0, 0, 25);
+
+    public Limits {
+      if (bytesPerSecond < 0 || bytesPerDay < 0) {
+        throw new IllegalArgumentException(
+            "budget: " + bytesPerSecond + " bytes a second, " + bytesPerDay + " a day: below 0");
+      }
+      if (readerReserve < 0 || readerReserve > 90) {
+        throw new IllegalArgumentException(
+            "budget.readerReserve: " + readerReserve + " is not between 0 and 90");
+      }
+    }
+  }
+
+  /**
+   * What a day has cost.
+   *
+   * @param epochDay of UTC
+   */
+  public record Day(long epochDay, long bytes) {}
+
+  private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
+  private static final int PERCENT = 100;
+
+  /** A reader may join a background request while that request waits. */
+  private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final String mount;
+  private volatile Limits limits;
+  private final DoubleSupplier share;
+  private final IntSupplier requestsAtOnce;
+  private final LongSupplier epochMillis;
+  private final TokenBucket seconds;
+  private final LongAdder refused = new LongAdder();
+
+  private final ReentrantLock lock = new ReentrantLock(true);
+  private final Condition change = lock.newCondition();
+  // All below: only under the lock.
+  private Day day = new Day(0, 0);
+  private int othersInFlight;
+
+  /** Reads that wait, in the order in which they came; none overtakes another. */
+  private final Deque<Grant> readers = new ArrayDeque<>();
+
+  private int aheadWaiting;
+
+  /**
+   * @param mount what messages call it
+   * @param share this node's part of the limits, 0 to 1, asked at each request
+   * @param requestsAtOnce how many requests the origin takes at the moment; 0 when nobody knows
+   * @param epochMillis the wall clock, for days
+   * @param nanoTime {@link System#nanoTime} outside of tests, for seconds
+   */
+  public OriginBudget(
+      String mount,
+      Limits limits,
+      DoubleSupplier share,
+      IntSupplier requestsAtOnce,
+      LongSupplier epochMillis,
+      LongSupplier nanoTime) {
+    this.mount = mount;
+    this.limits = limits;
+    this.share = share;
+    this.requestsAtOnce = requestsAtOnce;
+    this.epochMillis = epochMillis;
+    this.seconds =
+        new TokenBucket(
+            () -> Math.max(1, this.limits.bytesPerSecond() * share.getAsDouble()),
+            Duration.ofSeconds(1),
+            nanoTime);
+  }
+
+  /** Goes on with a day that began before a restart; another day's count is dropped. */
+  public void restore(Day before) {
+    lock.lock();
+    try {
+      if (before.epochDay() == today().epochDay() && before.bytes() > day.bytes()) {
+        day = before;
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Other limits, from now on: also for requests that are waiting. */
+  public void limit(Limits now) {
+    lock.lock();
+    try {
+      limits = now;
+      change.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** What this node has taken today. */
+  public Day spent() {
+    lock.lock();
+    try {
+      return today();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** This node's share of the day's bytes; 0 when there is no limit. */
+  public long bytesPerDay() {
+    return (long) (limits.bytesPerDay() * share.getAsDouble());
+  }
+
+  /** Requests that were not made because the day's bytes are spent. */
+  public long refused() {
+    return refused.sum();
+  }
+
+  /** Whether not even a reader gets as much as this today. */
+  public boolean isSpentFor(long bytes) {
+    return limits.bytesPerDay() > 0 && spent().bytes() + bytes > bytesPerDay();
+  }
+
+  /** In one line, for people: mount, limit, value. */
+  public String describe() {
+    Day today = spent();
+    return "/%s: budget.bytesPerDay is %d, this node's share %d, and %d bytes came on %s (UTC)"
+        .formatted(
+            mount,
+            limits.bytesPerDay(),
+            bytesPerDay(),
+            today.bytes(),
+            LocalDate.ofEpochDay(today.epochDay()));
+  }
+
+  /**
+   * Waits until a request may start, and takes its bytes.
+   *
+   * @param bytes the request may bring at most
+   * @param trafficClass may become more important while it waits
+   * @throws OriginException of kind THROTTLED: the day's bytes are spent, or the deadline comes
+   *     first
+   */
+  Grant take(int bytes, Supplier<TrafficClass> trafficClass, long deadlineNanos)
+      throws OriginException {
+    lock.lock();
+    try {
+      Grant grant = new Grant(trafficClass.get(), bytes);
+      enter(grant);
+      try {
+        for (long pause = pauseNanos(grant); pause > 0; pause = pauseNanos(grant)) {
+          long left = deadlineNanos - System.nanoTime();
+          if (left <= 0) {
+            throw tooSlow(grant, pause);
+          }
+          await(Math.min(pause, left));
+          become(grant, trafficClass.get());
+        }
+      } finally {
+        leave(grant);
+        change.signalAll(); // The next reader.
+      }
+      begin(grant);
+      return grant;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** A reader may have joined what was begun for somebody else. */
+  private void become(Grant grant, TrafficClass now) {
+    if (now != grant.trafficClass) {
+      leave(grant);
+      grant.trafficClass = now;
+      enter(grant);
+    }
+  }
+
+  /** How long to wait at least before asking again; 0 when the request may start. */
+  private long pauseNanos(Grant grant) throws OriginException {
+    boolean isReader = grant.trafficClass == TrafficClass.READ;
+    long today = bytesPerDay();
+    if (limits.bytesPerDay() > 0
+        && today().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
+      refused.increment();
+      throw spentFor(grant, today);
+    }
+    if (!isReader && (isYielding(grant) || othersInFlight >= mostOthers())) {
+      return LOOK_AGAIN_NANOS; // or earlier, when a request ends
+    }
+    if (limits.bytesPerSecond() == 0) {
+      return 0;
+    }
+    if (isReader && readers.peek() != grant) {
+      return LOOK_AGAIN_NANOS; // or earlier, when the reader before has started
+    }
+    // What a request takes beyond what there is the next ones wait for: the average holds.
+    long pause = seconds.pauseNanos(isReader ? 0 : (double) limits.readerReserve() / PERCENT);
+    return isReader ? pause : Math.min(pause, LOOK_AGAIN_NANOS);
+  }
+
+  private boolean isYielding(Grant grant) {
+    boolean isAhead = grant.trafficClass == TrafficClass.READ_AHEAD;
+    boolean mayReaderWait = limits.bytesPerSecond() > 0 && !readers.isEmpty();
+    return mayReaderWait || (!isAhead && aheadWaiting > 0);
+  }
+
+  /** At least 1, so that a throttled bucket does not stop background work altogether. */
+  private int mostOthers() {
+    int all = requestsAtOnce.getAsInt();
+    return all == 0 ? Integer.MAX_VALUE : (int) Math.max(1, unreserved(all));
+  }
+
+  /** The part that background work may use. Divides first, so that no limit overflows. */
+  private long unreserved(long all) {
+    return all / PERCENT * (PERCENT - limits.readerReserve())
+        + all % PERCENT * (PERCENT - limits.readerReserve()) / PERCENT;
+  }
+
+  private void begin(Grant grant) {
+    grant.day = today().epochDay();
+    count(grant.bytes);
+    seconds.take(grant.bytes);
+    if (grant.trafficClass != TrafficClass.READ) {
+      othersInFlight++;
+    }
+  }
+
+  /** Starts a new count at midnight, but not when the clock is set back. */
+  private Day today() {
+    long now = Math.floorDiv(epochMillis.getAsLong(), DAY_MILLIS);
+    if (now > day.epochDay()) {
+      day = new Day(now, 0);
+    }
+    return day;
+  }
+
+  private void count(long bytes) {
+    day = new Day(day.epochDay(), day.bytes() + bytes);
+  }
+
+  private void enter(Grant grant) {
+    if (grant.trafficClass == TrafficClass.READ) {
+      readers.add(grant);
+    } else if (grant.trafficClass == TrafficClass.READ_AHEAD) {
+      aheadWaiting++;
+    }
+  }
+
+  private void leave(Grant grant) {
+    if (grant.trafficClass == TrafficClass.READ) {
+      readers.remove(grant);
+    } else if (grant.trafficClass == TrafficClass.READ_AHEAD) {
+      aheadWaiting--;
+    }
+  }
+
+  private void await(long nanos) throws OriginException {
+    try {
+      change.awaitNanos(nanos);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw OriginException.ofCaller(
+          Kind.UNAVAILABLE,
+          "/" + mount + ": interrupted while its budget was full",
+          Duration.ZERO,
+          e);
+    }
+  }
+
+  private OriginException spentFor(Grant grant, long today) {
+    boolean isReader = grant.trafficClass == TrafficClass.READ;
+    long midnight = (day.epochDay() + 1) * DAY_MILLIS;
+    // A reader may follow a fill that was begun for somebody else: it should retry soon.
+    Duration retryAfter =
+        isReader
+            ? Duration.ofMillis(Math.max(1, midnight - epochMillis.getAsLong()))
+            : Duration.ofSeconds(1);
+    return OriginException.ofCaller(
+        Kind.THROTTLED,
+        "%s: no room for %d more%s before 00:00 UTC"
+            .formatted(
+                describe(),
+                grant.bytes,
+                isReader
+                    ? ""
+                    : ", and %s may use %d"
+                        .formatted(grant.trafficClass.label(), unreserved(today))),
+        retryAfter,
+        null);
+  }
+
+  private OriginException tooSlow(Grant grant, long pause) {
+    return OriginException.ofCaller(
+        Kind.THROTTLED,
+        "/%s: no budget for a %s before its deadline: budget.bytesPerSecond %d, budget.readerReserve %d,"
+                .formatted(
+                    mount,
+                    grant.trafficClass.label(),
+                    limits.bytesPerSecond(),
+                    limits.readerReserve())
+            + " %d background requests run".formatted(othersInFlight),
+        Duration.ofNanos(Math.max(pause, TimeUnit.MILLISECONDS.toNanos(100))),
+        null);
+  }
+
+  /** A request under way. */
+  final class Grant implements AutoCloseable {
+    private final int bytes;
+    private TrafficClass trafficClass;
+    private long day;
+    private int unused;
+    private boolean isOver;
+
+    private Grant(TrafficClass trafficClass, int bytes) {
+      this.trafficClass = trafficClass;
+      this.bytes = bytes;
+      this.unused = bytes;
+    }
+
+    /** Counts bytes that have arrived. */
+    void received(int count) {
+      unused -= count;
+    }
+
+    /** It is over: gives back what did not come. Closing twice is harmless. */
+    @Override
+    public void close() {
+      lock.lock();
+      try {
+        if (isOver) {
+          return;
+        }
+        isOver = true;
+        if (day == today().epochDay()) {
+          count(-unused);
+        }
+        seconds.giveBack(unused);
+        if (trafficClass != TrafficClass.READ) {
+          othersInFlight--;
+        }
+        change.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.blockring.origin;
+
+import io.blockring.client.read.OriginException.Kind;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Requests to one origin and their outcomes, since the process's start. Read by metrics at any
+ * time; written by origins only.
+ */
+public final class OriginCounters {
+  /** Requests answered as asked, to the last byte. Every request is counted under one outcome. */
+  public final LongAdder succeeded = new LongAdder();
+
+  /** Requests whose reader closed the body before its end. */
+  public final LongAdder abandoned = new LongAdder();
+
+  /** Requests that asked a failed question again. */
+  public final LongAdder retries = new LongAdder();
+
+  /** Failures passed on at once because too much had been asked again. */
+  public final LongAdder notRetried = new LongAdder();
+
+  /** Body bytes given to readers. */
+  public final LongAdder bytes = new LongAdder();
+
+  /** Callers sent away without a request, because the queue was full or their deadline came. */
+  public final LongAdder shed = new LongAdder();
+
+  /** Requests running now, with their bodies. */
+  public final LongAdder inFlight = new LongAdder();
+
+  /** Callers waiting now for a permit. */
+  public final LongAdder waiting = new LongAdder();
+
+  /** How many requests may run at once now. */
+  public final AtomicInteger concurrencyLimit = new AtomicInteger();
+
+  /** The bucket's own clock at its last listing, in whole seconds; 0 when it is not known. */
+  public final AtomicLong lastListingEpochMillis = new AtomicLong();
+
+  private final Map<Kind, LongAdder> failed = new EnumMap<>(Kind.class);
+
+  public OriginCounters() {
+    Arrays.stream(Kind.values()).forEach(kind -> failed.put(kind, new LongAdder()));
+  }
+
+  /** Requests that failed in this way; each attempt counts. */
+  public LongAdder failed(Kind kind) {
+    // Every kind was put there by the constructor.
+    return Objects.requireNonNull(failed.get(kind));
+  }
+
+  /** Grows while the origin works. "Not found" is an answer too. */
+  public long progress() {
+    return succeeded.sum() + failed(Kind.NOT_FOUND).sum() + bytes.sum();
+  }
+
+  /** All requests that ended. */
+  public long requests() {
+    long failures = failed.values().stream().mapToLong(LongAdder::sum).sum();
+    return succeeded.sum() + abandoned.sum() + failures;
+  }
+}

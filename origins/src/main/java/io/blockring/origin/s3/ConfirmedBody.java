@@ -1,0 +1,76 @@
+package io.blockring.origin.s3;
+
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.OriginException;
+import io.blockring.origin.Origin;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The body of a version with a weak identity. Such an object is often a file behind a gateway, and
+ * a writer can change it while a GET runs. Readers follow a fill byte by byte, so no byte is given
+ * out until the whole body has arrived and the bucket has confirmed the identity again.
+ */
+final class ConfirmedBody implements Origin.Body {
+  /** Throws unless the object still has the body's identity. */
+  interface Confirmation {
+    void run() throws OriginException;
+  }
+
+  private final Origin.Body body;
+  private final Confirmation confirmation;
+
+  /** Confirmed bytes that the caller has yet to take; null before the confirmation. */
+  private @Nullable ByteBuffer rest;
+
+  ConfirmedBody(Origin.Body body, Confirmation confirmation) {
+    this.body = body;
+    this.confirmation = confirmation;
+  }
+
+  @Override
+  public ObjectMetadata metadata() {
+    return body.metadata();
+  }
+
+  @Override
+  public int length() {
+    return body.length();
+  }
+
+  @Override
+  public int read(ByteBuffer target) throws OriginException {
+    if (rest == null && target.remaining() >= length()) { // A fill: it needs no second buffer.
+      receive(target);
+      rest = ByteBuffer.allocate(0);
+      return length();
+    }
+    if (rest == null) {
+      rest = receive(ByteBuffer.allocate(length())).flip();
+    }
+    if (!rest.hasRemaining()) {
+      return -1;
+    }
+    int count = Math.min(rest.remaining(), target.remaining());
+    target.put(rest.slice(rest.position(), count));
+    rest.position(rest.position() + count);
+    return count;
+  }
+
+  private ByteBuffer receive(ByteBuffer target) throws OriginException {
+    for (int left = length(); left > 0; ) {
+      int count = body.read(target);
+      if (count < 0) {
+        throw new IllegalStateException("the body was read again after a failure");
+      }
+      left -= count;
+    }
+    confirmation.run();
+    return target;
+  }
+
+  @Override
+  public void close() {
+    body.close();
+  }
+}

@@ -1,0 +1,267 @@
+package io.blockring.origin.s3;
+
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.Copies;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginSettings;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.SdkBytes;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
+import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.UploadPartRequest;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/** Copies in a bucket, or in the part of it below a prefix. */
+public final class S3Copies implements Copies {
+  private final S3Origin bucket;
+  private final S3Client s3;
+  private final String name;
+  private final String prefix;
+  private final CopyMark mark;
+
+  /**
+   * Opens a bucket. No request is made.
+   *
+   * @param source the place whose objects are copied, at {@code sourceEndpoint}
+   */
+  public S3Copies(
+      OriginLocation.Bucket location,
+      OriginSettings settings,
+      OriginLocation source,
+      String sourceEndpoint,
+      OriginCounters counters) {
+    // An upload has no answer until its last byte is sent, so nothing is hedged here.
+    OriginLimits limits = settings.limits().withHedgeAfter(settings.limits().firstByteTimeout());
+    this.bucket = new S3Origin(location, settings.withLimits(limits), counters);
+    this.s3 = bucket.client();
+    this.name = location.bucket();
+    this.prefix = location.prefix();
+    this.mark = CopyMark.ofSource(source, sourceEndpoint);
+  }
+
+  @Override
+  public Origin.Body getRange(
+      String key, ObjectMetadata wanted, long offset, int length, long deadlineNanos)
+      throws OriginException {
+    if (wanted.size() == 0) {
+      return new Origin.EmptyBody(wanted);
+    }
+    String what = "GET copy " + bucket.address(key) + " bytes " + offset + "+" + length;
+    var call = bucket.get(what, bucket.request(key, offset, length).build(), false, deadlineNanos);
+    if (call.answer().stream() == null) {
+      call.succeeded();
+      throw new OriginException(
+          Kind.CHANGED, what + ": the object is shorter, it is no copy of " + wanted.identity());
+    }
+    return bucket.body(
+        what,
+        call,
+        deadlineNanos,
+        response -> bucket.check(what).copy(mark, response, wanted, offset, length));
+  }
+
+  @Override
+  public @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
+    try {
+      HeadObjectResponse head = bucket.head(key, HeadObjectRequest.builder(), deadlineNanos);
+      ObjectMetadata copied = mark.read(head.metadata(), head.contentType());
+      Long size = head.contentLength();
+      return copied != null && size != null && size == copied.size() ? copied : null;
+    } catch (OriginException e) {
+      if (e.kind() == Kind.NOT_FOUND) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
+      throws OriginException {
+    return bucket.list("", "", startAfter, maxKeys, deadlineNanos);
+  }
+
+  @Override
+  public void put(String key, ObjectMetadata source, ByteBuffer bytes, long deadlineNanos)
+      throws OriginException {
+    var put = PutObjectRequest.builder().bucket(name).key(prefix + key);
+    put.metadata(mark.write(source)).contentType(contentType(source)).contentMD5(md5(bytes));
+    bucket.ask(
+        "PUT copy " + bucket.address(key),
+        deadlineNanos,
+        () -> s3.putObject(put.build(), body(bytes)));
+  }
+
+  @Override
+  public Upload begin(String key, ObjectMetadata source, long deadlineNanos)
+      throws OriginException {
+    var begin = CreateMultipartUploadRequest.builder().bucket(name).key(prefix + key);
+    begin.metadata(mark.write(source)).contentType(contentType(source));
+    String what = "POST copy " + bucket.address(key);
+    var upload = bucket.ask(what, deadlineNanos, () -> s3.createMultipartUpload(begin.build()));
+    return new Parts(key, upload.uploadId());
+  }
+
+  private static @Nullable String contentType(ObjectMetadata source) {
+    return source.contentType().isEmpty() ? null : source.contentType();
+  }
+
+  @Override
+  public void close() {
+    bucket.close();
+  }
+
+  /** The caller's bytes as they are: read from the start again with each attempt. */
+  private static RequestBody body(ByteBuffer bytes) {
+    return RequestBody.fromRemainingByteBuffer(bytes.duplicate());
+  }
+
+  /** What every store checks an upload by; this is no matter of secrecy. */
+  private static String md5(ByteBuffer bytes) {
+    return Md5Utils.md5AsBase64(SdkBytes.fromByteBuffer(bytes).asByteArrayUnsafe());
+  }
+
+  private final class Parts implements Upload {
+    private final String key;
+    private final String id;
+    private final List<CompletedPart> parts = new ArrayList<>();
+    private boolean isComplete;
+
+    Parts(String key, String id) {
+      this.key = key;
+      this.id = id;
+    }
+
+    @Override
+    public void part(ByteBuffer bytes, long deadlineNanos) throws OriginException {
+      int number = parts.size() + 1;
+      var part = UploadPartRequest.builder().bucket(name).key(prefix + key).uploadId(id);
+      part.partNumber(number).contentMD5(md5(bytes));
+      String what = "PUT part " + number + " of copy " + bucket.address(key);
+      String etag =
+          bucket.ask(what, deadlineNanos, () -> s3.uploadPart(part.build(), body(bytes))).eTag();
+      parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
+    }
+
+    @Override
+    public void complete(long deadlineNanos) throws OriginException {
+      var complete = CompleteMultipartUploadRequest.builder().bucket(name).key(prefix + key);
+      complete.uploadId(id).multipartUpload(all -> all.parts(parts));
+      String what = "POST " + parts.size() + " parts of copy " + bucket.address(key);
+      bucket.ask(what, deadlineNanos, () -> s3.completeMultipartUpload(complete.build()));
+      isComplete = true;
+    }
+
+    @Override
+    public void close() {
+      if (isComplete) {
+        return;
+      }
+      try {
+        bucket.ask(
+            "DELETE parts of copy " + bucket.address(key),
+            System.nanoTime() + 5_000_000_000L,
+            () ->
+                s3.abortMultipartUpload(
+                    abort -> abort.bucket(name).key(prefix + key).uploadId(id)));
+      } catch (OriginException e) {
+        // A lifecycle rule of the bucket takes them away; docs/operate/mirror.md says so.
+        System.getLogger(S3Copies.class.getName())
+            .log(System.Logger.Level.DEBUG, "parts stay behind", e);
+      }
+    }
+  }
+
+  /**
+   * What a copy says of the version it was made of, as user metadata: {@code
+   * x-amz-meta-blockring-source-identity} and the like. A copy of another place's object is no
+   * copy: two places may give different bytes one identity, as files do with size and time.
+   *
+   * @param source names the place that is copied, see {@link #ofSource}
+   */
+  record CopyMark(String source) {
+    private static final String SOURCE = "blockring-source";
+    private static final String IDENTITY = "blockring-source-identity";
+    private static final String SIZE = "blockring-source-size";
+    private static final String ETAG = "blockring-source-etag";
+    private static final String MODIFIED = "blockring-source-modified";
+
+    /** The mark of copies of the objects of one place. */
+    static CopyMark ofSource(OriginLocation location, String endpoint) {
+      return new CopyMark(
+          Digest.of("source", location.toString(), endpoint.replaceAll("/+$", "")).toString());
+    }
+
+    /**
+     * The user metadata of a copy of this version.
+     *
+     * @throws IllegalArgumentException when a value of it cannot travel in a header
+     */
+    Map<String, String> write(ObjectMetadata object) {
+      Map<String, String> mark = new LinkedHashMap<>();
+      put(mark, SOURCE, source);
+      put(mark, IDENTITY, String.valueOf(object.identity()));
+      put(mark, SIZE, Long.toString(object.size()));
+      put(mark, ETAG, object.etag());
+      put(mark, MODIFIED, Long.toString(object.lastModifiedEpochMillis()));
+      return mark;
+    }
+
+    private static void put(Map<String, String> mark, String name, String value) {
+      if (!value.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
+        throw new IllegalArgumentException(name + ": '" + value + "' cannot travel in a header");
+      }
+      mark.put(name, value);
+    }
+
+    /**
+     * The version of which an object with this user metadata is a copy; null when it is none, or
+     * one of another place's object.
+     */
+    @Nullable ObjectMetadata read(Map<String, String> userMetadata, @Nullable String contentType) {
+      String identity = userMetadata.get(IDENTITY);
+      String size = userMetadata.get(SIZE);
+      if (identity == null || size == null || !source.equals(userMetadata.get(SOURCE))) {
+        return null;
+      }
+      try {
+        return new ObjectMetadata(
+            Identity.parse(identity),
+            Long.parseLong(size),
+            Long.parseLong(userMetadata.getOrDefault(MODIFIED, "0")),
+            userMetadata.getOrDefault(ETAG, ""),
+            contentType == null ? "" : contentType);
+      } catch (IllegalArgumentException e) {
+        return null; // somebody else's idea of such a name
+      }
+    }
+
+    /** Whether an object of this size, marked so, has the wanted version's bytes. */
+    static boolean isOf(@Nullable ObjectMetadata copied, long bytes, ObjectMetadata wanted) {
+      return copied != null
+          && copied.identity() != null
+          && copied.identity().equals(wanted.identity())
+          && copied.size() == wanted.size()
+          && bytes == wanted.size();
+    }
+  }
+}

@@ -1,0 +1,338 @@
+package io.blockring.origin.s3;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.BucketDetails;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ChecksumMode;
+import software.amazon.awssdk.services.s3.model.EncodingType;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** Asks for details over the connections of an origin. */
+record S3Details(S3Origin origin, String bucket, String mountPrefix) implements BucketDetails {
+  private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-.*");
+  private static final Set<String> REJECTIONS =
+      Set.of(
+          "InvalidArgument",
+          "InvalidRequest",
+          "MethodNotAllowed",
+          "NoSuchVersion",
+          "NotImplemented");
+
+  @Override
+  public Part part(String key, String etag, int number, long deadlineNanos)
+      throws OriginException, Rejection {
+    String what = "HEAD " + origin.address(key) + " part " + number;
+    var head =
+        ask(
+            what,
+            true,
+            deadlineNanos,
+            s3 ->
+                s3.headObject(
+                    r -> r.bucket(bucket).key(mountPrefix + key).ifMatch(etag).partNumber(number)));
+    if (!S3Identities.quoted(head.eTag()).equals(etag)) {
+      throw new OriginException(
+          Kind.CHANGED, what + ": the ETag is " + head.eTag() + ", not " + etag);
+    }
+    Matcher range = CONTENT_RANGE.matcher(text(head.contentRange()));
+    return new Part(
+        range.matches() ? Long.parseLong(range.group(1)) : -1,
+        requireNonNullElse(head.contentLength(), -1L),
+        requireNonNullElse(head.partsCount(), 0));
+  }
+
+  @Override
+  public Map<String, String> checksums(String key, String etag, long deadlineNanos)
+      throws OriginException, Rejection {
+    var head =
+        ask(
+            "HEAD " + origin.address(key),
+            false,
+            deadlineNanos,
+            s3 ->
+                s3.headObject(
+                    r ->
+                        r.bucket(bucket)
+                            .key(mountPrefix + key)
+                            .checksumMode(ChecksumMode.ENABLED)));
+    if (!S3Identities.quoted(head.eTag()).equals(etag)) {
+      return Map.of();
+    }
+    Map<String, String> checksums = new HashMap<>();
+    head.sdkHttpResponse()
+        .forEachHeader(
+            (name, values) -> checksums.put(name.toLowerCase(Locale.ROOT), values.getFirst()));
+    checksums.keySet().removeIf(name -> !name.startsWith("x-amz-checksum-"));
+    return Map.copyOf(checksums);
+  }
+
+  @Override
+  public Owner owner(String prefix, long deadlineNanos) throws OriginException, Rejection {
+    var page =
+        ask(
+            "LIST " + origin.address(prefix),
+            false,
+            deadlineNanos,
+            s3 ->
+                s3.listObjectsV2(
+                    r ->
+                        r.bucket(bucket)
+                            .prefix(mountPrefix + prefix)
+                            .maxKeys(1)
+                            .fetchOwner(true)
+                            .encodingType(EncodingType.URL)));
+    return page.contents().isEmpty() ? Owner.UNKNOWN : ownerOf(page.contents().getFirst().owner());
+  }
+
+  @Override
+  public Document tagging(String key, @Nullable String versionId, long deadlineNanos)
+      throws OriginException, Rejection {
+    return document(
+        key + "?tagging",
+        Map.of(),
+        deadlineNanos,
+        with ->
+            origin
+                .client()
+                .getObjectTagging(
+                    r ->
+                        r.bucket(bucket)
+                            .key(mountPrefix + key)
+                            .versionId(versionId)
+                            .overrideConfiguration(with)));
+  }
+
+  @Override
+  public Document attributes(
+      String key, @Nullable String versionId, Map<String, String> headers, long deadlineNanos)
+      throws OriginException, Rejection {
+    return document(
+        key + "?attributes",
+        headers,
+        deadlineNanos,
+        with ->
+            origin
+                .client()
+                .getObjectAttributes(
+                    r ->
+                        r.bucket(bucket)
+                            .key(mountPrefix + key)
+                            .versionId(versionId)
+                            .overrideConfiguration(with)));
+  }
+
+  @Override
+  public Document versioning(long deadlineNanos) throws OriginException, Rejection {
+    return document(
+        "?versioning",
+        Map.of(),
+        deadlineNanos,
+        with ->
+            origin.client().getBucketVersioning(r -> r.bucket(bucket).overrideConfiguration(with)));
+  }
+
+  @Override
+  public VersionPage versions(
+      String prefix, String delimiter, Marker after, int maxKeys, long deadlineNanos)
+      throws OriginException, Rejection {
+    var request =
+        ListObjectVersionsRequest.builder()
+            .bucket(bucket)
+            .prefix(mountPrefix + prefix)
+            .delimiter(delimiter.isEmpty() ? null : delimiter)
+            .maxKeys(maxKeys)
+            .encodingType(EncodingType.URL);
+    // Without a marker this skips the object that marks the mount's own prefix as a folder.
+    if (!after.key().isEmpty() || (prefix.isEmpty() && !mountPrefix.isEmpty())) {
+      request
+          .keyMarker(mountPrefix + after.key())
+          .versionIdMarker(after.versionId().isEmpty() ? null : after.versionId());
+    }
+    var page =
+        ask(
+            "LIST " + origin.address(prefix) + "?versions",
+            false,
+            deadlineNanos,
+            s3 -> s3.listObjectVersions(request.build()));
+    List<ListedVersion> versions = new ArrayList<>();
+    for (var one : page.versions()) {
+      var entry =
+          new ListPage.Entry(
+              relative(one.key()),
+              false,
+              requireNonNullElse(one.size(), 0L),
+              S3Identities.quoted(one.eTag()),
+              S3Listing.millis(one.lastModified()),
+              text(one.storageClassAsString()));
+      versions.add(
+          new ListedVersion(
+              entry,
+              text(one.versionId()),
+              Boolean.TRUE.equals(one.isLatest()),
+              false,
+              ownerOf(one.owner())));
+    }
+    for (var one : page.deleteMarkers()) {
+      var entry =
+          new ListPage.Entry(
+              relative(one.key()), false, 0, "", S3Listing.millis(one.lastModified()));
+      versions.add(
+          new ListedVersion(
+              entry,
+              text(one.versionId()),
+              Boolean.TRUE.equals(one.isLatest()),
+              true,
+              ownerOf(one.owner())));
+    }
+    // The SDK has separated versions from delete markers; S3 lists each key's latest first.
+    versions.sort(
+        Comparator.comparing((ListedVersion one) -> one.entry().name(), KeyOrder.UTF_8)
+            .thenComparing(one -> !one.isLatest())
+            .thenComparingLong(one -> -one.entry().lastModifiedEpochMillis()));
+    for (var one : page.commonPrefixes()) {
+      versions.add(
+          new ListedVersion(
+              new ListPage.Entry(relative(one.prefix()), true, 0, "", 0),
+              "",
+              false,
+              false,
+              Owner.UNKNOWN));
+    }
+    versions.removeIf(one -> one.entry().name().isEmpty());
+    boolean isTruncated = Boolean.TRUE.equals(page.isTruncated());
+    String nextKey = isTruncated ? relative(page.nextKeyMarker()) : "";
+    if (isTruncated && nextKey.isEmpty()) {
+      throw new OriginException(
+          Kind.BROKEN,
+          origin.address(prefix) + ": the listing of versions goes on, but names no key");
+    }
+    return new VersionPage(versions, new Marker(nextKey, text(page.nextVersionIdMarker())));
+  }
+
+  private String relative(@Nullable String key) throws OriginException {
+    if (key == null || !key.startsWith(mountPrefix)) {
+      throw new OriginException(
+          Kind.BROKEN, "the bucket listed a version outside of " + origin.address(""));
+    }
+    return key.substring(mountPrefix.length());
+  }
+
+  private static Owner ownerOf(software.amazon.awssdk.services.s3.model.@Nullable Owner owner) {
+    return owner == null ? Owner.UNKNOWN : new Owner(text(owner.id()), text(owner.displayName()));
+  }
+
+  private static String text(@Nullable String value) {
+    return requireNonNullElse(value, "");
+  }
+
+  private Document document(
+      String target,
+      Map<String, String> headers,
+      long deadlineNanos,
+      Consumer<AwsRequestOverrideConfiguration> send)
+      throws OriginException, Rejection {
+    return ask(
+        "GET " + origin.address(target),
+        false,
+        deadlineNanos,
+        _ -> {
+          Captured captured = new Captured(new StringBuilder(), new HashMap<>());
+          var with =
+              AwsRequestOverrideConfiguration.builder()
+                  .putExecutionAttribute(XmlCapture.TARGET, captured);
+          headers.forEach(with::putHeader);
+          send.accept(with.build());
+          return new Document(captured.xml().toString(), captured.headers());
+        });
+  }
+
+  private <A> A ask(String what, boolean isPinned, long deadlineNanos, Function<S3Client, A> send)
+      throws OriginException, Rejection {
+    try {
+      return origin.ask(what, isPinned, deadlineNanos, () -> send.apply(origin.client()));
+    } catch (OriginException e) {
+      if (e.getCause() instanceof S3Exception refusal && refusal.awsErrorDetails() != null) {
+        String code =
+            refusal.statusCode() == 501
+                ? "NotImplemented"
+                : text(refusal.awsErrorDetails().errorCode());
+        if (REJECTIONS.contains(code)) {
+          throw new Rejection(code, text(e.getMessage()));
+        }
+      }
+      throw e;
+    }
+  }
+
+  private record Captured(StringBuilder xml, Map<String, String> headers) {}
+
+  /** Copies an answer before the SDK parses it, for requests that have a {@link #TARGET}. */
+  static final class XmlCapture implements ExecutionInterceptor {
+    private static final ExecutionAttribute<Captured> TARGET =
+        new ExecutionAttribute<>("BlockringXml");
+
+    /** A longer document is cut off, so the SDK refuses it. */
+    private static final int MAX_BYTES = 1 << 20;
+
+    @Override
+    public SdkHttpResponse modifyHttpResponse(
+        Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
+      Captured target = attributes.getAttribute(TARGET);
+      SdkHttpResponse response = context.httpResponse();
+      if (target == null) {
+        return response;
+      }
+      for (String name : List.of("Last-Modified", "x-amz-version-id")) {
+        target.headers().put(name, S3Errors.header(response, name));
+      }
+      // versitygw writes this date in an old format of HTTP, which the SDK refuses.
+      return response.toBuilder().removeHeader("Last-Modified").build();
+    }
+
+    @Override
+    public Optional<InputStream> modifyHttpResponseContent(
+        Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
+      Captured target = attributes.getAttribute(TARGET);
+      if (target == null || context.responseBody().isEmpty()) {
+        return context.responseBody();
+      }
+      try (InputStream in = context.responseBody().get()) {
+        byte[] xml = in.readNBytes(MAX_BYTES);
+        target.xml().append(new String(xml, StandardCharsets.UTF_8));
+        return Optional.of(new ByteArrayInputStream(xml));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+}
