@@ -12,7 +12,7 @@ store:
 limits:
   connections: 500
 
-mounts:
+volumes:
   models:
     origin:
       url: s3://models

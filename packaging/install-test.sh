@@ -120,7 +120,7 @@ start_bucket() {
   on s3.example 'sudo install -D -m 644 unet.bin /srv/sd/unet.bin
     sudo install -m 640 -g blockring /dev/stdin /etc/blockring/keys.yaml <<<"keys: {acme: {accessKeyId: acme, secretAccessKey: $(tail -n 1 bucket.key)}}"
     sudo tee /etc/blockring/node.yaml >/dev/null <<<"{node: {host: s3.example}, ports: {host: 0.0.0.0, s3: 9000}, cluster: {port: 0},
-      security: {insecure: true, keysFile: /etc/blockring/keys.yaml}, mounts: {acme-models: {origin: {url: \"file:///srv\"}}}}"'
+      security: {insecure: true, keysFile: /etc/blockring/keys.yaml}, volumes: {acme-models: {origin: {url: \"file:///srv\"}}}}"'
   check s3.example "the tarball's unit starts" 'sudo systemctl start blockring; cachectl serve --version'
 }
 
@@ -225,7 +225,7 @@ test_image() {
   made=$("${buildah[@]}" from --pull-never blockring)
   timeout $DEADLINE_SECONDS "${buildah[@]}" run "$made" bash -euo pipefail -c '
     [ $(id -u) = 10001 ]
-    cachectl serve --limits.connections=100 --mounts.docs.origin.url=file:///opt/blockring/docs &
+    cachectl serve --limits.connections=100 --volumes.docs.origin.url=file:///opt/blockring/docs &
     trap "kill $! 2>/dev/null || true" EXIT
     until healthcheck 2>/dev/null && cachectl status; do kill -0 $!; sleep 1; done
     cachectl cat /docs/install.md | cmp - /opt/blockring/docs/install.md

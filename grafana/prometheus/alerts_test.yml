@@ -32,15 +32,15 @@ tests:
         values: '0+300x200'
       - series: 'blockring_read_failures_total{cluster="c",instance="n1",kind="unavailable"}'
         values: '0x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="ok"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="ok"}'
         values: '0+6000x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="throttled"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="throttled"}'
         values: '0+60x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="unavailable"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="unavailable"}'
         values: '0+60x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="denied"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="denied"}'
         values: '0x200'
-      - series: 'blockring_origin_shed_total{cluster="c",instance="n1",mount="m"}'
+      - series: 'blockring_origin_shed_total{cluster="c",instance="n1",volume="m"}'
         values: '0x200'
       - series: 'blockring_fills_total{cluster="c",instance="n1",outcome="completed"}'
         values: '0+6000x200'
@@ -240,9 +240,9 @@ tests:
   - name: BlockringOriginThrottled
     interval: 1m
     input_series:
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="ok"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="ok"}'
         values: '0+600x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="throttled"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="throttled"}'
         values: '0+120x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -253,9 +253,9 @@ tests:
   - name: BlockringOriginUnavailable
     interval: 1m
     input_series:
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="ok"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="ok"}'
         values: '0+240x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="broken"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="broken"}'
         values: '0+120x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -266,7 +266,7 @@ tests:
   - name: BlockringOriginDenied
     interval: 1m
     input_series:
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",outcome="denied"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",outcome="denied"}'
         values: '0+60x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -277,7 +277,7 @@ tests:
   - name: BlockringOriginQueueFull
     interval: 1m
     input_series:
-      - series: 'blockring_origin_shed_total{cluster="c",instance="n1",mount="m"}'
+      - series: 'blockring_origin_shed_total{cluster="c",instance="n1",volume="m"}'
         values: '0+60x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -489,7 +489,7 @@ tests:
   - name: BlockringMirrorBehind
     interval: 1m
     input_series:
-      - series: 'blockring_mirror_lag_seconds{cluster="c",instance="n1",mount="m"}'
+      - series: 'blockring_mirror_lag_seconds{cluster="c",instance="n1",volume="m"}'
         values: '7200x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -500,9 +500,9 @@ tests:
   - name: BlockringBucketOutage
     interval: 1m
     input_series:
-      - series: 'blockring_origin_outage{cluster="c",instance="n1",mount="m",cause="unreachable"}'
+      - series: 'blockring_origin_outage{cluster="c",instance="n1",volume="m",cause="unreachable"}'
         values: '1x200'
-      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",mount="m",source="origin",outcome="unavailable"}'
+      - series: 'blockring_origin_requests_total{cluster="c",instance="n1",volume="m",source="origin",outcome="unavailable"}'
         values: '0+12x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -513,7 +513,7 @@ tests:
   - name: BlockringMirrorBucketLeftAlone
     interval: 1m
     input_series:
-      - series: 'blockring_mirror_bucket_left_alone{cluster="c",instance="n1",mount="m",source="origin"}'
+      - series: 'blockring_mirror_bucket_left_alone{cluster="c",instance="n1",volume="m",source="origin"}'
         values: '1x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

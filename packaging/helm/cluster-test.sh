@@ -85,7 +85,7 @@ start_bucket() {
   (umask 077 && printf 'acme\nthe-secret-of-the-bucket\n' >bucket.key &&
     echo 'keys: {acme: {accessKeyId: acme, secretAccessKey: the-secret-of-the-bucket}}' >bucket-keys.yaml)
   cachectl serve --insecure --security.keysFile=bucket-keys.yaml --security.openMetrics --ports.host=$CONTROL --ports.s3=9000 \
-    --node.stateDir="$WORK/bucket-state" --mounts.acme-models.origin.url="file://$WORK/bucket" &>bucket.log &
+    --node.stateDir="$WORK/bucket-state" --volumes.acme-models.origin.url="file://$WORK/bucket" &>bucket.log &
 }
 
 # Prints the folder of this process in each cgroup hierarchy.

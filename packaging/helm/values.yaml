@@ -32,7 +32,7 @@ disks: []
 # The node's id and the cluster state go to STATE_DIR/RELEASE.NAMESPACE on each server.
 stateDir: /var/lib/blockring-pods
 
-# Any keys of docs/reference/settings.md, above all `mounts`. A change restarts the nodes.
+# Any keys of docs/reference/settings.md, above all `volumes`. A change restarts the nodes.
 settings: {}
 
 node:

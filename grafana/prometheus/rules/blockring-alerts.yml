@@ -104,55 +104,55 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringreadsfailing
       - alert: BlockringBucketOutage
         expr: >-
-          max by (cluster, mount, cause) (blockring_origin_outage) == 1
+          max by (cluster, volume, cause) (blockring_origin_outage) == 1
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: 'The bucket of {{ $labels.mount }} has an outage: {{ $labels.cause }}'
+          summary: 'The bucket of {{ $labels.volume }} has an outage: {{ $labels.cause }}'
           description: 'Cached files stay readable for staleIfError. Other files fail.'
           runbook_url: docs/operate/runbook.md#blockringbucketoutage
       - alert: BlockringOriginThrottled
         expr: >-
-          sum by (cluster, mount) (rate(blockring_origin_requests_total{outcome="throttled"}[5m])) / (sum by (cluster, mount) (rate(blockring_origin_requests_total[5m])) > 0) > 0.05
-          unless on (cluster, mount) min_over_time(blockring_origin_outage[1m]) == 1
+          sum by (cluster, volume) (rate(blockring_origin_requests_total{outcome="throttled"}[5m])) / (sum by (cluster, volume) (rate(blockring_origin_requests_total[5m])) > 0) > 0.05
+          unless on (cluster, volume) min_over_time(blockring_origin_outage[1m]) == 1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: 'The bucket of {{ $labels.mount }} throttles'
+          summary: 'The bucket of {{ $labels.volume }} throttles'
           description: 'More than 5 % of the requests are answered with 429 or 503 SlowDown.'
           runbook_url: docs/operate/runbook.md#blockringoriginthrottled
       - alert: BlockringOriginUnavailable
         expr: >-
-          sum by (cluster, mount) (rate(blockring_origin_requests_total{outcome=~"unavailable|broken"}[5m])) / (sum by (cluster, mount) (rate(blockring_origin_requests_total[5m])) > 0) > 0.1
-          unless on (cluster, mount) min_over_time(blockring_origin_outage[1m]) == 1
+          sum by (cluster, volume) (rate(blockring_origin_requests_total{outcome=~"unavailable|broken"}[5m])) / (sum by (cluster, volume) (rate(blockring_origin_requests_total[5m])) > 0) > 0.1
+          unless on (cluster, volume) min_over_time(blockring_origin_outage[1m]) == 1
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: 'The bucket of {{ $labels.mount }} does not answer'
+          summary: 'The bucket of {{ $labels.volume }} does not answer'
           description: 'More than 10 % of the requests get no answer, a 5xx, or a body that breaks off.'
           runbook_url: docs/operate/runbook.md#blockringoriginunavailable
       - alert: BlockringOriginDenied
         expr: >-
-          sum by (cluster, mount) (increase(blockring_origin_requests_total{outcome=~"denied|no-bucket"}[5m])) > 0
-          unless on (cluster, mount) min_over_time(blockring_origin_outage[1m]) == 1
+          sum by (cluster, volume) (increase(blockring_origin_requests_total{outcome=~"denied|no-bucket"}[5m])) > 0
+          unless on (cluster, volume) min_over_time(blockring_origin_outage[1m]) == 1
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: 'The bucket of {{ $labels.mount }} refuses the nodes'
-          description: '403 or NoSuchBucket: credentials, policy or the mount''s settings.'
+          summary: 'The bucket of {{ $labels.volume }} refuses the nodes'
+          description: '403 or NoSuchBucket: credentials, policy or the volume''s settings.'
           runbook_url: docs/operate/runbook.md#blockringorigindenied
       - alert: BlockringOriginQueueFull
         expr: >-
-          sum by (cluster, mount) (rate(blockring_origin_shed_total[5m])) > 0.1
+          sum by (cluster, volume) (rate(blockring_origin_shed_total[5m])) > 0.1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: 'Reads of {{ $labels.mount }} are sent away before the bucket is asked'
+          summary: 'Reads of {{ $labels.volume }} are sent away before the bucket is asked'
           description: 'The queue for the bucket is full, or deadlines pass in it.'
           runbook_url: docs/operate/runbook.md#blockringoriginqueuefull
       - alert: BlockringFillsFailing
@@ -324,22 +324,22 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringwarmupnotdone
       - alert: BlockringMirrorBehind
         expr: >-
-          max by (cluster, mount) (blockring_mirror_lag_seconds) > 3600
+          max by (cluster, volume) (blockring_mirror_lag_seconds) > 3600
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: 'Mirror {{ $labels.mount }} is {{ $value | humanizeDuration }} behind its source region'
-          description: 'A mount''s own bucket has no copy yet of something that has been in the source region for more than an hour.'
+          summary: 'Mirror {{ $labels.volume }} is {{ $value | humanizeDuration }} behind its source region'
+          description: 'A volume''s own bucket has no copy yet of something that has been in the source region for more than an hour.'
           runbook_url: docs/operate/runbook.md#blockringmirrorbehind
       - alert: BlockringMirrorBucketLeftAlone
         expr: >-
-          max by (cluster, mount, source) (blockring_mirror_bucket_left_alone) == 1
+          max by (cluster, volume, source) (blockring_mirror_bucket_left_alone) == 1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'Mirror {{ $labels.mount }} leaves its bucket ({{ $labels.source }}) alone'
+          summary: 'Mirror {{ $labels.volume }} leaves its bucket ({{ $labels.source }}) alone'
           description: 'It failed, and so do the probes since then.'
           runbook_url: docs/operate/runbook.md#blockringmirrorbucketleftalone
       - alert: BlockringWritesFailing

@@ -17,7 +17,7 @@ groups:
           / (sum by (cluster) (rate(blockring_delivered_bytes_total[1h])) > 0)
       - record: cluster_tier:blockring_read_bytes:rate5m
         expr: sum by (cluster, tier) (rate(blockring_read_bytes_total{class=~"read|read-ahead"}[5m]))
-      - record: cluster_mount:blockring_origin_bytes:rate5m
-        expr: sum by (cluster, mount) (rate(blockring_origin_bytes_total[5m]))
+      - record: cluster_volume:blockring_origin_bytes:rate5m
+        expr: sum by (cluster, volume) (rate(blockring_origin_bytes_total[5m]))
       - record: cluster:blockring_store_fill:ratio
         expr: sum by (cluster) (blockring_store_used_bytes) / sum by (cluster) (blockring_store_capacity_bytes)

@@ -1,7 +1,7 @@
 """A pytest plugin that puts a node between ceph's s3-tests and their bucket.
 
 Reads go to the node. The cases of s3-tests-writes.txt also write objects through the node. Everything else goes to
-the bucket. Each bucket is a mount from its creation to its deletion.
+the bucket. Each bucket is a volume from its creation to its deletion.
 """
 import collections
 import json
@@ -55,9 +55,9 @@ def follow_buckets(http_response, model, **_):
     if model.name == "DeleteBucket":
         STAGE.unmount(name, wait=bool(running))
     elif model.name == "CreateBucket" and running in WRITE_CASES:
-        STAGE.mount(name, writable=True, freshness="ttl:1h")  # The node must notice its own writes.
+        STAGE.volume(name, writable=True, freshness="ttl:1h")  # The node must notice its own writes.
     elif model.name == "CreateBucket":
-        STAGE.mount(name, freshness="always")
+        STAGE.volume(name, freshness="always")
 
 
 def pytest_configure():

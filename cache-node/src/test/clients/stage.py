@@ -54,16 +54,16 @@ class Stage:
     def __init__(self, bucket, node, admin):
         self.bucket, self.node, self.admin = bucket, node, admin
 
-    def mount(self, name, **settings):
+    def volume(self, name, **settings):
         settings |= {"origin.url": f"s3://{name}", "origin.endpoint": self.bucket, "origin.pathStyle": True}
-        answer = status("PUT", f"{self.admin}/api/v1/mounts/{name}", {"settings": settings})
-        assert answer // 100 == 2, f"the node answered {answer} to mount {name} with {settings}"
-        wait_for(f"mount {name}", lambda: status("HEAD", f"{self.node}/{name}") == 200)
+        answer = status("PUT", f"{self.admin}/api/v1/volumes/{name}", {"settings": settings})
+        assert answer // 100 == 2, f"the node answered {answer} to volume {name} with {settings}"
+        wait_for(f"volume {name}", lambda: status("HEAD", f"{self.node}/{name}") == 200)
 
     def unmount(self, name, wait):
-        status("DELETE", f"{self.admin}/api/v1/mounts/{name}")
+        status("DELETE", f"{self.admin}/api/v1/volumes/{name}")
         if wait:
-            wait_for(f"the end of mount {name}", lambda: status("HEAD", f"{self.node}/{name}") == 404)
+            wait_for(f"the end of volume {name}", lambda: status("HEAD", f"{self.node}/{name}") == 404)
 
 
 def free_ports(count):

@@ -1,4 +1,4 @@
-// Mounts, directories and files; how much of each is resident; starting warm-ups.
+// Volumes, directories and files; how much of each is resident; starting warm-ups.
 
 import { h, keyed, meter, pill, table, text } from './dom.js';
 import { ago, bytes, counted, exact, names, percent } from './format.js';
@@ -6,8 +6,8 @@ import { get, query } from './api.js';
 import { card, isRunning, startWarmup } from './warmups.js';
 
 const PAGE = 100;
-// A browser has six connections to a node, and the live figures need four.
-const AT_ONCE = 2;
+// A browser has six connections to a node, and the live stats need four.
+const MAX_CONCURRENT = 2;
 const REFRESH = 10000;
 const SHOWN_WARMUPS = 3;
 
@@ -31,7 +31,7 @@ function residencies() {
   });
 
   async function next() {
-    while (running < AT_ONCE && waiting.length) {
+    while (running < MAX_CONCURRENT && waiting.length) {
       const row = waiting.shift();
       const signal = abort.signal;
       running++;
@@ -160,22 +160,22 @@ export function browse() {
       const here = '/' + parts.slice(0, i + 1).join('/') + '/';
       return h('li', {}, i === parts.length - 1 ? h('span', { 'aria-current': 'page', text: part || NO_NAME }) : h('a', { href: address(here), text: part || NO_NAME }));
     });
-    crumbs.replaceChildren(h('ol', {}, h('li', {}, parts.length ? h('a', { href: '#/browse/', text: 'Mounts' }) : h('span', { 'aria-current': 'page', text: 'Mounts' })), links));
+    crumbs.replaceChildren(h('ol', {}, h('li', {}, parts.length ? h('a', { href: '#/browse/', text: 'Volumes' }) : h('span', { 'aria-current': 'page', text: 'Volumes' })), links));
   }
 
-  async function showMounts(isCurrent) {
-    const { mounts } = await get('mounts');
+  async function showVolumes(isCurrent) {
+    const { volumes } = await get('volumes');
     if (!isCurrent()) return;
-    if (!mounts.length) {
-      content.replaceChildren(h('div', { class: 'card empty-card' }, h('p', { text: 'This cluster has no mounts. They are set in each node’s settings, under mounts.' })));
+    if (!volumes.length) {
+      content.replaceChildren(h('div', { class: 'card empty-card' }, h('p', { text: 'This cluster has no volumes. They are set in each node’s settings, under volumes.' })));
       return;
     }
-    const list = table('Mounts', columns('Location'));
-    for (const mount of mounts) {
-      addRow(list, { path: '/' + mount.name + '/', isPrefix: true }, [
-        h('span', { class: 'mono', text: mount.location + ' ' }),
-        mount.bypassUntilEpochMillis > Date.now() ? pill('bypassed', 'warn') : null,
-        h('span', { class: 'sub', text: [mount.endpoint, mount.freshness, 'blocks of ' + bytes(mount.blockBytes)].filter(Boolean).join(' · ') }),
+    const list = table('Volumes', columns('Location'));
+    for (const volume of volumes) {
+      addRow(list, { path: '/' + volume.name + '/', isPrefix: true }, [
+        h('span', { class: 'mono', text: volume.location + ' ' }),
+        volume.bypassUntilEpochMillis > Date.now() ? pill('bypassed', 'warn') : null,
+        h('span', { class: 'sub', text: [volume.endpoint, volume.freshness, 'blocks of ' + bytes(volume.blockBytes)].filter(Boolean).join(' · ') }),
       ]);
     }
     content.replaceChildren(list.element);
@@ -216,7 +216,7 @@ export function browse() {
     showCrumbs(path);
     content.setAttribute('aria-busy', 'true');
     try {
-      if (path === '/') await showMounts(isCurrent);
+      if (path === '/') await showVolumes(isCurrent);
       else await showDirectory(path, after, isCurrent);
     } catch (problem) {
       if (!isCurrent()) return;

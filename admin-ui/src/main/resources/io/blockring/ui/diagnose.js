@@ -56,7 +56,7 @@ function question(id, title, beside, action, load) {
 }
 
 export function diagnose() {
-  const path = h('input', { 'aria-label': 'Path', placeholder: '/MOUNT/PATH, or empty for all reads of the last 10 s', spellcheck: 'false' });
+  const path = h('input', { 'aria-label': 'Path', placeholder: '/VOLUME/PATH, or empty for all reads of the last 10 s', spellcheck: 'false' });
   const checks = hint('Every node checks its clock, disks, limits, ports, buckets and certificates.');
   return {
     element: h('div', {},

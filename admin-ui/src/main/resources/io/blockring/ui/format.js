@@ -26,7 +26,7 @@ export function percent(part, digits = 1) {
 }
 
 // How full a node's store is, or all of them.
-export const filled = figures => 100 * figures.storeUsedBytes / (figures.storeCapacityBytes || 1);
+export const filled = stats => 100 * stats.storeUsedBytes / (stats.storeCapacityBytes || 1);
 
 export const share = part => part.toFixed(1) + ' %';
 

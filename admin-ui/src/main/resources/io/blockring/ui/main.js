@@ -111,7 +111,7 @@ function onState(now, { reason, retryAt }) {
   clearInterval(countdown);
   if (now === 'lost') {
     const show = () => text(element('banner-text'),
-      'No figures from this node: ' + reason + '. Next try in ' + Math.max(0, Math.ceil((retryAt - Date.now()) / 1000)) + ' s.');
+      'No stats from this node: ' + reason + '. Next try in ' + Math.max(0, Math.ceil((retryAt - Date.now()) / 1000)) + ' s.');
     show();
     countdown = setInterval(show, 1000);
   } else if (lineState === 'lost') {

@@ -1,4 +1,4 @@
-// Mounts that have a source region: how far their own bucket is behind, and which bucket answers.
+// Volumes that have a source region: how far their own bucket is behind, and which bucket answers.
 
 import { repeated } from './api.js';
 import { h, keyed, pill, showFacts, showPill, text } from './dom.js';
@@ -15,12 +15,12 @@ function verdict(mirror) {
   return mirror.lag.objects ? ['behind', 'warn'] : ['up to date', 'ok'];
 }
 
-function card({ mount }) {
+function card({ volume }) {
   const [state, route] = [pill(), h('span', { class: 'sub mono' })];
   const [facts, trouble] = [h('dl', { class: 'facts' }), h('p', { class: 'problem' })];
-  const name = h('h3', {}, h('a', { href: '#/browse/' + encodeURIComponent(mount) + '/', text: mount }));
+  const name = h('h3', {}, h('a', { href: '#/browse/' + encodeURIComponent(volume) + '/', text: volume }));
   return {
-    element: h('li', { class: 'card task', 'data-mirror': mount }, h('div', { class: 'task-head' }, state, name, route), facts, trouble),
+    element: h('li', { class: 'card task', 'data-mirror': volume }, h('div', { class: 'task-head' }, state, name, route), facts, trouble),
     update(now) {
       showPill(state, ...verdict(now));
       text(route, now.source + ' → ' + (now.origin || 'no own bucket'));
@@ -44,7 +44,7 @@ export function mirrors() {
   const empty = h('p', { class: 'card empty-card', hidden: true });
 
   function show(all, whyNone) {
-    keyed(list, all, mirror => mirror.mount, card);
+    keyed(list, all, mirror => mirror.volume, card);
     empty.hidden = all.length > 0;
     text(empty, whyNone);
   }
@@ -52,7 +52,7 @@ export function mirrors() {
   return {
     element: h('div', {}, h('div', { class: 'view-head' }, h('h1', { text: 'Mirrors' })), empty, list),
     update: repeated('mirrors',
-      answer => show(answer.mirrors, 'No mount has a source region. The setting mounts.NAME.source makes a mount a mirror.'),
+      answer => show(answer.mirrors, 'No volume has a source region. The setting volumes.NAME.source makes a volume a mirror.'),
       problem => show([], problem.message)),
   };
 }

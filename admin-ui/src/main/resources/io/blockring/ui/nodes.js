@@ -14,7 +14,7 @@ const byName = new Intl.Collator('en', { numeric: true }).compare;
 export const nodeLink = id => h('a', { href: '#/node/' + encodeURIComponent(id), text: id });
 
 // The cluster counts a member as alive for some seconds after its last answer, so the console counts answers.
-export const answers = node => node.state === 'alive' && node.figures !== null;
+export const answers = node => node.state === 'alive' && node.stats !== null;
 
 export const isInMaintenance = node => node.maintenanceUntilEpochMillis > Date.now();
 
@@ -52,8 +52,8 @@ export function showConditions(place, node) {
   });
 }
 
-export function showFill(bar, { figures }) {
-  if (figures) bar.update(filled(figures), bytes(figures.storeUsedBytes) + ' of ' + bytes(figures.storeCapacityBytes));
+export function showFill(bar, { stats }) {
+  if (stats) bar.update(filled(stats), bytes(stats.storeUsedBytes) + ' of ' + bytes(stats.storeCapacityBytes));
   else bar.update(0, 'no answer');
 }
 
@@ -88,7 +88,7 @@ export function nodes() {
         showFill(fill, node);
         text(weight, String(node.weight));
         text(owned, share(node.ownedPercent));
-        text(delivered, bytes(node.figures?.deliveredBytes));
+        text(delivered, bytes(node.stats?.deliveredBytes));
         text(zone, node.zone || '–');
         text(version, node.version || '–');
       },

@@ -141,7 +141,7 @@ export function overview() {
     const { status, points } = state;
     const newest = points.length ? points.at(-1).epochMillis : Date.now();
     const shown = points.filter(point => point.epochMillis > newest - range.minutes * 60000);
-    const cluster = status.clusterFigures;
+    const cluster = status.clusterStats;
     const inTime = 'in ' + range.name;
     hit.update(percent(hitRate(shown)), inTime + ' · since start ' + percent(hitRate([cluster])));
     const step = state.stepMillis / 1000;

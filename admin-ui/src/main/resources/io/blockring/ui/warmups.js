@@ -30,7 +30,7 @@ async function contents(path) {
 }
 
 export function startWarmup(suggestedPath, onStarted) {
-  const path = h('input', { name: 'path', value: suggestedPath, placeholder: '/MOUNT/DIRECTORY', required: true, autofocus: true, spellcheck: 'false' });
+  const path = h('input', { name: 'path', value: suggestedPath, placeholder: '/VOLUME/DIRECTORY', required: true, autofocus: true, spellcheck: 'false' });
   ask({
     title: 'Start a warm-up',
     body: [

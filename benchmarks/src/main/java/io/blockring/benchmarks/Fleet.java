@@ -5,7 +5,7 @@ import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
 import io.blockring.demo.CountedBucket;
 import io.blockring.demo.EmbeddedBucket;
@@ -33,7 +33,7 @@ public final class Fleet implements AutoCloseable {
   public static final String MOUNT = "models";
 
   private static final Duration READY = Duration.ofMinutes(3);
-  private static final int MOST_TRIES = 20;
+  private static final int MAX_TRIES = 20;
   private static final Duration ANSWER = Duration.ofSeconds(5);
 
   private final Path folder;
@@ -85,11 +85,12 @@ public final class Fleet implements AutoCloseable {
   public static Fleet open(
       Path folder, List<SampleFile> files, ClusterPlan plan, CountedBucket bucket, int started)
       throws IOException, InterruptedException {
-    MountPlan models =
-        MountPlan.bucket("s3://" + bucket.name(), bucket.endpoint()).with("freshness", "immutable");
+    VolumePlan models =
+        VolumePlan.bucket("s3://" + bucket.name(), bucket.endpoint())
+            .with("freshness", "immutable");
     try {
       ClusterPlan mounted =
-          plan.withMount(MOUNT, plan.mounts().getOrDefault(MOUNT, models))
+          plan.withVolume(MOUNT, plan.volumes().getOrDefault(MOUNT, models))
               .withEnvironment(bucket.environment());
       LocalCluster cluster = LocalCluster.start(folder, mounted, started);
       Fleet fleet = new Fleet(folder, bucket, cluster, files, started);
@@ -137,7 +138,7 @@ public final class Fleet implements AutoCloseable {
       try {
         return CacheClient.connect(settings);
       } catch (IOException e) {
-        if (tries == MOST_TRIES) {
+        if (tries == MAX_TRIES) {
           throw e;
         }
       }

@@ -22,7 +22,7 @@ import org.HdrHistogram.ConcurrentHistogram;
 public final class SteadyLoad implements AutoCloseable {
   private static final long DEADLINE_MILLIS = 30_000;
   private static final int READERS = 6;
-  private static final int MOST_BYTES = 512 << 10;
+  private static final int MAX_BYTES = 512 << 10;
   private static final int STREAM_BYTES = 1 << 20;
   private static final Duration PAUSE = Duration.ofMillis(30);
 
@@ -127,10 +127,10 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   private void run(List<SampleFile> files, Random random) {
-    ByteBuffer bytes = ByteBuffer.allocateDirect(MOST_BYTES);
+    ByteBuffer bytes = ByteBuffer.allocateDirect(MAX_BYTES);
     while (!isOver) {
       SampleFile file = files.get(random.nextInt(files.size()));
-      int length = (int) Math.min(file.size(), 4096 + random.nextInt(MOST_BYTES - 4095));
+      int length = (int) Math.min(file.size(), 4096 + random.nextInt(MAX_BYTES - 4095));
       long offset = (long) (random.nextDouble() * (file.size() - length + 1));
       read(file, offset, bytes.clear().limit(length));
       LockSupport.parkNanos(PAUSE.toNanos());

@@ -149,7 +149,7 @@ final class BlockHeader {
         .putInt(storedBytes)
         .putInt(CELL_BYTES)
         .putLong(home.placementHash())
-        .putLong(home.mount())
+        .putLong(home.volume())
         .put(new byte[RESERVED_BYTES])
         .putInt(crc(target.duplicate().position(FIXED_BYTES), 4 * Blocks.cells(length)));
     target.putInt(crc(target.duplicate().rewind(), CRC_AT)).rewind();

@@ -41,7 +41,7 @@ public interface BlockLease extends AutoCloseable {
    * Whether these bytes of a plain block were proved and have stayed in the page cache since, so
    * that sendfile may send them. Asks the kernel each time. Callable on an event loop.
    */
-  default boolean isProved(int offset, int length) {
+  default boolean isVerified(int offset, int length) {
     return false;
   }
 
@@ -90,11 +90,11 @@ public interface BlockLease extends AutoCloseable {
    * Fills the target with bytes from {@code offset}, if that needs no disk. Callable on an event
    * loop.
    *
-   * @param isProved whether to prove them as {@link #readVerified} does
+   * @param isVerified whether to prove them as {@link #readVerified} does
    * @return false when a disk is needed: load first. The target's bytes mean nothing then
    * @throws IOException when a checksum differs; the store has dropped the block
    */
-  boolean readAtOnce(int offset, ByteBuffer target, boolean isProved) throws IOException;
+  boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified) throws IOException;
 
   @Override
   void close();

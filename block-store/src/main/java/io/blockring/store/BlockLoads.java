@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class BlockLoads {
   /** A load ends after this many read deadlines by the wall clock, whatever delays it. */
-  private static final int MOST_DEADLINES = 5;
+  private static final int MAX_DEADLINES = 5;
 
   private final Disk disk;
   private final StoredBlock block;
@@ -50,7 +50,7 @@ final class BlockLoads {
     disk.table.hold(place);
     disk.watch.loads.add(load);
     load.done
-        .orTimeout(MOST_DEADLINES * disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS)
+        .orTimeout(MAX_DEADLINES * disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS)
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {
@@ -101,7 +101,7 @@ final class BlockLoads {
           return;
         }
         beganNanos = reads.waitedNanos();
-        if (!block.isHeaderProved()) {
+        if (!block.isHeaderVerified()) {
           readToCache(disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
         }
         readRange(offset, length);

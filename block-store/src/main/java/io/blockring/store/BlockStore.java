@@ -1,7 +1,7 @@
 package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -27,14 +27,14 @@ public interface BlockStore extends AutoCloseable {
   /**
    * Takes space for a block that is about to be fetched, evicting others. Touches no disk.
    *
-   * @param mount whose block it is: says how it is kept
+   * @param volume whose block it is: says how it is kept
    * @param placementHash where it belongs, see {@link
    *     io.blockring.client.names.ObjectName.Placement#hash}; kept beside it
    * @param length bytes of the block, at most the store's slot size
    * @return null when the block is here already, is not admitted, or no space may be taken now: the
    *     bytes are then served unstored
    */
-  @Nullable Reservation reserve(BlockKey key, MountId mount, long placementHash, int length);
+  @Nullable Reservation reserve(BlockKey key, VolumeId volume, long placementHash, int length);
 
   /**
    * Whether a block that is refused now may be taken in a moment: a disk is behind with writing.
@@ -49,7 +49,7 @@ public interface BlockStore extends AutoCloseable {
   void drop(BlockKey key, DropReason reason);
 
   /** Like {@link #reserve}, for a local copy of a block that another member keeps. */
-  @Nullable Reservation reserveCopy(BlockKey key, MountId mount, long placementHash, int length);
+  @Nullable Reservation reserveCopy(BlockKey key, VolumeId volume, long placementHash, int length);
 
   /** False when local copies have no share of the disks. */
   boolean keepsCopies();
@@ -67,9 +67,9 @@ public interface BlockStore extends AutoCloseable {
    * Does with a block what an operator asks; waits for the disk where the block must be written
    * anew. Durable with the next flush.
    *
-   * @param mount whose block it is
+   * @param volume whose block it is
    */
-  KeepCounts keep(KeepAction action, BlockKey key, MountId mount);
+  KeepCounts keep(KeepAction action, BlockKey key, VolumeId volume);
 
   boolean isPinned(BlockKey key);
 
@@ -80,12 +80,12 @@ public interface BlockStore extends AutoCloseable {
   void renew(BlockKey key);
 
   /**
-   * The room that blocks of these mounts can have at once when everything else that may be evicted
+   * The room that blocks of these volumes can have at once when everything else that may be evicted
    * is gone. Pinned blocks are not counted. See {@link StoreStatistics#roomOf}.
    *
    * @param isPinned whether the blocks are to be pinned
    */
-  long roomFor(Set<MountId> mounts, boolean isPinned);
+  long roomFor(Set<VolumeId> volumes, boolean isPinned);
 
   /** Lets every pin go, also of versions that nobody can name any more. */
   KeepCounts unpinAll();
@@ -130,7 +130,7 @@ public interface BlockStore extends AutoCloseable {
   enum KeepAction {
     /** Never evict it. A local copy counts as absent. */
     PIN,
-    /** Treat it as any other of its mount again. */
+    /** Treat it as any other of its volume again. */
     UNPIN,
     /** Forget it, unless it is pinned. */
     EVICT;
@@ -138,7 +138,7 @@ public interface BlockStore extends AutoCloseable {
     /**
      * At least this part of a disk is not pinned, so that what is not pinned can be read at all.
      */
-    public static final int LEAST_UNPINNED_SHARE = 8;
+    public static final int MIN_UNPINNED_SHARE = 8;
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.blockring.store;
 
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.KeepCounts;
 import io.blockring.store.Place.Encoding;
 import io.blockring.store.SlotTable.State;
@@ -25,13 +25,13 @@ final class BlockTable {
   /** Above what any number of uses makes. */
   static final int PINNED_HEAT = Byte.MAX_VALUE;
 
-  private static final int EXPIRED_AT_ONCE = 512;
+  private static final int EXPIRED_PER_BATCH = 512;
 
   /** Looked at while the table is held. */
-  private static final int SLOTS_AT_ONCE = 1024;
+  private static final int SLOTS_PER_BATCH = 1024;
 
   /** Bounds the work for one new block. */
-  private static final int MOST_EVICTED = 64;
+  private static final int MAX_EVICTED = 64;
 
   private final int slotBytes;
   private final int maxBlocks;
@@ -46,7 +46,7 @@ final class BlockTable {
   private final Tenants tenants;
 
   /** The regions that new small blocks go to, by {@link #regionIndex}. */
-  private final int[] openRegions = new int[2 * Eviction.MOST_SHARES];
+  private final int[] openRegions = new int[2 * Eviction.MAX_SHARES];
 
   private final long capacityBytes;
 
@@ -108,8 +108,8 @@ final class BlockTable {
   }
 
   /** See {@link BlockStore#roomFor}. */
-  synchronized long roomFor(Set<MountId> mounts, boolean isPinned) {
-    List<Integer> shares = mounts.stream().map(tenants::shareOf).distinct().toList();
+  synchronized long roomFor(Set<VolumeId> volumes, boolean isPinned) {
+    List<Integer> shares = volumes.stream().map(tenants::shareOf).distinct().toList();
     List<Eviction.Share> limits = tenants.shares();
     long most =
         isPinned
@@ -313,7 +313,7 @@ final class BlockTable {
   }
 
   /**
-   * Empties slots whose blocks are older than their mounts allow, of at most {@code most} slots,
+   * Empties slots whose blocks are older than their volumes allow, of at most {@code most} slots,
    * and of fewer when many blocks go.
    *
    * @return the slot to go on with; 0 after the last
@@ -325,7 +325,7 @@ final class BlockTable {
     int end = (int) Math.min((long) firstSlot + most, slots.highWater());
     long expiredBefore = expiredBlocks;
     for (int slot = firstSlot; slot < end; slot++) {
-      if (expiredBlocks - expiredBefore >= EXPIRED_AT_ONCE) {
+      if (expiredBlocks - expiredBefore >= EXPIRED_PER_BATCH) {
         return slot;
       }
       if (isFilled(slot) && tenants.isExpired(eviction.share(slot), eviction.mark(slot))) {
@@ -340,10 +340,10 @@ final class BlockTable {
    *
    * @throws IllegalArgumentException when there are too many, and nothing has changed
    */
-  synchronized void keep(Map<MountId, MountKeeping> mounts) {
+  synchronized void keep(Map<VolumeId, VolumeKeeping> volumes) {
     int known = tenants.shares().size();
     List<Duration> before = IntStream.range(0, known).mapToObj(tenants::ttl).toList();
-    tenants.change(mounts);
+    tenants.change(volumes);
     eviction.limit(tenants.shares());
     if (IntStream.range(0, known).allMatch(one -> before.get(one).equals(tenants.ttl(one)))) {
       return;
@@ -384,7 +384,7 @@ final class BlockTable {
   }
 
   /**
-   * Hands what is pinned in some slots to the mounts without settings, which need no tag.
+   * Hands what is pinned in some slots to the volumes without settings, which need no tag.
    *
    * @return the blocks that were
    */
@@ -518,8 +518,8 @@ final class BlockTable {
    */
   byte[] heat() {
     byte[] heat = new byte[highWater()];
-    for (int from = 0; from < heat.length; from += SLOTS_AT_ONCE) {
-      addHeat(from, Math.min(heat.length, from + SLOTS_AT_ONCE), heat);
+    for (int from = 0; from < heat.length; from += SLOTS_PER_BATCH) {
+      addHeat(from, Math.min(heat.length, from + SLOTS_PER_BATCH), heat);
     }
     return heat;
   }
@@ -619,7 +619,7 @@ final class BlockTable {
 
   private boolean makeRoom(int share, boolean isCopy, int room, boolean needsSlot) {
     long before = slots.usedBytes();
-    for (int evicted = 0; evicted < MOST_EVICTED; evicted++) {
+    for (int evicted = 0; evicted < MAX_EVICTED; evicted++) {
       // A store above its limit only stops growing here. Upkeep shrinks it.
       boolean isFull =
           slots.usedBytes() + room > Math.max(limitBytes, before)

@@ -1,7 +1,7 @@
 package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -141,12 +141,12 @@ public final class BlockWalk {
    * is of, whose names are not on the disk.
    *
    * @param placementHash its top bits are its slot
-   * @param mount the first 8 bytes of the mount's id
+   * @param volume the first 8 bytes of the volume's id
    */
-  public record BlockHome(long placementHash, long mount) {
+  public record BlockHome(long placementHash, long volume) {
 
-    static BlockHome of(MountId mount, long placementHash) {
-      return new BlockHome(placementHash, mount.digest().high());
+    static BlockHome of(VolumeId volume, long placementHash) {
+      return new BlockHome(placementHash, volume.digest().high());
     }
   }
 }

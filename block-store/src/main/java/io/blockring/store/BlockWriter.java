@@ -2,8 +2,8 @@ package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.store.BlockWalk.BlockHome;
-import io.blockring.store.MountKeeping.Compression;
 import io.blockring.store.Place.Encoding;
+import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.compression.Lz4;
 import io.blockring.store.disk.DiskFile;
 import io.blockring.store.eviction.Eviction;
@@ -24,7 +24,7 @@ final class BlockWriter {
   private static final int MAX_FLUSHES_BEHIND = 2;
 
   /** What compression must save: an eighth. Less does not pay for decoding at each read. */
-  private static final int LEAST_SAVED = 8;
+  private static final int MIN_SAVED = 8;
 
   /** A block that is to come, and for which share. */
   record Incoming(
@@ -51,7 +51,7 @@ final class BlockWriter {
   private final ThreadLocal<ByteBuffer> packingRoom;
 
   /** By {@link BlockTable#regionIndex}. */
-  private final @Nullable Region[] openRegions = new Region[2 * Eviction.MOST_SHARES];
+  private final @Nullable Region[] openRegions = new Region[2 * Eviction.MAX_SHARES];
 
   long refusedBlocks;
   long writtenBytes;
@@ -172,8 +172,7 @@ final class BlockWriter {
     }
     int most =
         Math.min(
-            length - length / LEAST_SAVED,
-            disk.settings.slotBytes() / 2 - BlockHeader.bytes(length));
+            length - length / MIN_SAVED, disk.settings.slotBytes() / 2 - BlockHeader.bytes(length));
     ByteBuffer target = packingRoom.get().clear().limit(Math.max(0, most));
     return Pieces.pack(block, target) ? target : null;
   }

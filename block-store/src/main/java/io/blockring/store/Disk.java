@@ -1,7 +1,7 @@
 package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
@@ -53,7 +53,7 @@ final class Disk implements AutoCloseable {
   final Scrub scrub;
 
   private final DiskFormat format;
-  private volatile Map<MountId, MountKeeping> mounts;
+  private volatile Map<VolumeId, VolumeKeeping> volumes;
 
   /** Its files are closed; on the thread that closes it only. */
   private boolean isLeft;
@@ -78,15 +78,15 @@ final class Disk implements AutoCloseable {
       throws IOException {
     int slotBytes = settings.slotBytes();
     this.settings = settings;
-    this.mounts = settings.mounts();
+    this.volumes = settings.volumes();
     this.directory = directory;
     this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
     this.format = DiskFormat.openOrReset(directory, slotBytes);
     this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
-    this.files = new SlotFiles(directory, slotBytes, SlotTable.mostSlots(capacity.slots()));
+    this.files = new SlotFiles(directory, slotBytes, SlotTable.maxSlots(capacity.slots()));
     this.tenants =
         new Tenants(
-            mounts, capacity.slots(), SlotFiles.room(slotBytes, slotBytes), clock(nanoTime));
+            volumes, capacity.slots(), SlotFiles.room(slotBytes, slotBytes), clock(nanoTime));
     this.table =
         new BlockTable(
             capacity.bytes(),
@@ -95,7 +95,7 @@ final class Disk implements AutoCloseable {
             settings.localCopies(),
             tenants,
             this::changed);
-    table.expect(IndexLog.mostBlocks(directory));
+    table.expect(IndexLog.maxBlocks(directory));
     this.log = IndexLog.open(directory, format, table, table::restore);
     directory.sync();
     table.restored();
@@ -170,15 +170,15 @@ final class Disk implements AutoCloseable {
   }
 
   BlockStore.@Nullable Reservation reserve(
-      BlockKey key, MountId mount, long placementHash, int length, boolean isCopy) {
+      BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
     return writer.reserve(
         new BlockWriter.Incoming(
             key,
-            BlockHome.of(mount, placementHash),
+            BlockHome.of(volume, placementHash),
             FingerprintMap.of(key),
             length,
-            mounts.getOrDefault(mount, MountKeeping.DEFAULT).compression(),
-            tenants.shareOf(mount),
+            volumes.getOrDefault(volume, VolumeKeeping.DEFAULT).compression(),
+            tenants.shareOf(volume),
             isCopy));
   }
 
@@ -202,9 +202,9 @@ final class Disk implements AutoCloseable {
   }
 
   /** Keeps blocks by other settings from now on. */
-  void keep(Map<MountId, MountKeeping> other) {
+  void keep(Map<VolumeId, VolumeKeeping> other) {
     table.keep(other);
-    mounts = Map.copyOf(other);
+    volumes = Map.copyOf(other);
   }
 
   StoreStatistics statistics() {
@@ -258,7 +258,7 @@ final class Disk implements AutoCloseable {
    */
   boolean hasLeft() {
     if (!isLeft && isIdle(Duration.ZERO)) {
-      letGo(true);
+      release(true);
     }
     return isLeft;
   }
@@ -275,7 +275,7 @@ final class Disk implements AutoCloseable {
     } else {
       LOG.warn("{}: closed while it is in use; its files stay open", this);
     }
-    letGo(isIdle);
+    release(isIdle);
   }
 
   /** False when that was done before. */
@@ -295,7 +295,7 @@ final class Disk implements AutoCloseable {
         && table.leases() == 0;
   }
 
-  private void letGo(boolean isIdle) {
+  private void release(boolean isIdle) {
     isLeft = true;
     try (directory) {
       if (isIdle) {
@@ -345,7 +345,7 @@ final class Disk implements AutoCloseable {
     private static final int INDEX_BYTES_PER_BLOCK = 100;
 
     /** Blocks that take less room on average fill the index before they fill the disk. */
-    static final int LEAST_ROOM = INDEX_BYTES_PER_BLOCK * (INDEX_SHARE - 1);
+    static final int MIN_ROOM = INDEX_BYTES_PER_BLOCK * (INDEX_SHARE - 1);
 
     private static final int MIN_SLOTS = 4;
 
@@ -358,9 +358,8 @@ final class Disk implements AutoCloseable {
             case Budget.Bytes given -> given.bytes();
             case Budget.Percent share -> totalBytes / 100 * share.percent();
           };
-      long mostNeeded =
-          MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
-      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), mostNeeded);
+      long maxNeeded = MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
+      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), maxNeeded);
       long perSlot = SlotFiles.room(settings.slotBytes(), settings.slotBytes());
       long bytes = Math.min(budget - index, perSlot * (SmallBlocks.SLOT_LIMIT - 1));
       long slots = bytes / perSlot;

@@ -1,6 +1,6 @@
 package io.blockring.store;
 
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.DiskWatch.DiskTrial;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
@@ -77,7 +77,7 @@ final class DiskBay implements AutoCloseable {
     Disk opened = Disk.open(settings, storeSettings, name, nanoTime);
     device = device();
     synchronized (this) {
-      opened.keep(storeSettings.mounts());
+      opened.keep(storeSettings.volumes());
       disk = opened;
       trouble = "";
     }
@@ -94,12 +94,12 @@ final class DiskBay implements AutoCloseable {
   }
 
   /** Keeps blocks by other settings from now on, also when the disk comes back. */
-  synchronized void keep(Map<MountId, MountKeeping> mounts) {
+  synchronized void keep(Map<VolumeId, VolumeKeeping> volumes) {
     Disk open = disk;
     if (open != null) {
-      open.keep(mounts);
+      open.keep(volumes);
     }
-    storeSettings = storeSettings.withMounts(mounts);
+    storeSettings = storeSettings.withVolumes(volumes);
   }
 
   /** Looks after the disk from now on. */

@@ -20,7 +20,7 @@ final class DiskHealth {
   private static final long RELAPSE_NANOS = Duration.ofSeconds(30).toNanos();
 
   /** A side that relapses is left alone for at most this many pauses between two trials. */
-  private static final int MOST_PAUSES = 30;
+  private static final int MAX_PAUSES = 30;
 
   /** How long a read that was waited for in vain speaks against the next. */
   private static final long DOUBT_NANOS = Duration.ofSeconds(5).toNanos();
@@ -138,7 +138,7 @@ final class DiskHealth {
     /** A disk that works only while idle would otherwise flap for ever. */
     private long nextPauseNanos() {
       boolean isRelapse = hasRecovered && suspectSinceNanos - recoveredNanos < RELAPSE_NANOS;
-      return isRelapse ? Math.clamp(2 * pauseNanos, 2 * retryNanos, MOST_PAUSES * retryNanos) : 0;
+      return isRelapse ? Math.clamp(2 * pauseNanos, 2 * retryNanos, MAX_PAUSES * retryNanos) : 0;
     }
 
     /** A trial succeeded. */

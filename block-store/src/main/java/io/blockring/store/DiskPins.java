@@ -3,8 +3,8 @@ package io.blockring.store;
 import io.blockring.client.names.BlockKey;
 import io.blockring.store.BlockStore.KeepCounts;
 import io.blockring.store.BlockWalk.BlockHome;
-import io.blockring.store.MountKeeping.Compression;
 import io.blockring.store.Place.Encoding;
+import io.blockring.store.VolumeKeeping.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ExecutionException;
@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
  * share, so that nothing is pinned with it.
  */
 final class DiskPins {
-  private static final int SLOTS_AT_ONCE = 64;
+  private static final int SLOTS_PER_BATCH = 64;
 
   private final Disk disk;
   private final BlockTable table;
@@ -44,8 +44,8 @@ final class DiskPins {
   KeepCounts unpinAll() {
     KeepCounts sum = KeepCounts.NONE;
     int slots = table.highWater();
-    for (int slot = 0; slot < slots; slot += SLOTS_AT_ONCE) {
-      sum = sum.plus(table.unpin(slot, SLOTS_AT_ONCE));
+    for (int slot = 0; slot < slots; slot += SLOTS_PER_BATCH) {
+      sum = sum.plus(table.unpin(slot, SLOTS_PER_BATCH));
     }
     return sum;
   }

@@ -20,7 +20,7 @@ final class GroupCommit {
   private final IndexLog log;
 
   /** Index records added while the table is held: some hundred microseconds at most. */
-  private static final int ADDED_AT_ONCE = 1024;
+  private static final int ADDED_PER_BATCH = 1024;
 
   private List<Written> batch = new ArrayList<>();
 
@@ -74,8 +74,8 @@ final class GroupCommit {
       for (int s = segments.nextSetBit(0); s >= 0; s = segments.nextSetBit(s + 1)) {
         files.sync(s);
       }
-      for (int i = 0; i < flushed.size(); i += ADDED_AT_ONCE) {
-        addToIndex(flushed.subList(i, Math.min(flushed.size(), i + ADDED_AT_ONCE)));
+      for (int i = 0; i < flushed.size(); i += ADDED_PER_BATCH) {
+        addToIndex(flushed.subList(i, Math.min(flushed.size(), i + ADDED_PER_BATCH)));
       }
     } catch (IOException e) {
       synchronized (table) {

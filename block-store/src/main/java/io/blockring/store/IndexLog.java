@@ -30,7 +30,7 @@ final class IndexLog {
   private static final int BUFFER_BYTES = 256 * IndexPage.BYTES;
 
   /** Blocks copied while the table is held: tens of microseconds. */
-  private static final int COPIED_AT_ONCE = 2048;
+  private static final int COPIED_PER_BATCH = 2048;
 
   private final Directory directory;
   private final DiskFormat format;
@@ -72,7 +72,7 @@ final class IndexLog {
   }
 
   /** How many blocks the index of a disk may name, by its length. */
-  static long mostBlocks(Directory directory) throws IOException {
+  static long maxBlocks(Directory directory) throws IOException {
     Path path = directory.path().resolve(DiskFormat.INDEX);
     return Files.exists(path) ? Files.size(path) / IndexPage.BYTES * IndexPage.RECORDS : 0;
   }
@@ -178,7 +178,7 @@ final class IndexLog {
     long end = 0;
     int slot = 0;
     while (slot != SlotTable.NONE) {
-      slot = snapshot.copy(slot, COPIED_AT_ONCE, copied::add);
+      slot = snapshot.copy(slot, COPIED_PER_BATCH, copied::add);
       end = append(target, end, take(copied));
     }
     return end;

@@ -42,7 +42,7 @@ final class SlotTable {
   private static final long OWNED_MASK = (1L << SERIAL_SHIFT) - 1 - FIRST_MASK;
 
   private final int slotBytes;
-  private final int mostSlots;
+  private final int maxSlots;
   private final IntConsumer grown;
 
   /** A block's fingerprint, or a region's word, or the next slot in a list. */
@@ -66,7 +66,7 @@ final class SlotTable {
    */
   SlotTable(int fullSlots, int slotBytes, IntConsumer grown) {
     this.slotBytes = slotBytes;
-    this.mostSlots = mostSlots(fullSlots);
+    this.maxSlots = maxSlots(fullSlots);
     this.grown = grown;
     words = new long[fullSlots];
     infos = new int[fullSlots];
@@ -74,12 +74,12 @@ final class SlotTable {
   }
 
   /** A large block fills at least a quarter of its slot. Some more slots are for open regions. */
-  static int mostSlots(int fullSlots) {
+  static int maxSlots(int fullSlots) {
     return Math.min(4 * fullSlots + 16, SmallBlocks.SLOT_LIMIT - 1);
   }
 
   boolean isSlot(int slot) {
-    return slot >= 0 && slot < mostSlots;
+    return slot >= 0 && slot < maxSlots;
   }
 
   /** The room that a slot takes on the SSD. */
@@ -211,7 +211,7 @@ final class SlotTable {
   }
 
   private boolean hasUnused() {
-    return unusedHead != NONE || highWater < mostSlots;
+    return unusedHead != NONE || highWater < maxSlots;
   }
 
   /**
@@ -254,7 +254,7 @@ final class SlotTable {
     highWater = Math.max(highWater, slot + 1);
     if (slot >= infos.length) {
       // In small steps, to stay near 32 bytes of memory a block.
-      int count = Math.min(mostSlots, slot + 1 + slot / 16);
+      int count = Math.min(maxSlots, slot + 1 + slot / 16);
       words = Arrays.copyOf(words, count);
       infos = Arrays.copyOf(infos, count);
       leases = Arrays.copyOf(leases, count);

@@ -1,7 +1,7 @@
 package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
@@ -89,12 +89,12 @@ public final class SsdBlockStore implements BlockStore {
   /**
    * Keeps blocks by other settings from now on, those that are here as well.
    *
-   * @param mounts how blocks of these are kept; of others as {@link MountKeeping#DEFAULT}
-   * @throws IllegalArgumentException when more mounts have had shares of their own than the limit
+   * @param volumes how blocks of these are kept; of others as {@link VolumeKeeping#DEFAULT}
+   * @throws IllegalArgumentException when more volumes have had shares of their own than the limit
    *     allows
    */
-  public void keep(Map<MountId, MountKeeping> mounts) {
-    bays.forEach(bay -> bay.keep(mounts));
+  public void keep(Map<VolumeId, VolumeKeeping> volumes) {
+    bays.forEach(bay -> bay.keep(volumes));
   }
 
   @Override
@@ -132,14 +132,14 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public @Nullable Reservation reserve(
-      BlockKey key, MountId mount, long placementHash, int length) {
-    return reserve(key, mount, placementHash, length, false);
+      BlockKey key, VolumeId volume, long placementHash, int length) {
+    return reserve(key, volume, placementHash, length, false);
   }
 
   @Override
   public @Nullable Reservation reserveCopy(
-      BlockKey key, MountId mount, long placementHash, int length) {
-    return keepsCopies ? reserve(key, mount, placementHash, length, true) : null;
+      BlockKey key, VolumeId volume, long placementHash, int length) {
+    return keepsCopies ? reserve(key, volume, placementHash, length, true) : null;
   }
 
   @Override
@@ -155,7 +155,7 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   private @Nullable Reservation reserve(
-      BlockKey key, MountId mount, long placementHash, int length, boolean isCopy) {
+      BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
     if (length <= 0 || length > slotBytes) {
       throw new IllegalArgumentException(
           "block " + key + " has " + length + " bytes, must have 1 to " + slotBytes);
@@ -167,7 +167,7 @@ public final class SsdBlockStore implements BlockStore {
     return disks.stream()
         .filter(disk -> disk.health.isWritable())
         .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)))
-        .map(disk -> disk.reserve(key, mount, placementHash, length, isCopy))
+        .map(disk -> disk.reserve(key, volume, placementHash, length, isCopy))
         .orElse(null);
   }
 
@@ -210,13 +210,13 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   @Override
-  public KeepCounts keep(KeepAction action, BlockKey key, MountId mount) {
+  public KeepCounts keep(KeepAction action, BlockKey key, VolumeId volume) {
     long fingerprint = FingerprintMap.of(key);
     for (Disk disk : disks) {
       if (disk.contains(fingerprint)) {
         return switch (action) {
           case PIN -> disk.pins.pin(key, fingerprint);
-          case UNPIN -> disk.pins.unpin(key, fingerprint, disk.tenants.shareOf(mount));
+          case UNPIN -> disk.pins.unpin(key, fingerprint, disk.tenants.shareOf(volume));
           case EVICT -> disk.pins.evict(fingerprint);
         };
       }
@@ -232,10 +232,10 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   @Override
-  public long roomFor(Set<MountId> mounts, boolean isPinned) {
+  public long roomFor(Set<VolumeId> volumes, boolean isPinned) {
     return disks.stream()
         .filter(disk -> disk.health.isWritable())
-        .mapToLong(disk -> disk.table.roomFor(mounts, isPinned))
+        .mapToLong(disk -> disk.table.roomFor(volumes, isPinned))
         .sum();
   }
 

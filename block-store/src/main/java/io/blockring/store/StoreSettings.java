@@ -1,6 +1,6 @@
 package io.blockring.store;
 
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.Map;
  * @param retryAfter how long a disk in trouble is left alone between two trials
  * @param scrubPeriod in which every block is read and proved once
  * @param localCopies the share of a full disk that local copies may keep, 0 to 1
- * @param mounts how blocks of these mounts are kept; of others as {@link MountKeeping#DEFAULT}
+ * @param volumes how blocks of these volumes are kept; of others as {@link VolumeKeeping#DEFAULT}
  */
 public record StoreSettings(
     List<DiskSettings> disks,
@@ -39,7 +39,7 @@ public record StoreSettings(
     Duration retryAfter,
     Duration scrubPeriod,
     double localCopies,
-    Map<MountId, MountKeeping> mounts) {
+    Map<VolumeId, VolumeKeeping> volumes) {
 
   static final int SLOT_BYTES = 4 << 20;
 
@@ -48,7 +48,7 @@ public record StoreSettings(
 
   public StoreSettings {
     disks = List.copyOf(disks);
-    mounts = Map.copyOf(mounts);
+    volumes = Map.copyOf(volumes);
     require(!disks.isEmpty(), "disks", disks.size(), "at least 1");
     long paths =
         disks.stream().map(disk -> disk.path().toAbsolutePath().normalize()).distinct().count();
@@ -111,8 +111,8 @@ public record StoreSettings(
     return readDeadline.dividedBy(4);
   }
 
-  /** These settings for other mounts. */
-  public StoreSettings withMounts(Map<MountId, MountKeeping> other) {
+  /** These settings for other volumes. */
+  public StoreSettings withVolumes(Map<VolumeId, VolumeKeeping> other) {
     return new StoreSettings(
         disks,
         slotBytes,

@@ -15,7 +15,7 @@ import java.util.List;
  * @param pinnedBytes the room that pinned blocks take
  * @param packedBytes what was written of compressed blocks
  * @param packedFromBytes the same blocks before
- * @param expiredBlocks dropped because they were older than their mounts allow
+ * @param expiredBlocks dropped because they were older than their volumes allow
  * @param scrubbedBytes read and proved without a reader
  * @param refusedBlocks that were not kept: no room could be taken, or the disk failed
  */
@@ -84,7 +84,7 @@ public record StoreStatistics(
     }
     int record = Place.recordBytes(length, length);
     // With its part of the region's last page.
-    return Math.max(Capacity.LEAST_ROOM, record + record / 512);
+    return Math.max(Capacity.MIN_ROOM, record + record / 512);
   }
 
   /** Of a store without blocks. */

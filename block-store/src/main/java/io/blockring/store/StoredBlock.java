@@ -94,14 +94,14 @@ final class StoredBlock implements BlockLease {
   public boolean isInPageCache(int offset, int length) {
     Objects.checkFromIndexSize(offset, length, length());
     boolean isHeaderThere =
-        isHeaderProved()
+        isHeaderVerified()
             || file.isInPageCache(
                 disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
     if (!isHeaderThere || length == 0) {
       return isHeaderThere;
     }
     if (isPlain()) {
-      return isProved(offset, length) || file.isInPageCache(position + offset, length);
+      return isVerified(offset, length) || file.isInPageCache(position + offset, length);
     }
     try {
       Pieces known = pieces(false);
@@ -117,7 +117,7 @@ final class StoredBlock implements BlockLease {
   }
 
   @Override
-  public boolean isProved(int offset, int length) {
+  public boolean isVerified(int offset, int length) {
     Proofs.Proof proof = disk.proofs.of(place);
     if (proof != null && !file.isCounted(position + offset, length)) {
       disk.proofs.forget(place);
@@ -137,12 +137,12 @@ final class StoredBlock implements BlockLease {
   }
 
   /** Whether the header need not be read any more. */
-  boolean isHeaderProved() {
-    return provedHeader() != null;
+  boolean isHeaderVerified() {
+    return verifiedHeader() != null;
   }
 
   /** Looked up on first use: proved bytes leave without their header. */
-  private @Nullable BlockHeader provedHeader() {
+  private @Nullable BlockHeader verifiedHeader() {
     if (header == null && usesRecentHeaders) {
       BlockHeader recent = disk.headers.get(key, place);
       if (recent != null) {
@@ -162,19 +162,20 @@ final class StoredBlock implements BlockLease {
   @Override
   public void readVerified(int offset, ByteBuffer target) throws IOException {
     int start = target.position();
-    if (!readAtOnce(offset, target, true)) {
+    if (!readNonBlocking(offset, target, true)) {
       awaitLoad(offset, target.position(start).remaining());
-      if (!readAtOnce(offset, target, true)) {
+      if (!readNonBlocking(offset, target, true)) {
         copy(offset, target.position(start), true);
       }
     }
   }
 
   @Override
-  public boolean readAtOnce(int offset, ByteBuffer target, boolean isProved) throws IOException {
+  public boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified)
+      throws IOException {
     Objects.checkFromIndexSize(offset, target.remaining(), length());
     requireOpen();
-    if (isProved || !isPlain()) {
+    if (isVerified || !isPlain()) {
       Proofs.Proof proof = disk.proofs.of(place);
       int length = target.remaining();
       boolean isRead = copy(offset, target, false);
@@ -329,7 +330,7 @@ final class StoredBlock implements BlockLease {
 
   /** The header, proved; null when it would have to wait. */
   private @Nullable BlockHeader header(boolean mayWait) throws IOException {
-    BlockHeader known = provedHeader();
+    BlockHeader known = verifiedHeader();
     if (known == null) {
       ByteBuffer bytes = disk.buffers.take();
       try {
@@ -360,7 +361,7 @@ final class StoredBlock implements BlockLease {
       throws IOException {
     if (mayWait) {
       readFromDisk(target, from);
-    } else if (!file.readAtOnce(target, from)) {
+    } else if (!file.readNonBlocking(target, from)) {
       return null;
     }
     if (target.hasRemaining()) {

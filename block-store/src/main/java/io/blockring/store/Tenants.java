@@ -1,6 +1,6 @@
 package io.blockring.store;
 
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.eviction.Eviction;
 import io.blockring.store.eviction.Eviction.Share;
@@ -13,21 +13,21 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Whose blocks are on a disk: all mounts without settings of their own together, whatever is
- * pinned, and each mount with settings. Blocks are distinguished in memory by the number of such a
- * share and a coarse age, on the disk by a tag of the mount's id and the second they were filled.
+ * Whose blocks are on a disk: all volumes without settings of their own together, whatever is
+ * pinned, and each volume with settings. Blocks are distinguished in memory by the number of such a
+ * share and a coarse age, on the disk by a tag of the volume's id and the second they were filled.
  */
 final class Tenants {
-  /** The share of mounts without settings. */
+  /** The share of volumes without settings. */
   static final int OTHERS = 0;
 
   /** The share of pinned blocks. */
   static final int PINNED = 1;
 
-  private static final int FIRST_MOUNT = 2;
+  private static final int FIRST_VOLUME = 2;
 
   /** One region is being filled while another may be emptied for it. */
-  private static final int FEWEST_SLOTS = 2;
+  private static final int MIN_SLOTS = 2;
 
   private static final int OTHERS_TAG = 0;
   private static final int PINNED_TAG = -1;
@@ -38,10 +38,10 @@ final class Tenants {
   /**
    * What holds now.
    *
-   * @param numbers of the shares of mounts with settings; a mount keeps its number
+   * @param numbers of the shares of volumes with settings; a volume keeps its number
    */
   private record Rules(
-      Map<MountId, Integer> numbers, List<Share> shares, List<Integer> tags, List<Duration> ttls) {
+      Map<VolumeId, Integer> numbers, List<Share> shares, List<Integer> tags, List<Duration> ttls) {
 
     private void add(Share share, int tag, Duration ttl) {
       shares.add(share);
@@ -60,56 +60,55 @@ final class Tenants {
    * @param slotRoom the bytes that a full slot takes
    * @param seconds since 1970, never less than before while the process lives
    */
-  Tenants(Map<MountId, MountKeeping> mounts, int slots, long slotRoom, LongSupplier seconds) {
+  Tenants(Map<VolumeId, VolumeKeeping> volumes, int slots, long slotRoom, LongSupplier seconds) {
     this.slotRoom = slotRoom;
     this.slots = slots;
     this.seconds = seconds;
-    this.rules = rules(mounts, Map.of());
+    this.rules = rules(volumes, Map.of());
   }
 
   /**
-   * Other settings from now on. Blocks that came while their mount had none stay with the others'.
+   * Other settings from now on. Blocks that came while their volume had none stay with the others'.
    *
    * @throws IllegalArgumentException when there are too many, and nothing has changed
    */
-  void change(Map<MountId, MountKeeping> mounts) {
-    rules = rules(mounts, rules.numbers());
+  void change(Map<VolumeId, VolumeKeeping> volumes) {
+    rules = rules(volumes, rules.numbers());
   }
 
-  private Rules rules(Map<MountId, MountKeeping> mounts, Map<MountId, Integer> before) {
-    int floors = (int) mounts.values().stream().mapToLong(mount -> floor(mount, slots)).sum();
-    int pinnable =
-        Math.max(0, slots - Math.max(floors, slots / KeepAction.LEAST_UNPINNED_SHARE) - 1);
+  private Rules rules(Map<VolumeId, VolumeKeeping> volumes, Map<VolumeId, Integer> before) {
+    int floors = (int) volumes.values().stream().mapToLong(volume -> floor(volume, slots)).sum();
+    int pinnable = Math.max(0, slots - Math.max(floors, slots / KeepAction.MIN_UNPINNED_SHARE) - 1);
     Rules now =
         new Rules(new HashMap<>(before), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     now.add(Share.UNLIMITED, OTHERS_TAG, Duration.ZERO);
     now.add(
-        new Share(0, pinnable * slotRoom, rank(MountKeeping.Priority.HIGH) + 1, false),
+        new Share(0, pinnable * slotRoom, rank(VolumeKeeping.Priority.HIGH) + 1, false),
         PINNED_TAG,
         Duration.ZERO);
-    List<MountId> inOrder = new ArrayList<>(before.keySet());
+    List<VolumeId> inOrder = new ArrayList<>(before.keySet());
     inOrder.sort(Comparator.comparing(before::get));
-    mounts.entrySet().stream()
+    volumes.entrySet().stream()
         .filter(one -> one.getValue().hasShare() && !before.containsKey(one.getKey()))
         .map(Map.Entry::getKey)
-        .sorted(Comparator.comparing(MountId::toString))
+        .sorted(Comparator.comparing(VolumeId::toString))
         .forEach(inOrder::add);
-    for (MountId mount : inOrder) {
-      MountKeeping keeping = mounts.getOrDefault(mount, MountKeeping.DEFAULT);
-      now.numbers().put(mount, now.shares().size());
-      int ceiling = Math.max(FEWEST_SLOTS, (int) Math.ceil(keeping.ceiling() * slots));
+    for (VolumeId volume : inOrder) {
+      VolumeKeeping keeping = volumes.getOrDefault(volume, VolumeKeeping.DEFAULT);
+      now.numbers().put(volume, now.shares().size());
+      int ceiling = Math.max(MIN_SLOTS, (int) Math.ceil(keeping.ceiling() * slots));
       now.add(
           new Share(
               floor(keeping, slots) * slotRoom, ceiling * slotRoom, rank(keeping.priority()), true),
-          tag(mount),
+          tag(volume),
           keeping.ttl());
     }
-    if (now.shares().size() > Eviction.MOST_SHARES) {
+    if (now.shares().size() > Eviction.MAX_SHARES) {
       throw new IllegalArgumentException(
           "store: "
-              + (now.shares().size() - FIRST_MOUNT)
-              + " mounts have had settings of their own since the start, must be at most "
-              + (Eviction.MOST_SHARES - FIRST_MOUNT));
+              + (now.shares().size() - FIRST_VOLUME)
+              + " volumes have had settings of their own since the start, must be at most "
+              + (Eviction.MAX_SHARES - FIRST_VOLUME));
     }
     return now;
   }
@@ -118,8 +117,8 @@ final class Tenants {
     return List.copyOf(rules.shares());
   }
 
-  int shareOf(MountId mount) {
-    return rules.numbers().getOrDefault(mount, OTHERS);
+  int shareOf(VolumeId volume) {
+    return rules.numbers().getOrDefault(volume, OTHERS);
   }
 
   /** Whose a block is that the index has with this tag. */
@@ -195,17 +194,17 @@ final class Tenants {
     return seconds * TICKS / Math.max(1, ttl.toSeconds());
   }
 
-  private static int floor(MountKeeping keeping, int slots) {
+  private static int floor(VolumeKeeping keeping, int slots) {
     return (int) Math.ceil(keeping.floor() * slots);
   }
 
-  private static int rank(MountKeeping.Priority priority) {
-    return priority.ordinal() - MountKeeping.Priority.NORMAL.ordinal();
+  private static int rank(VolumeKeeping.Priority priority) {
+    return priority.ordinal() - VolumeKeeping.Priority.NORMAL.ordinal();
   }
 
   /** Never that of the others or of what is pinned. */
-  private static int tag(MountId mount) {
-    int tag = (int) (mount.digest().high() >>> Integer.SIZE);
+  private static int tag(VolumeId volume) {
+    int tag = (int) (volume.digest().high() >>> Integer.SIZE);
     return tag == OTHERS_TAG || tag == PINNED_TAG ? 1 : tag;
   }
 }

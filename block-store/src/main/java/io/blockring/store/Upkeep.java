@@ -22,13 +22,13 @@ final class Upkeep {
   private static final long REWRITE_PAUSE_NANOS = 10_000_000_000L;
 
   /** Slots looked at while the table is held: tens of microseconds while few expire. */
-  private static final int LOOKED_AT_ONCE = 1024;
+  private static final int SCANNED_PER_BATCH = 1024;
 
   /** The whole disk is looked through in this many rounds. */
   private static final int ROUNDS_PER_LOOK = 16;
 
   /** More slots than one new block evicts, as a rule. */
-  private static final int HANDED_BACK_AT_ONCE = 8;
+  private static final int HANDED_BACK_PER_BATCH = 8;
 
   /** Blocks leave this much of a full file system to the index. */
   private static final long INDEX_MARGIN_BYTES = 1 << 20;
@@ -175,7 +175,7 @@ final class Upkeep {
   boolean handBack() throws IOException {
     synchronized (handBackLock) {
       int slots = 0;
-      while (slots < HANDED_BACK_AT_ONCE && handBackOne()) {
+      while (slots < HANDED_BACK_PER_BATCH && handBackOne()) {
         slots++;
       }
       return slots > 0;
@@ -220,7 +220,7 @@ final class Upkeep {
     int left = table.highWater() / ROUNDS_PER_LOOK + 1;
     do {
       int from = nextSlot;
-      nextSlot = table.expire(from, LOOKED_AT_ONCE);
+      nextSlot = table.expire(from, SCANNED_PER_BATCH);
       left -= nextSlot - from;
     } while (left > 0 && nextSlot > 0);
   }

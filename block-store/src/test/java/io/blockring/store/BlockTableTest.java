@@ -172,7 +172,7 @@ class BlockTableTest {
   @Test
   void impossible_records_are_passed_over() {
     BlockTable table = table(4);
-    table.restore(TestBlocks.added(1, Place.large(SlotTable.mostSlots(4), 100)));
+    table.restore(TestBlocks.added(1, Place.large(SlotTable.maxSlots(4), 100)));
     table.restore(TestBlocks.added(1, Place.large(-1, 100)));
     table.restore(TestBlocks.added(1, Place.large(0, SLOT_BYTES + 1)));
     table.restore(TestBlocks.added(1, TestBlocks.small(0, 63, 100)));

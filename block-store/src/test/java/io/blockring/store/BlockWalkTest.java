@@ -40,7 +40,7 @@ class BlockWalkTest {
     return new KeptBlock(
         key,
         length,
-        BlockHome.of(TestBlocks.mount(key), TestBlocks.placementHash(key)),
+        BlockHome.of(TestBlocks.volume(key), TestBlocks.placementHash(key)),
         false,
         false);
   }
@@ -85,15 +85,15 @@ class BlockWalkTest {
         }
         TestBlocks.lease(store, TestBlocks.key(7)).close();
       }
-      store.keep(KeepAction.PIN, TestBlocks.key(5), TestBlocks.MOUNT);
+      store.keep(KeepAction.PIN, TestBlocks.key(5), TestBlocks.VOLUME);
       TestBlocks.put(store, TestBlocks.packedKey(50), TestBlocks.SLOT_BYTES - 8);
-      store.keep(KeepAction.PIN, TestBlocks.packedKey(50), TestBlocks.PACKING_MOUNT);
+      store.keep(KeepAction.PIN, TestBlocks.packedKey(50), TestBlocks.PACKING_VOLUME);
       List<KeptBlock> walked = walk(store);
       assertThat(walked.subList(0, 2))
           .extracting(KeptBlock::key)
           .containsExactlyInAnyOrder(TestBlocks.key(5), TestBlocks.packedKey(50));
       assertThat(walked.subList(0, 2)).allMatch(KeptBlock::isPinned);
-      assertThat(walked.subList(0, 2)).allMatch(block -> block.home().mount() != 0);
+      assertThat(walked.subList(0, 2)).allMatch(block -> block.home().volume() != 0);
       assertThat(walked.subList(2, walked.size())).noneMatch(KeptBlock::isPinned);
       assertThat(walked.subList(2, 4))
           .extracting(KeptBlock::key)

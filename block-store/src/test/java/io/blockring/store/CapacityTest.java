@@ -93,7 +93,7 @@ class CapacityTest {
       // Open reservations cannot be evicted, and need no writing.
       List<Reservation> held = new ArrayList<>();
       Reservation next;
-      while ((next = store.reserve(TestBlocks.key(blocks++), TestBlocks.MOUNT, 0, length))
+      while ((next = store.reserve(TestBlocks.key(blocks++), TestBlocks.VOLUME, 0, length))
           != null) {
         held.add(next);
       }

@@ -82,7 +82,7 @@ class ConcurrentStoreTest {
       Reservation second = reserve(disk, other, 1000);
       assertThat(second.commit(TestBlocks.bytes(other, 1000))).isCompletedWithValue(false);
       StoreStatistics statistics = disk.statistics();
-      assertThat(disk.reserve(other, TestBlocks.MOUNT, 0, 1000, true)).as("a copy").isNull();
+      assertThat(disk.reserve(other, TestBlocks.VOLUME, 0, 1000, true)).as("a copy").isNull();
       mayGoOn.countDown();
 
       assertThat(statistics.refusedBlocks()).isEqualTo(1);
@@ -110,7 +110,7 @@ class ConcurrentStoreTest {
   }
 
   private static Reservation reserve(Disk disk, BlockKey key, int length) {
-    return Objects.requireNonNull(disk.reserve(key, TestBlocks.MOUNT, 0, length, false));
+    return Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, false));
   }
 
   private StoreSettings flushingEvery(Duration interval) {

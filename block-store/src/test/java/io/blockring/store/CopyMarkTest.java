@@ -25,7 +25,7 @@ class CopyMarkTest {
 
   private static void putCopy(BlockStore store, BlockKey key, int length) {
     Reservation room =
-        Objects.requireNonNull(store.reserveCopy(key, TestBlocks.mount(key), 0, length));
+        Objects.requireNonNull(store.reserveCopy(key, TestBlocks.volume(key), 0, length));
     assertThat(TestBlocks.commit(room, TestBlocks.bytes(key, length))).isTrue();
   }
 
@@ -70,10 +70,10 @@ class CopyMarkTest {
     BlockKey key = TestBlocks.key(1);
     try (SsdBlockStore store = open(0.25)) {
       putCopy(store, key, length);
-      assertThat(store.keep(KeepAction.PIN, key, TestBlocks.MOUNT).absent()).isOne();
+      assertThat(store.keep(KeepAction.PIN, key, TestBlocks.VOLUME).absent()).isOne();
       assertThat(store.isPinned(key)).isFalse();
       store.setCopy(key, false);
-      store.keep(KeepAction.PIN, key, TestBlocks.MOUNT);
+      store.keep(KeepAction.PIN, key, TestBlocks.VOLUME);
       store.setCopy(key, true);
       assertThat(store.isPinned(key)).isTrue();
       assertThat(store.isCopy(key)).isFalse();
@@ -83,7 +83,7 @@ class CopyMarkTest {
   @Test
   void a_share_of_nothing_admits_no_copies() throws IOException {
     try (SsdBlockStore store = open(0)) {
-      assertThat(store.reserveCopy(TestBlocks.key(1), TestBlocks.MOUNT, 0, 100)).isNull();
+      assertThat(store.reserveCopy(TestBlocks.key(1), TestBlocks.VOLUME, 0, 100)).isNull();
     }
   }
 }

@@ -26,7 +26,7 @@ class DiskPinsTest {
   }
 
   private static KeepCounts keep(SsdBlockStore store, KeepAction action, BlockKey key) {
-    return store.keep(action, key, TestBlocks.mount(key));
+    return store.keep(action, key, TestBlocks.volume(key));
   }
 
   /** Large, small and compressed ones. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
-import io.blockring.store.MountKeeping.Compression;
+import io.blockring.store.VolumeKeeping.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -147,8 +147,9 @@ class PackedBlockTest {
   private SsdBlockStore open(Compression compression) throws IOException {
     return SsdBlockStore.open(
         TestBlocks.settings(TestBlocks.disk(directory, 6))
-            .withMounts(
+            .withVolumes(
                 Map.of(
-                    TestBlocks.PACKING_MOUNT, MountKeeping.DEFAULT.withCompression(compression))));
+                    TestBlocks.PACKING_VOLUME,
+                    VolumeKeeping.DEFAULT.withCompression(compression))));
   }
 }

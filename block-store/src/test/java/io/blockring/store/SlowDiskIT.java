@@ -75,7 +75,7 @@ class SlowDiskIT {
             Duration.ofMillis(200),
             Duration.ofDays(1000),
             0.25,
-            some.mounts()));
+            some.volumes()));
   }
 
   @Test

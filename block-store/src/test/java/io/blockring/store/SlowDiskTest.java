@@ -58,7 +58,7 @@ class SlowDiskTest {
     opened = Disk.open(TestBlocks.disk(path, 4), settings(readDeadline), "disk-test", now::get);
     Reservation reservation =
         Objects.requireNonNull(
-            disk().reserve(KEY, TestBlocks.MOUNT, 0, TestBlocks.SLOT_BYTES, false));
+            disk().reserve(KEY, TestBlocks.VOLUME, 0, TestBlocks.SLOT_BYTES, false));
     try (reservation) {
       ByteBuffer bytes = TestBlocks.bytes(KEY, TestBlocks.SLOT_BYTES);
       assertThat(reservation.commit(bytes).get(60, TimeUnit.SECONDS)).isTrue();
@@ -86,7 +86,7 @@ class SlowDiskTest {
         Duration.ofHours(1),
         Duration.ofDays(1000),
         0.25,
-        some.mounts());
+        some.volumes());
   }
 
   /** Until it answers, whatever is asked of it waits. */

@@ -3,9 +3,9 @@ package io.blockring.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.blockring.client.names.MountId;
-import io.blockring.store.MountKeeping.Compression;
-import io.blockring.store.MountKeeping.Priority;
+import io.blockring.client.names.VolumeId;
+import io.blockring.store.VolumeKeeping.Compression;
+import io.blockring.store.VolumeKeeping.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What mounts may have of a disk, and what others cost them: memory only, no disk. */
+/** What volumes may have of a disk, and what others cost them: memory only, no disk. */
 class TenantsTest {
   private static final int SLOTS = 1000;
   private static final int SLOT_BYTES = 4 << 20;
   private static final long ROOM = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
-  private static final MountId OWN = MountId.of("own", "", SLOT_BYTES, "etag");
-  private static final MountId OTHER = MountId.of("other", "", SLOT_BYTES, "etag");
+  private static final VolumeId OWN = VolumeId.of("own", "", SLOT_BYTES, "etag");
+  private static final VolumeId OTHER = VolumeId.of("other", "", SLOT_BYTES, "etag");
   private static final int FOREIGN = 1_000_000;
 
   private final AtomicLong seconds = new AtomicLong(1_800_000_000);
@@ -35,26 +35,26 @@ class TenantsTest {
   private final List<IndexRecord> log = new ArrayList<>();
 
   private record Disk(BlockTable table, Tenants tenants) {
-    boolean isHit(MountId mount, long number, int length) {
-      return isHit(mount, false, number, length);
+    boolean isHit(VolumeId volume, long number, int length) {
+      return isHit(volume, false, number, length);
     }
 
     /** Reads n full blocks; how many were hits. */
-    int hits(MountId mount, boolean isCopy, int first, int count) {
+    int hits(VolumeId volume, boolean isCopy, int first, int count) {
       return (int)
           IntStream.range(first, first + count)
-              .filter(i -> isHit(mount, isCopy, i, SLOT_BYTES))
+              .filter(i -> isHit(volume, isCopy, i, SLOT_BYTES))
               .count();
     }
 
-    boolean isHit(MountId mount, boolean isCopy, long number, int length) {
+    boolean isHit(VolumeId volume, boolean isCopy, long number, int length) {
       long fingerprint = FingerprintMap.mix(number);
       Place found = table.lease(fingerprint);
       if (found != null) {
         table.release(found);
         return true;
       }
-      int share = tenants.shareOf(mount);
+      int share = tenants.shareOf(volume);
       Place taken = table.take(share, isCopy, length, length);
       if (taken != null) {
         table.publish(fingerprint, taken, share, isCopy);
@@ -63,30 +63,30 @@ class TenantsTest {
       return false;
     }
 
-    int slotsOf(MountId mount) {
-      return (int) Math.ceilDiv(table.bytesOf(tenants.shareOf(mount)), ROOM);
+    int slotsOf(VolumeId volume) {
+      return (int) Math.ceilDiv(table.bytesOf(tenants.shareOf(volume)), ROOM);
     }
   }
 
-  private Disk disk(Map<MountId, MountKeeping> mounts) {
-    Tenants tenants = new Tenants(mounts, SLOTS, ROOM, seconds::get);
+  private Disk disk(Map<VolumeId, VolumeKeeping> volumes) {
+    Tenants tenants = new Tenants(volumes, SLOTS, ROOM, seconds::get);
     return new Disk(
         new BlockTable(SLOTS * ROOM, SLOT_BYTES, 1 << 24, 0.25, tenants, log::add), tenants);
   }
 
-  private static MountKeeping keeping(double floor, double ceiling) {
-    return new MountKeeping(Compression.NONE, floor, ceiling, Duration.ZERO, Priority.NORMAL);
+  private static VolumeKeeping keeping(double floor, double ceiling) {
+    return new VolumeKeeping(Compression.NONE, floor, ceiling, Duration.ZERO, Priority.NORMAL);
   }
 
-  private static MountKeeping keeping(Priority priority) {
-    return new MountKeeping(Compression.NONE, 0, 1, Duration.ZERO, priority);
+  private static VolumeKeeping keeping(Priority priority) {
+    return new VolumeKeeping(Compression.NONE, 0, 1, Duration.ZERO, priority);
   }
 
-  private static MountKeeping keeping(Duration ttl) {
-    return new MountKeeping(Compression.NONE, 0, 1, ttl, Priority.NORMAL);
+  private static VolumeKeeping keeping(Duration ttl) {
+    return new VolumeKeeping(Compression.NONE, 0, 1, ttl, Priority.NORMAL);
   }
 
-  /** Hits that a mount loses to a loop of another over ten times the store. */
+  /** Hits that a volume loses to a loop of another over ten times the store. */
   private static int lostToLoop(Disk disk, int blocks) {
     for (int i = 0; i < blocks; i++) {
       disk.isHit(OWN, i, SLOT_BYTES);
@@ -101,7 +101,7 @@ class TenantsTest {
   }
 
   @Test
-  void loop_of_another_mount_over_ten_times_the_store_costs_a_mount_within_its_floor_nothing() {
+  void loop_of_another_volume_over_ten_times_the_store_costs_a_volume_within_its_floor_nothing() {
     int blocks = SLOTS * 3 / 10;
     assertThat(lostToLoop(disk(Map.of(OWN, keeping(0.3, 1))), blocks)).isZero();
     assertThat(lostToLoop(disk(Map.of()), blocks)).as("without a floor").isPositive();
@@ -109,7 +109,7 @@ class TenantsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10_000, SLOT_BYTES})
-  void mount_at_its_ceiling_makes_room_for_its_own(int length) {
+  void volume_at_its_ceiling_makes_room_for_its_own(int length) {
     Disk disk = disk(Map.of(OWN, keeping(0, 0.2)));
     int perSlot = length == SLOT_BYTES ? 1 : 400;
     for (int i = 0; i < SLOTS / 2; i++) {
@@ -124,7 +124,7 @@ class TenantsTest {
   }
 
   @Test
-  void mount_over_a_ceiling_that_was_lowered_shrinks_to_it() {
+  void volume_over_a_ceiling_that_was_lowered_shrinks_to_it() {
     Disk before = disk(Map.of(OWN, keeping(0, 0.5)));
     for (int i = 0; i < SLOTS / 2; i++) {
       before.isHit(OWN, i, SLOT_BYTES);
@@ -179,14 +179,14 @@ class TenantsTest {
   }
 
   @Test
-  void more_mounts_with_settings_than_can_be_told_apart_change_nothing() {
+  void more_volumes_with_settings_than_can_be_told_apart_change_nothing() {
     Disk disk = disk(Map.of(OWN, keeping(0.3, 1)));
-    Map<MountId, MountKeeping> many = new HashMap<>();
+    Map<VolumeId, VolumeKeeping> many = new HashMap<>();
     for (int i = 0; i < 255; i++) {
-      many.put(MountId.of("mount " + i, "", SLOT_BYTES, "etag"), keeping(0, 0.5));
+      many.put(VolumeId.of("volume " + i, "", SLOT_BYTES, "etag"), keeping(0, 0.5));
     }
     assertThat(catchThrowableOfType(IllegalArgumentException.class, () -> disk.table.keep(many)))
-        .hasMessageContaining("256 mounts")
+        .hasMessageContaining("256 volumes")
         .hasMessageContaining("at most 254");
     assertThat(disk.tenants.shareOf(OWN)).isNotZero();
     assertThat(disk.tenants.shares()).hasSize(3);
@@ -216,7 +216,7 @@ class TenantsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10_000, SLOT_BYTES})
-  void block_goes_when_it_is_older_than_its_mount_allows_and_not_before(int length) {
+  void block_goes_when_it_is_older_than_its_volume_allows_and_not_before(int length) {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     for (int i = 0; i < 100; i++) {
       disk.isHit(OWN, i, length);
@@ -240,7 +240,7 @@ class TenantsTest {
   }
 
   @Test
-  void the_last_small_blocks_of_a_mount_expire_too() {
+  void the_last_small_blocks_of_a_volume_expire_too() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     disk.isHit(OWN, false, 1, 10_000);
     disk.isHit(OWN, true, 2, 10_000);
@@ -354,12 +354,13 @@ class TenantsTest {
   }
 
   @Test
-  void copies_keep_to_the_ceiling_and_the_ttl_of_their_mount() {
+  void copies_keep_to_the_ceiling_and_the_ttl_of_their_volume() {
     Disk disk =
         disk(
             Map.of(
                 OWN,
-                new MountKeeping(Compression.NONE, 0, 0.2, Duration.ofHours(16), Priority.NORMAL)));
+                new VolumeKeeping(
+                    Compression.NONE, 0, 0.2, Duration.ofHours(16), Priority.NORMAL)));
     disk.hits(OWN, false, 0, 200);
     disk.hits(OWN, true, FOREIGN, SLOTS);
     assertThat(disk.table.blocks()).isEqualTo(200);
@@ -370,43 +371,43 @@ class TenantsTest {
   }
 
   @Test
-  void the_room_forecast_for_a_mount_is_what_the_mount_gets() {
-    for (Map<MountId, MountKeeping> mounts :
+  void the_room_forecast_for_a_volume_is_what_the_volume_gets() {
+    for (Map<VolumeId, VolumeKeeping> volumes :
         List.of(
             Map.of(OTHER, keeping(0.3, 1)),
             Map.of(OTHER, keeping(Priority.HIGH)),
             Map.of(OWN, keeping(0, 0.2)),
             Map.of(OTHER, keeping(Priority.LOW)),
-            Map.<MountId, MountKeeping>of())) {
-      Disk disk = disk(mounts);
+            Map.<VolumeId, VolumeKeeping>of())) {
+      Disk disk = disk(volumes);
       disk.hits(OTHER, false, FOREIGN, 600);
       disk.hits(OTHER, true, 2 * FOREIGN, 400);
       int forecast = (int) (disk.table.roomFor(Set.of(OWN), false) / ROOM);
       for (int lap = 0; lap < 4; lap++) {
         disk.hits(OWN, false, 0, forecast);
       }
-      assertThat(disk.hits(OWN, false, 0, forecast)).as("%s", mounts).isEqualTo(forecast);
+      assertThat(disk.hits(OWN, false, 0, forecast)).as("%s", volumes).isEqualTo(forecast);
       disk.hits(OWN, false, forecast, 10);
       assertThat(disk.slotsOf(OWN)).isEqualTo(forecast);
     }
   }
 
   @Test
-  void everything_is_counted_whatever_mounts_do() {
+  void everything_is_counted_whatever_volumes_do() {
     Disk disk =
         disk(
             Map.of(
                 OWN,
-                new MountKeeping(Compression.NONE, 0.2, 0.4, Duration.ofMinutes(1), Priority.LOW),
+                new VolumeKeeping(Compression.NONE, 0.2, 0.4, Duration.ofMinutes(1), Priority.LOW),
                 OTHER,
                 keeping(0.5, 1)));
-    MountId third = MountId.of("third", "", SLOT_BYTES, "etag");
-    List<MountId> mounts = List.of(OWN, OTHER, third);
+    VolumeId third = VolumeId.of("third", "", SLOT_BYTES, "etag");
+    List<VolumeId> volumes = List.of(OWN, OTHER, third);
     SplittableRandom random = new SplittableRandom(17);
     for (int i = 0; i < 60_000; i++) {
       int number = random.nextInt(9000);
       disk.isHit(
-          mounts.get(number % 3),
+          volumes.get(number % 3),
           random.nextBoolean(),
           number,
           number % 4 == 0 ? SLOT_BYTES : 1 + number * 200);
@@ -433,13 +434,13 @@ class TenantsTest {
     }
     assertThat(found).isEqualTo(disk.table.blocks());
     assertThat(disk.slotsOf(OWN)).isLessThanOrEqualTo(SLOTS * 4 / 10);
-    assertThat(mounts.stream().map(disk.tenants::shareOf).mapToLong(disk.table::bytesOf).sum())
+    assertThat(volumes.stream().map(disk.tenants::shareOf).mapToLong(disk.table::bytesOf).sum())
         .isEqualTo(disk.table.usedBytes())
         .isLessThanOrEqualTo(SLOTS * ROOM);
   }
 
-  private Disk restarted(Disk before, Map<MountId, MountKeeping> mounts) {
-    Disk after = disk(mounts);
+  private Disk restarted(Disk before, Map<VolumeId, VolumeKeeping> volumes) {
+    Disk after = disk(volumes);
     assertThat(before.table.copyCommitted(0, Integer.MAX_VALUE, after.table::restore))
         .isEqualTo(SlotTable.NONE);
     after.table.restored();

@@ -2,7 +2,7 @@ package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.Reservation;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
@@ -26,13 +26,13 @@ final class TestBlocks {
 
   static final int SMALL_LIMIT = SLOT_BYTES / 4;
 
-  static final MountId MOUNT = MountId.of("test", "", SLOT_BYTES, "etag");
+  static final VolumeId VOLUME = VolumeId.of("test", "", SLOT_BYTES, "etag");
 
   /** Its blocks are compressed where that pays. */
-  static final MountId PACKING_MOUNT = MountId.of("packing", "", SLOT_BYTES, "etag");
+  static final VolumeId PACKING_VOLUME = VolumeId.of("packing", "", SLOT_BYTES, "etag");
 
-  static final Map<MountId, MountKeeping> MOUNTS =
-      Map.of(PACKING_MOUNT, MountKeeping.DEFAULT.withCompression(MountKeeping.Compression.LZ4));
+  static final Map<VolumeId, VolumeKeeping> VOLUMES =
+      Map.of(PACKING_VOLUME, VolumeKeeping.DEFAULT.withCompression(VolumeKeeping.Compression.LZ4));
 
   private static final int FIRST_PACKED_INDEX = 100;
 
@@ -45,7 +45,7 @@ final class TestBlocks {
     return new BlockKey(Digest.of("test", Integer.toString(number / 3)), number % 3);
   }
 
-  /** Of a block whose bytes compress, in a mount that compresses. */
+  /** Of a block whose bytes compress, in a volume that compresses. */
   static BlockKey packedKey(int number) {
     return new BlockKey(key(number).version(), FIRST_PACKED_INDEX + number % 3);
   }
@@ -59,8 +59,8 @@ final class TestBlocks {
     return key.index() >= FIRST_PACKED_INDEX;
   }
 
-  static MountId mount(BlockKey key) {
-    return isPacked(key) ? PACKING_MOUNT : MOUNT;
+  static VolumeId volume(BlockKey key) {
+    return isPacked(key) ? PACKING_VOLUME : VOLUME;
   }
 
   static long placementHash(BlockKey key) {
@@ -84,7 +84,8 @@ final class TestBlocks {
   }
 
   static boolean put(BlockStore store, BlockKey key, ByteBuffer bytes) {
-    Reservation reservation = store.reserve(key, mount(key), placementHash(key), bytes.remaining());
+    Reservation reservation =
+        store.reserve(key, volume(key), placementHash(key), bytes.remaining());
     return reservation != null && commit(reservation, bytes);
   }
 
@@ -98,7 +99,7 @@ final class TestBlocks {
 
   static Reservation reserve(BlockStore store, BlockKey key, int length) {
     return Objects.requireNonNull(
-        store.reserve(key, mount(key), placementHash(key), length), "not admitted");
+        store.reserve(key, volume(key), placementHash(key), length), "not admitted");
   }
 
   static BlockLease lease(BlockStore store, BlockKey key) {
@@ -143,7 +144,7 @@ final class TestBlocks {
         Duration.ofSeconds(10),
         Duration.ofDays(1000),
         localCopies,
-        MOUNTS);
+        VOLUMES);
   }
 
   static Place small(int slot, int offset, int length) {

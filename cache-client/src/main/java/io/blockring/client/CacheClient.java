@@ -10,6 +10,7 @@ import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerCounters;
@@ -19,7 +20,6 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
-import io.blockring.client.read.Namespace.Mount;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
@@ -73,7 +73,10 @@ public final class CacheClient implements Namespace, AutoCloseable {
             settings.peers(), settings.credentials(), (peer, fingerprint) -> cluster.isOutdated());
     this.memory = new MemoryTier(settings.memoryBytes(), settings.segmentBytes());
     int largestBlock =
-        mounts().stream().mapToInt(Mount::blockBytes).max().orElse(Blocks.DEFAULT_BLOCK_BYTES);
+        volumes().stream()
+            .mapToInt(VolumeInfo::blockBytes)
+            .max()
+            .orElse(Blocks.DEFAULT_BLOCK_BYTES);
     this.reads =
         new ObjectReads(
             (range, sink, scope) -> memory.read(this::fetch, range, sink, scope),
@@ -96,7 +99,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
   /**
    * The same for a process that must restart at once, even while the named nodes are away.
    *
-   * @param topologyFile keeps the members and mounts; a client that finds the file starts from it
+   * @param topologyFile keeps the members and volumes; a client that finds the file starts from it
    */
   public static CacheClient connect(CacheClientSettings settings, @Nullable Path topologyFile)
       throws IOException {
@@ -104,23 +107,24 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   /**
-   * Opens {@code /mount/key}.
+   * Opens {@code /volume/key}.
    *
-   * @throws ReadException of kind NOT_FOUND when the mount or the key does not exist
+   * @throws ReadException of kind NOT_FOUND when the volume or the key does not exist
    */
   public OpenObject open(String path, ReadScope scope) throws ReadException {
     int slash = path.indexOf('/', 1);
     if (!path.startsWith("/") || slash < 0) {
-      throw new IllegalArgumentException("not /mount/key: '" + path + "'");
+      throw new IllegalArgumentException("not /volume/key: '" + path + "'");
     }
-    Mount mount = mount(path.substring(1, slash));
-    if (mount == null) {
+    VolumeInfo volume = volume(path.substring(1, slash));
+    if (volume == null) {
       throw new ReadException(
           ReadException.Kind.NOT_FOUND,
-          "no mount '%s'; there are %s"
-              .formatted(path.substring(1, slash), mounts().stream().map(Mount::name).toList()));
+          "no volume '%s'; there are %s"
+              .formatted(
+                  path.substring(1, slash), volumes().stream().map(VolumeInfo::name).toList()));
     }
-    return open(mount, path.substring(slash + 1), Intent.READ, scope);
+    return open(volume, path.substring(slash + 1), Intent.READ, scope);
   }
 
   /**
@@ -150,21 +154,21 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   @Override
-  public List<Mount> mounts() {
-    return cluster.mounts();
+  public List<VolumeInfo> volumes() {
+    return cluster.volumes();
   }
 
   @Override
-  public @Nullable Mount mount(String name) {
-    return mounts().stream().filter(mount -> mount.name().equals(name)).findFirst().orElse(null);
+  public @Nullable VolumeInfo volume(String name) {
+    return volumes().stream().filter(volume -> volume.name().equals(name)).findFirst().orElse(null);
   }
 
   @Override
-  public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+  public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
     OpenObject object;
     do {
-      object = opens.open(mount, key, intent, false, scope);
+      object = opens.open(volume, key, intent, false, scope);
     } while (intent == Intent.READ && object.pauseForIdentity(scope));
     return object;
   }
@@ -187,24 +191,29 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   @Override
   public ListPage list(
-      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      VolumeInfo volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope)
       throws ReadException {
-    long hash = new ObjectName(mount.id(), "list " + prefix).placement().hash(0);
+    long hash = new ObjectName(volume.id(), "list " + prefix).placement().hash(0);
     ControlException last = null;
     for (Routes.Member member : cluster.candidates(hash)) {
       try {
         return control.list(
-            ControlAddress.of(member), mount.id(), prefix, delimiter, startAfter, maxKeys, scope);
+            ControlAddress.of(member), volume.id(), prefix, delimiter, startAfter, maxKeys, scope);
       } catch (ControlException e) {
         last = e;
       } catch (OriginException e) {
-        throw Opens.refusal(mount, prefix, e);
+        throw Opens.refusal(volume, prefix, e);
       }
     }
     throw new ReadException(
         ReadException.Kind.UNAVAILABLE,
         "no node could list /%s/%s%s"
-            .formatted(mount.name(), prefix, last == null ? "" : ": " + last.getMessage()),
+            .formatted(volume.name(), prefix, last == null ? "" : ": " + last.getMessage()),
         Duration.ZERO,
         last);
   }
@@ -240,7 +249,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   /** What memory lacks: from any owner, near and idle ones first, then along the order. */
   private Answer fetch(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
-    int replicas = cluster.replicasOf(range.version().name().mount());
+    int replicas = cluster.replicasOf(range.version().name().volume());
     List<Routes.Member> order =
         peers.inOrder(cluster.candidates(range.placementHash(), replicas), replicas, range);
     return ReadPath.read(peers.tiers(order, BlockWire.Kind.READ, cluster), range, sink, scope);

@@ -3,7 +3,7 @@ package io.blockring.mount;
 import io.blockring.client.CacheClient;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.FuseDevice;
@@ -121,26 +121,26 @@ final class Daemon {
   }
 
   private void checkThatItIsThere(CacheClient cluster) throws MountFailure {
-    if (options.mount().isEmpty()) {
+    if (options.volume().isEmpty()) {
       return;
     }
-    Namespace.Mount mount = cluster.mount(options.mount());
-    if (mount == null) {
+    VolumeInfo volume = cluster.volume(options.volume());
+    if (volume == null) {
       throw new MountFailure(
           MountFailure.NOT_FOUND,
-          "no mount is called '%s'; there are %s"
+          "no volume is called '%s'; there are %s"
               .formatted(
-                  options.mount(), cluster.mounts().stream().map(Namespace.Mount::name).toList()));
+                  options.volume(), cluster.volumes().stream().map(VolumeInfo::name).toList()));
     }
     try {
       if (!options.prefix().isEmpty()
           && cluster
-              .list(mount, options.prefix(), ListPage.ANY_NAME, "", 1, scope())
+              .list(volume, options.prefix(), ListPage.ANY_NAME, "", 1, scope())
               .entries()
               .isEmpty()) {
         throw new MountFailure(
             MountFailure.NOT_FOUND,
-            "/" + options.mount() + "/" + options.prefix() + ": no such directory");
+            "/" + options.volume() + "/" + options.prefix() + ": no such directory");
       }
     } catch (ReadException e) {
       if (e.kind() == ReadException.Kind.DENIED) {
@@ -221,7 +221,7 @@ final class Daemon {
 
   private FileSystem.Options settings() throws IOException {
     return new FileSystem.Options(
-        options.mount(),
+        options.volume(),
         options.prefix(),
         options.timeout,
         options.freshness,

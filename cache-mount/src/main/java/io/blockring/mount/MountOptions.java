@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 /** The command line of {@code cachectl mount}. */
 final class MountOptions {
   private static final long HIGHEST_ID = 0xFFFF_FFFEL;
-  private static final long LEAST_MEMORY = 16L << 20;
+  private static final long MIN_MEMORY = 16L << 20;
   private static final long MOST = 1L << 30;
 
   @Parameters(
@@ -124,7 +124,7 @@ final class MountOptions {
   }
 
   /** The name of the cluster's mount; empty for all of them. */
-  String mount() {
+  String volume() {
     int slash = path.indexOf('/', 1);
     return slash < 0 ? path.substring(1) : path.substring(1, slash);
   }
@@ -159,7 +159,7 @@ final class MountOptions {
     if (freshness != null && freshness.toMinutes() > 60) {
       throw wrong("--freshness is " + freshness.toSeconds() + " s, but must be at most 60m");
     }
-    if (memory.bytes() < LEAST_MEMORY || memory.bytes() > MOST) {
+    if (memory.bytes() < MIN_MEMORY || memory.bytes() > MOST) {
       throw wrong("--memory is " + memory + ", but must be from 16MiB to 1GiB");
     }
     if (readAhead.bytes() > memory.bytes()) {

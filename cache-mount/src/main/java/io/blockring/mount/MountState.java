@@ -17,7 +17,7 @@ record MountState(Path directory) {
   private static final String FORMAT = "1";
 
   /** A request that this many daemons took over without answering is probably what kills them. */
-  static final int MOST_RESENDS = 10;
+  static final int MAX_RESENDS = 10;
 
   /**
    * What the first daemon has mounted.
@@ -67,7 +67,7 @@ record MountState(Path directory) {
   synchronized boolean mayRetry(long requestId) throws IOException {
     String id = Long.toString(requestId);
     Path resent = Files.writeString(directory.resolve("resent"), id + "\n", CREATE, APPEND);
-    return Files.readString(resent).lines().filter(id::equals).count() <= MOST_RESENDS;
+    return Files.readString(resent).lines().filter(id::equals).count() <= MAX_RESENDS;
   }
 
   private String read(String name) throws IOException {

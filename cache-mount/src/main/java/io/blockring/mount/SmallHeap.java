@@ -8,7 +8,7 @@ import java.time.Duration;
  * a daemon with very many open files.
  */
 final class SmallHeap {
-  private static final long LEAST_GARBAGE_BYTES = 24 << 20;
+  private static final long MIN_GARBAGE_BYTES = 24 << 20;
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
   private SmallHeap() {}
@@ -22,7 +22,7 @@ final class SmallHeap {
     try {
       while (true) {
         Thread.sleep(INTERVAL);
-        if (usedBytes() > live + Math.max(LEAST_GARBAGE_BYTES, live / 2)) {
+        if (usedBytes() > live + Math.max(MIN_GARBAGE_BYTES, live / 2)) {
           System.gc();
           live = usedBytes();
         }

@@ -6,7 +6,7 @@
 state=${0%/*}
 directory=$1
 shift
-MOST_FAILED_STARTS=30
+MAX_FAILED_STARTS=30
 
 say() { printf 'cachectl: %s\n' "$1" >&2; }
 
@@ -62,7 +62,7 @@ while :; do
   if [ "$status" = 0 ] || $is_stopping || [ ! -e "$state/resumable" ]; then break; fi
   if rm "$state/serving" 2>/dev/null; then
     failed_starts=0
-  elif [ $((failed_starts += 1)) -lt $MOST_FAILED_STARTS ]; then
+  elif [ $((failed_starts += 1)) -lt $MAX_FAILED_STARTS ]; then
     sleep $((failed_starts > 2))
   else
     # Programs wait for as long as any process holds the descriptor.

@@ -35,7 +35,7 @@ class MountOptionsTest {
   void a_path_is_a_mount_and_a_prefix(String path, String mount, String prefix) throws Exception {
     MountOptions options = parse(path, "/mnt");
     options.check();
-    assertThat(options.mount()).isEqualTo(mount);
+    assertThat(options.volume()).isEqualTo(mount);
     assertThat(options.prefix()).isEqualTo(prefix);
   }
 

@@ -24,7 +24,7 @@ class MountStateTest {
 
   @Test
   void a_request_that_outlives_too_many_daemons_is_given_up_alone() throws Exception {
-    for (int i = 0; i < MountState.MOST_RESENDS; i++) {
+    for (int i = 0; i < MountState.MAX_RESENDS; i++) {
       assertThat(new MountState(directory).mayRetry(42)).isTrue();
     }
     assertThat(new MountState(directory).mayRetry(42)).isFalse();

@@ -19,11 +19,11 @@ import io.blockring.node.read.NodeBlocks;
 import io.blockring.node.read.NodeNamespace;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
-import io.blockring.node.serve.control.BlockCalls;
-import io.blockring.node.serve.control.ControlCalls;
+import io.blockring.node.serve.control.BlockService;
 import io.blockring.node.serve.control.ControlServer;
-import io.blockring.node.serve.control.DoctorCalls;
-import io.blockring.node.serve.control.ListingCalls;
+import io.blockring.node.serve.control.ControlService;
+import io.blockring.node.serve.control.DoctorService;
+import io.blockring.node.serve.control.ListingService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.serve.s3.S3Endpoint;
@@ -49,10 +49,10 @@ record Listeners(
   int startControl(
       PeerAdmission admission,
       ControlClient control,
-      ControlCalls calls,
-      BlockCalls blocks,
-      ListingCalls listings,
-      DoctorCalls doctor)
+      ControlService calls,
+      BlockService blocks,
+      ListingService listings,
+      DoctorService doctor)
       throws StartException {
     control.answerSelf(calls, blocks, listings, doctor);
     ControlServer server =

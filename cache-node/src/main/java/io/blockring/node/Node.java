@@ -1,6 +1,6 @@
 package io.blockring.node;
 
-import io.blockring.node.admin.api.StatusApi;
+import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
@@ -34,10 +34,10 @@ public final class Node {
       FILE holds the settings in YAML; --config FILE and BLOCKRING_CONFIG name it too.
       Flags override variables, and variables override the file.
 
-      Without settings it listens on this host only, on ports 7070 to 7073, and has no mount.
+      Without settings it listens on this host only, on ports 7070 to 7073, and has no volume.
       This node serves a bucket as /models:
 
-        cachectl serve --mounts.models.origin.url=s3://acme-models
+        cachectl serve --volumes.models.origin.url=s3://acme-models
 
       --check starts nothing: it checks the settings, keys and certificates, and reads each bucket.
       docs/reference/settings.md describes every setting, with its default and its variable.
@@ -55,7 +55,7 @@ public final class Node {
       return;
     }
     if (List.of(arguments).contains("--version")) {
-      System.out.println("blockring " + StatusApi.version());
+      System.out.println("blockring " + StatusHandler.version());
       return;
     }
     if (List.of(arguments).contains("--list-flags")) {
@@ -73,7 +73,7 @@ public final class Node {
     try {
       List<String> given = new ArrayList<>(List.of(arguments));
       boolean isCheck = given.remove("--check");
-      NodeSettings settings = Settings.read(given, System.getenv());
+      NodeSettings settings = Settings.read(given, System.getenv(), log::warn);
       if (isCheck) {
         System.exit(StartCheck.passes(settings, System.out::println) ? STOPPED : CANNOT_START);
       }

@@ -11,22 +11,22 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ObjectReads;
-import io.blockring.node.admin.api.BlocksApi;
+import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
-import io.blockring.node.admin.api.MountsApi;
 import io.blockring.node.admin.api.NodeListings;
-import io.blockring.node.admin.api.NodesApi;
-import io.blockring.node.admin.api.RingApi;
-import io.blockring.node.admin.api.StatusApi;
+import io.blockring.node.admin.api.NodesHandler;
+import io.blockring.node.admin.api.RingHandler;
+import io.blockring.node.admin.api.StatusHandler;
+import io.blockring.node.admin.api.VolumesHandler;
 import io.blockring.node.admin.doctor.BucketChecks;
 import io.blockring.node.admin.doctor.CertificateChecks;
 import io.blockring.node.admin.doctor.DiskChecks;
-import io.blockring.node.admin.doctor.DoctorApi;
+import io.blockring.node.admin.doctor.DoctorHandler;
 import io.blockring.node.admin.doctor.HostChecks;
-import io.blockring.node.admin.doctor.OwnChecks;
+import io.blockring.node.admin.doctor.LocalChecks;
 import io.blockring.node.admin.doctor.PortChecks;
 import io.blockring.node.admin.http.AdminServer;
-import io.blockring.node.admin.http.ListingApi;
+import io.blockring.node.admin.http.ListingHandler;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.metrics.ClusterMeters;
 import io.blockring.node.admin.metrics.EdgeMeters;
@@ -36,13 +36,13 @@ import io.blockring.node.admin.metrics.ReadMeters;
 import io.blockring.node.admin.metrics.StoreMeters;
 import io.blockring.node.admin.metrics.WarmupMeters;
 import io.blockring.node.admin.stats.Gatherer;
-import io.blockring.node.admin.stats.OwnFigures;
-import io.blockring.node.admin.stats.OwnProblems;
+import io.blockring.node.admin.stats.LocalProblems;
+import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.admin.stats.SampleHistory;
 import io.blockring.node.admin.why.BlockWaits;
 import io.blockring.node.admin.why.ReadHistory;
 import io.blockring.node.admin.why.ReadSampler;
-import io.blockring.node.admin.why.ReadsApi;
+import io.blockring.node.admin.why.ReadsHandler;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.cluster.membership.Cluster;
@@ -64,7 +64,7 @@ import io.blockring.node.config.StateDirectory;
 import io.blockring.node.config.security.NodeSecurity;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
-import io.blockring.node.metadata.OwnResolver;
+import io.blockring.node.metadata.LocalResolver;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.BlockTiers;
@@ -76,24 +76,24 @@ import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
-import io.blockring.node.serve.control.BlockCalls;
-import io.blockring.node.serve.control.ControlCalls;
-import io.blockring.node.serve.control.DoctorCalls;
-import io.blockring.node.serve.control.ListingCalls;
+import io.blockring.node.serve.control.BlockService;
+import io.blockring.node.serve.control.ControlService;
+import io.blockring.node.serve.control.DoctorService;
+import io.blockring.node.serve.control.ListingService;
 import io.blockring.node.serve.http.LibraryLogs;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.volumes.Budgets;
-import io.blockring.node.volumes.DeclaredMounts;
-import io.blockring.node.volumes.LiveMounts;
+import io.blockring.node.volumes.DeclaredVolumes;
+import io.blockring.node.volumes.LiveVolumes;
 import io.blockring.node.volumes.Mirrors;
-import io.blockring.node.volumes.MountBindings;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeBindings;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
 import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.warm.Imports;
-import io.blockring.node.warm.OwnerCalls;
+import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
 import io.blockring.node.write.CacheOnWrite;
@@ -103,8 +103,8 @@ import io.blockring.node.write.Writes;
 import io.blockring.store.BlockStore;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.wire.v1.DeclaredObject;
-import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.StatsRequest;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.time.Instant;
@@ -137,7 +137,7 @@ final class NodeParts implements AutoCloseable {
   private static final Duration OFFER_DEADLINE = Duration.ofSeconds(60);
 
   /** Shorter, so that its previous owner learns what was taken. */
-  private static final Duration TAKEOVER_PATIENCE = Duration.ofSeconds(45);
+  private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(45);
 
   private final NodeSettings settings;
   private final Metrics metrics = new Metrics();
@@ -170,11 +170,11 @@ final class NodeParts implements AutoCloseable {
     closing(metrics);
     warnOfOpenDoors();
     Base base = base();
-    Mounted mounted = mounts(base);
+    Mounted mounted = volumes(base);
     Filling filling = filling(base, mounted);
     Reading reading = reading(base, mounted, filling);
     ReadHistory reads =
-        new ReadHistory(base.state.nodeId(), mounted.table::mounts, System::currentTimeMillis);
+        new ReadHistory(base.state.nodeId(), mounted.table::volumes, System::currentTimeMillis);
     Operating operating = operating(base, mounted, filling, reading, reads);
     Writes writes = writes(base, filling, reading, operating);
     reading.indexes.openStored();
@@ -182,16 +182,16 @@ final class NodeParts implements AutoCloseable {
     ReadSampler sampler = sampler(base, mounted, filling, reads);
     MemberAddress address = openPorts(base, mounted, reading, operating, writes, sampler);
     sampler.start();
-    base.cluster.start(OwnWeight.of(settings, base.store), settings.node().zone(), address);
+    base.cluster.start(LocalWeight.of(settings, base.store), settings.node().zone(), address);
     operating.mirrors.start();
     operating.warmups.start(SETTLING, reading.background);
     operating.imports.start();
 
     closing(reading.handoff).start();
-    if (base.declared.withDeclared().mounts().isEmpty()) {
+    if (base.declared.withDeclared().volumes().isEmpty()) {
       log.warn(
-          "this node has no mount yet, so it serves no files: start it with"
-              + " --mounts.NAME.origin.url=s3://BUCKET, or declare a mount for the whole cluster"
+          "this node has no volume yet, so it serves no files: start it with"
+              + " --volumes.NAME.origin.url=s3://BUCKET, or declare a volume for the whole cluster"
               + " with `cachectl apply -f FILE`");
     }
     greeting = greeting(base, address);
@@ -203,7 +203,7 @@ final class NodeParts implements AutoCloseable {
       StateDirectory state,
       NodeSecurity security,
       ClusterState clusterState,
-      DeclaredMounts declared,
+      DeclaredVolumes declared,
       MemoryPlan memory,
       int largestBlock,
       SsdBlockStore store,
@@ -217,13 +217,14 @@ final class NodeParts implements AutoCloseable {
     NodeSecurity security = NodeSecurity.open(settings.security(), settings.advertisedHost());
     ClusterState clusterState =
         ClusterState.open(state.path().resolve("cluster-state"), state.nodeId());
-    DeclaredMounts declared = new DeclaredMounts(clusterState, settings);
+    DeclaredVolumes declared = new DeclaredVolumes(clusterState, settings);
     NodeSettings withDeclared = declared.withDeclared();
-    SsdBlockStore store = closing(OwnStore.open(withDeclared));
+    SsdBlockStore store = closing(LocalStore.open(withDeclared));
     ControlClient control =
         closing(new ControlClient(security.credentials(), settings.timeouts().peer()));
     Cluster cluster = closing(cluster(store, clusterState, control));
-    ClusterMeters.bindNode(metrics, state.nodeId(), settings.node().zone(), StatusApi.version());
+    ClusterMeters.bindNode(
+        metrics, state.nodeId(), settings.node().zone(), StatusHandler.version());
     StoreMeters.bind(metrics, store::statistics);
     return new Base(
         state,
@@ -238,15 +239,15 @@ final class NodeParts implements AutoCloseable {
   }
 
   /** The buckets, and what they may be asked for. */
-  private record Mounted(Budgets budgets, MountBindings bindings, MountTable table) {}
+  private record Mounted(Budgets budgets, VolumeBindings bindings, VolumeTable table) {}
 
-  private Mounted mounts(Base base) throws StartException {
+  private Mounted volumes(Base base) throws StartException {
     Cluster cluster = base.cluster;
     Budgets budgets =
         closing(
             new Budgets(base.state.path().resolve("budgets"), () -> cluster.view().shareOfSelf()));
-    MountBindings bindings = closing(new MountBindings(settings, budgets, metrics));
-    MountTable table = bindings.table();
+    VolumeBindings bindings = closing(new VolumeBindings(settings, budgets, metrics));
+    VolumeTable table = bindings.table();
     table.bypass(cluster.view().bypasses());
     cluster.onChange(view -> table.bypass(view.bypasses()));
     return new Mounted(budgets, bindings, table);
@@ -300,13 +301,13 @@ final class NodeParts implements AutoCloseable {
       ThreadFactory background,
       VersionHandover versions,
       ListingIndexes indexes,
-      OwnResolver keys,
-      BlockCalls held,
+      LocalResolver keys,
+      BlockService held,
       NodeNamespace namespace) {}
 
   private Reading reading(Base base, Mounted mounted, Filling filling) throws StartException {
     Cluster cluster = base.cluster;
-    MountTable mounts = mounted.table;
+    VolumeTable volumes = mounted.table;
     MemoryTier memory =
         new MemoryTier(base.memory.keptBytes(), (int) settings.memory().segment().bytes());
     StoreMeters.bindMemory(metrics, memory, filling.buffers);
@@ -318,28 +319,29 @@ final class NodeParts implements AutoCloseable {
                 base.state.path().resolve("listing-indexes"),
                 settings.limits().listingIndex().bytes(),
                 base.clusterState,
-                mounts,
+                volumes,
                 cluster,
                 base.control));
     Resolver resolver = resolver(base, filling.fills, indexes);
     VersionHandover versions =
-        closing(new VersionHandover(resolver.versions(), mounts, base.control, cluster::view));
+        closing(new VersionHandover(resolver.versions(), volumes, base.control, cluster::view));
     cluster.onChange(versions::follow);
-    Handoff handoff = handoff(cluster, base.store, mounts, base.control, versions);
+    Handoff handoff = handoff(cluster, base.store, volumes, base.control, versions);
     Takeover takeover =
         new Takeover(
             cluster::view,
             base.store,
-            mounts::mounts,
+            volumes::volumes,
             (previousOwner, key, length, sink, scope) ->
                 filling.peers.readHeld(
                     PeerClient.addressOf(previousOwner), key, length, sink, scope),
             filling.buffers,
             handoff.counters(),
-            TAKEOVER_PATIENCE);
+            TAKEOVER_TIMEOUT);
     ThreadFactory background = new Background(settings.limits().threads(Pool.BACKGROUND)).threads();
-    OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
-    BlockCalls held = new BlockCalls(keys, base.store, filling.fills, memory, takeover, background);
+    LocalResolver keys = new LocalResolver(volumes, resolver, cluster::view);
+    BlockService held =
+        new BlockService(keys, base.store, filling.fills, memory, takeover, background);
     LocalCopies copies =
         closing(
             new LocalCopies(
@@ -351,17 +353,17 @@ final class NodeParts implements AutoCloseable {
                 System::nanoTime));
     PeerMeters.bindCopies(metrics, copies);
     NodeReads reads =
-        new NodeReads(mounts, base.store, memory, filling.tiers, filling.fills, copies);
-    NodeBlocks blocks = new NodeBlocks(base.store, filling.fills, mounts, counters);
+        new NodeReads(volumes, base.store, memory, filling.tiers, filling.fills, copies);
+    NodeBlocks blocks = new NodeBlocks(base.store, filling.fills, volumes, counters);
     NodeNamespace namespace =
         new NodeNamespace(
-            mounts,
+            volumes,
             new Opens(filling.routes, base.control, keys::resolve, filling.peers.health()),
             new ObjectReads(reads, filling.buffers, READ_AHEAD_BLOCKS, PARALLEL_BLOCKS),
             blocks,
             resolver.versions(),
             cluster::view,
-            MountTable.Bound::list);
+            VolumeTable.Bound::list);
     return new Reading(
         counters, blocks, resolver, handoff, background, versions, indexes, keys, held, namespace);
   }
@@ -379,7 +381,7 @@ final class NodeParts implements AutoCloseable {
             "each key costs one more request to its bucket"));
     return new Resolver(
         versions,
-        name -> indexes.known(name.mount(), name.key(), "", "", 1),
+        name -> indexes.known(name.volume(), name.key(), "", "", 1),
         fills,
         settings.timeouts().read(),
         name -> mayBeHeld(cluster.view(), name),
@@ -389,9 +391,9 @@ final class NodeParts implements AutoCloseable {
   /** What people do with the cluster, and what it says of itself. */
   private record Operating(
       Mirrors mirrors,
-      LiveMounts mounts,
-      OwnFigures figures,
-      OwnerCalls owners,
+      LiveVolumes volumes,
+      LocalStats stats,
+      OwnerClient owners,
       Warmups warmups,
       Imports imports,
       DeclaredObjects declared,
@@ -404,27 +406,27 @@ final class NodeParts implements AutoCloseable {
     String nodeId = base.state.nodeId();
     Cluster cluster = base.cluster;
     Mirrors mirrors = new Mirrors(cluster, base.clusterState);
-    LiveMounts live =
+    LiveVolumes live =
         closing(
-            new LiveMounts(
+            new LiveVolumes(
                 nodeId,
                 settings,
                 base.declared,
                 mounted.bindings,
                 base.largestBlock,
-                all -> base.store.keep(OwnStore.keepings(all)),
-                new LiveMounts.Mirroring(mirrors, reading.namespace, metrics)));
+                all -> base.store.keep(LocalStore.keepings(all)),
+                new LiveVolumes.Mirroring(mirrors, reading.namespace, metrics)));
     closing(mirrors);
     closing(live.follow());
     long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
     SampleHistory history =
         closing(
             new SampleHistory(
-                at -> OwnFigures.counted(at, base.store, reading.counters, filling.counters),
+                at -> LocalStats.counted(at, base.store, reading.counters, filling.counters),
                 () -> epochMillis + System.nanoTime() / 1_000_000));
     history.start();
-    OwnProblems problems =
-        new OwnProblems(
+    LocalProblems problems =
+        new LocalProblems(
             nodeId,
             base.store,
             reading.counters,
@@ -434,14 +436,14 @@ final class NodeParts implements AutoCloseable {
             live::problems);
     cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
     Gatherer gatherer = Gatherer.of(cluster, base.control);
-    OwnerCalls owners =
-        new OwnerCalls(
+    OwnerClient owners =
+        new OwnerClient(
             cluster,
             base.control,
             reading.namespace,
             new ChecksumComparison(reading.namespace, mounted.table));
     StoredWarmSets warmSets = new StoredWarmSets(cluster, base.clusterState);
-    OwnerCalls forGates = owners.with(reading.namespace.with(reading.indexes::listAnew));
+    OwnerClient forGates = owners.with(reading.namespace.with(reading.indexes::listAnew));
     Warmups warmups = closing(new Warmups(cluster, base.control, warmSets, owners, forGates));
     WarmupMeters.bind(metrics, warmups);
     Imports imports =
@@ -452,7 +454,7 @@ final class NodeParts implements AutoCloseable {
         new DeclaredObjects(
             base.clusterState,
             Map.of(
-                DeclaredObject.Kind.MOUNT,
+                DeclaredObject.Kind.VOLUME,
                 base.declared,
                 DeclaredObject.Kind.WARM_SET,
                 new DeclaredWarmSets(warmSets)));
@@ -460,7 +462,7 @@ final class NodeParts implements AutoCloseable {
     return new Operating(
         mirrors,
         live,
-        new OwnFigures(
+        new LocalStats(
             base.store,
             history,
             problems,
@@ -486,7 +488,7 @@ final class NodeParts implements AutoCloseable {
             new CacheOnWrite(reading.namespace, base.store, filling.buffers, view, base.control));
     EdgeMeters.bindWrites(metrics, versions::markedKeys, spool::bytes, cache::failures);
     WriteMarks marks = new WriteMarks(view, base.control, versions, settings.timeouts().control());
-    return new Writes(operating.mounts::bucketMounts, marks, spool, cache);
+    return new Writes(operating.volumes::bucketVolumes, marks, spool, cache);
   }
 
   private ReadSampler sampler(Base base, Mounted mounted, Filling filling, ReadHistory reads) {
@@ -514,23 +516,23 @@ final class NodeParts implements AutoCloseable {
     LibraryLogs.limit();
     ReadHealth health = closing(new ReadHealth(Thread::startVirtualThread));
     Listeners ports = new Listeners(settings, metrics, closeables, health, sampler);
-    MountTable.Listings listings =
+    VolumeTable.Listings listings =
         writes.listings(reading.indexes::list, reading.resolver.versions());
     int controlPort =
         ports.startControl(
             security.admission(),
             base.control,
-            new ControlCalls(
+            new ControlService(
                 settings.cluster().name(),
                 cluster,
                 reading.keys,
                 reading.versions,
-                operating.figures::figures,
+                operating.stats::stats,
                 listings,
                 operating.warmups::checkGate),
             reading.held,
-            new ListingCalls(reading.indexes),
-            new DoctorCalls(ownChecks(base, operating)::examine));
+            new ListingService(reading.indexes),
+            new DoctorService(localChecks(base, operating)::examine));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);
     S3Endpoint s3 = ports.s3(security, reading.namespace.with(listings), writes);
     int s3Port = ports.startS3(s3);
@@ -540,13 +542,13 @@ final class NodeParts implements AutoCloseable {
         settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort, hazelcastPort());
   }
 
-  private OwnChecks ownChecks(Base base, Operating operating) {
+  private LocalChecks localChecks(Base base, Operating operating) {
     Map<String, Callable<List<Finding>>> checks = new HashMap<>();
     checks.put(
         "problems",
         () ->
-            OwnChecks.known(
-                operating.figures.figures(FiguresRequest.getDefaultInstance()).getProblemsList()));
+            LocalChecks.known(
+                operating.stats.stats(StatsRequest.getDefaultInstance()).getProblemsList()));
     checks.put("disks", () -> DiskChecks.run(base.store.statistics(), base.state.path()));
     checks.put("limits", () -> HostChecks.limits(base.declared.withDeclared(), base.memory));
     checks.put("kernel", HostChecks::kernel);
@@ -554,12 +556,12 @@ final class NodeParts implements AutoCloseable {
     checks.put(
         "buckets",
         new BucketChecks(
-            operating.mounts::openMounts,
-            (place, mount) -> MountBindings.originSettings(settings, place, mount)));
+            operating.volumes::openVolumes,
+            (place, volume) -> VolumeBindings.originSettings(settings, place, volume)));
     checks.put(
         "certificates",
         () -> CertificateChecks.run(base.security, settings.advertisedHost(), Instant.now()));
-    return new OwnChecks(checks);
+    return new LocalChecks(checks);
   }
 
   /** Lets load balancers send the readers elsewhere while all ports still answer. */
@@ -578,40 +580,41 @@ final class NodeParts implements AutoCloseable {
     Cluster cluster = base.cluster;
     Namespace namespace = reading.namespace;
     Gatherer gatherer = operating.gatherer;
-    OwnerCalls owners = operating.owners;
+    OwnerClient owners = operating.owners;
     NodeListings listings =
         new NodeListings(
             reading.indexes,
             operating.imports,
             mounted.table,
-            operating.mounts::settingsOf,
+            operating.volumes::settingsOf,
             reading.resolver.versions(),
             base.security.events());
-    DoctorApi doctor =
-        new DoctorApi(gatherer, (node, deadline) -> base.control.examine(node.address(), deadline));
-    RingApi ring = new RingApi(cluster, gatherer, settings.handoff().rate().bytes());
+    DoctorHandler doctor =
+        new DoctorHandler(
+            gatherer, (node, deadline) -> base.control.examine(node.address(), deadline));
+    RingHandler ring = new RingHandler(cluster, gatherer, settings.handoff().rate().bytes());
     return Stream.of(
-            new StatusApi(
+            new StatusHandler(
                     settings.cluster().name(),
                     cluster,
                     gatherer,
                     operating.history::now,
                     List.of(operating.mirrors::problems, operating.warmups::problems))
                 .routes(),
-            new NodesApi(cluster, gatherer, ring).routes(),
+            new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),
             List.of(doctor.route()),
-            new ReadsApi(gatherer, namespace).routes(),
-            new MountsApi(
+            new ReadsHandler(gatherer, namespace).routes(),
+            new VolumesHandler(
                     cluster,
                     mounted.table,
-                    operating.mounts::settingsOf,
+                    operating.volumes::settingsOf,
                     new AllowedOrigins(settings))
                 .routes(),
             List.of(operating.mirrors.route(), AdminServer.readiness(isReady::get)),
             operating.declared.routes(),
-            new BlocksApi(cluster, namespace, base.control, owners, listings).routes(),
-            new ListingApi(listings, namespace).routes(),
+            new BlocksHandler(cluster, namespace, base.control, owners, listings).routes(),
+            new ListingHandler(listings, namespace).routes(),
             operating.warmups.routes(namespace))
         .flatMap(List::stream)
         .toList();
@@ -635,14 +638,14 @@ final class NodeParts implements AutoCloseable {
   private Handoff handoff(
       Cluster cluster,
       BlockStore store,
-      MountTable mounts,
+      VolumeTable volumes,
       ControlClient control,
       VersionHandover versions) {
     Handoff handoff =
         new Handoff(
             cluster,
             store,
-            mounts::mounts,
+            volumes::volumes,
             (member, blocks) ->
                 control.offer(
                     member.address().control(), cluster.view().selfId(), blocks, OFFER_DEADLINE),
@@ -716,8 +719,8 @@ final class NodeParts implements AutoCloseable {
 
   private static int largestBlock(NodeSettings settings) {
     return (int)
-        settings.mounts().values().stream()
-            .mapToLong(mount -> mount.blockBytes().bytes())
+        settings.volumes().values().stream()
+            .mapToLong(volume -> volume.blockBytes().bytes())
             .max()
             .orElse(Blocks.DEFAULT_BLOCK_BYTES);
   }

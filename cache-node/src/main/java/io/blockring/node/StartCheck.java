@@ -1,18 +1,18 @@
 package io.blockring.node;
 
 import io.blockring.node.admin.api.OriginProbe;
-import io.blockring.node.config.MountOrigin;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
+import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.security.NodeSecurity;
-import io.blockring.node.volumes.MountBindings;
+import io.blockring.node.volumes.VolumeBindings;
 import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.util.function.Consumer;
 
 /**
- * {@code serve --check}: tries the security files and the mounts of a node's settings. It opens no
+ * {@code serve --check}: tries the security files and the volumes of a node's settings. It opens no
  * port and no disk.
  */
 final class StartCheck {
@@ -27,12 +27,12 @@ final class StartCheck {
       report.accept(String.valueOf(e.getMessage()));
       passes = false;
     }
-    for (var mount : settings.mounts().entrySet()) {
-      for (MountOrigin place : mount.getValue().places()) {
-        String subject = "/%s (%s): ".formatted(mount.getKey(), place.url());
+    for (var volume : settings.volumes().entrySet()) {
+      for (VolumeOrigin place : volume.getValue().places()) {
+        String subject = "/%s (%s): ".formatted(volume.getKey(), place.url());
         long deadlineNanos = System.nanoTime() + settings.timeouts().read().toNanos();
         try {
-          OriginSettings origin = MountBindings.originSettings(settings, place, mount.getValue());
+          OriginSettings origin = VolumeBindings.originSettings(settings, place, volume.getValue());
           for (Finding found :
               OriginProbe.probe(place.url(), origin, deadlineNanos).getFindingsList()) {
             boolean works = found.getVerdict() != Verdict.FAIL;

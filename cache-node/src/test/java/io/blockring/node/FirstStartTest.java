@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 class FirstStartTest {
   @Test
-  void a_node_without_a_mount_says_how_to_add_one(@TempDir Path folder) throws Exception {
+  void a_node_without_a_volume_says_how_to_add_one(@TempDir Path folder) throws Exception {
     Logger log = (Logger) LoggerFactory.getLogger(NodeParts.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
@@ -25,6 +25,6 @@ class FirstStartTest {
 
     assertThat(lines.list)
         .extracting(ILoggingEvent::getFormattedMessage)
-        .anyMatch(line -> line.contains("no mount") && line.contains("--mounts.NAME.origin.url"));
+        .anyMatch(line -> line.contains("no volume") && line.contains("--volumes.NAME.origin.url"));
   }
 }

@@ -8,9 +8,9 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.cluster.state.ClusterState;
@@ -121,10 +121,10 @@ class HostilePeersTest {
   void no_number_or_size_from_the_wire_decides_what_a_node_spends_or_stores() throws Exception {
     Path bucket = Files.createDirectory(folder.resolve("bucket"));
     Duration minute = Duration.ofMinutes(1);
-    try (RunningNode node = new RunningNode(folder, "--mounts.a.origin.url=" + bucket.toUri())) {
+    try (RunningNode node = new RunningNode(folder, "--volumes.a.origin.url=" + bucket.toUri())) {
       ControlAddress at = node.control();
-      MountId mount = MountId.parse(peer.topology(at, minute).getMounts(0).getId());
-      ObjectName name = new ObjectName(mount, "key");
+      VolumeId volume = VolumeId.parse(peer.topology(at, minute).getVolumes(0).getId());
+      ObjectName name = new ObjectName(volume, "key");
       Identity identity = new Identity(Identity.Kind.ETAG, "e");
       ReadScope scope = ReadScope.forReader(120_000);
 
@@ -141,9 +141,9 @@ class HostilePeersTest {
       assertThatThrownBy(() -> peer.offerVersions(at, "gpu-01", bomb.toByteArray(), minute))
           .hasMessageContaining("inflate");
 
-      assertThatThrownBy(() -> peer.list(at, mount, "", "", "a".repeat(1 << 20), 1, scope))
+      assertThatThrownBy(() -> peer.list(at, volume, "", "", "a".repeat(1 << 20), 1, scope))
           .isInstanceOf(ControlException.class);
-      assertThat(peer.list(at, mount, "", "", "a".repeat(1024), 1, scope).entries()).isEmpty();
+      assertThat(peer.list(at, volume, "", "", "a".repeat(1024), 1, scope).entries()).isEmpty();
     }
   }
 

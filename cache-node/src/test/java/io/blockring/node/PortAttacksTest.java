@@ -101,10 +101,10 @@ class PortAttacksTest {
             "--security.hostNames=cache.example.org",
             "--security.openMetrics=true",
             "--security.declaredOrigins=s3://,file://" + files,
-            "--mounts.a.origin.url=file://" + files,
-            "--mounts.hub.origin.url=file://" + files,
-            "--mounts.hub.origin.upwardLinks=true",
-            "--mounts.hub.blockBytes=1MiB");
+            "--volumes.a.origin.url=file://" + files,
+            "--volumes.hub.origin.url=file://" + files,
+            "--volumes.hub.origin.upwardLinks=true",
+            "--volumes.hub.blockBytes=1MiB");
     node = NodeParts.start(Settings.read(settings, Map.of()));
     s3 = number("S3 \\S+:(\\d+)", node.greeting());
     blocks = number("blocks (\\d+)", node.greeting());
@@ -191,7 +191,7 @@ class PortAttacksTest {
       String body =
           "{'settings': {'%s.url': 's3://latest', '%<s.endpoint': 'http://127.0.0.1:9'}}"
               .formatted(place);
-      assertThat(send("PUT /api/v1/mounts/ssrf", body))
+      assertThat(send("PUT /api/v1/volumes/ssrf", body))
           .startsWith("HTTP/1.1 400")
           .contains("declaredEndpoints");
     }
@@ -230,7 +230,7 @@ class PortAttacksTest {
   }
 
   @Test
-  void a_link_does_not_leave_its_folder_unless_the_mount_allows_it() throws Exception {
+  void a_link_does_not_leave_its_folder_unless_the_volume_allows_it() throws Exception {
     assertThat(get(s3, "/a/sd/beside")).endsWith("PUBLIC");
     assertThat(get(s3, "/a/sd/stolen")).startsWith("HTTP/1.1 403");
     assertThat(get(s3, "/a/sd/parent/secret")).startsWith("HTTP/1.1 403");
@@ -268,7 +268,7 @@ class PortAttacksTest {
   void guesses_of_the_events_secret_are_limited_and_logged_once_a_minute() throws Exception {
     Socket socket = connect(ATTACKER, admin);
     List<String> statuses = new ArrayList<>();
-    for (int i = 0; i < 3 * FailedLogins.AT_ONCE; i++) {
+    for (int i = 0; i < 3 * FailedLogins.MAX_CONCURRENT; i++) {
       statuses.add(
           ask(socket, "POST /api/v1/events?token=" + i, "localhost", "{}").substring(9, 12));
     }

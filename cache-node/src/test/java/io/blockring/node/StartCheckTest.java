@@ -13,11 +13,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 class StartCheckTest {
   @Test
-  void one_unreadable_mount_fails_the_check_and_all_are_reported(@TempDir Path files)
+  void one_unreadable_volume_fails_the_check_and_all_are_reported(@TempDir Path files)
       throws Exception {
     Files.writeString(files.resolve("weights"), "12345");
-    String good = "--mounts.good.origin.url=file://" + files;
-    String bad = "--mounts.bad.origin.url=file://" + files.resolve("absent");
+    String good = "--volumes.good.origin.url=file://" + files;
+    String bad = "--volumes.bad.origin.url=file://" + files.resolve("absent");
     List<String> lines = new ArrayList<>();
     assertThat(StartCheck.passes(Settings.read(List.of(good), Map.of()), _ -> {})).isTrue();
     assertThat(StartCheck.passes(Settings.read(List.of(good, bad), Map.of()), lines::add))

@@ -168,7 +168,7 @@ class CommandsTest {
         Map.of(
                 "status", "GET /api/v1/status",
                 "nodes", "GET /api/v1/nodes",
-                "mounts", "GET /api/v1/mounts")
+                "volumes", "GET /api/v1/volumes")
             .entrySet()) {
       assertThat(cli.run(command.getKey(), "-o", "json").out())
           .isEqualTo(node.example(command.getValue()) + "\n");
@@ -191,7 +191,7 @@ class CommandsTest {
             gpu-01  alive  a           1024  66.66 %  100.0 GiB  1.0 TiB  0.2.0    10.0.0.1:7073
             gpu-03  away   b     512 manual  33.33 %          -        -           10.0.0.3:7073  unseen for 42 s, asked last by gpu-01: no keep-alive for 1500 ms; for 3 s
             """);
-    assertThat(cli.run("mounts").out())
+    assertThat(cli.run("volumes").out())
         .isEqualTo(
             """
             MOUNT    LOCATION                ENDPOINT                  BLOCK  FRESHNESS  WRITES     BYPASS
@@ -365,9 +365,9 @@ class CommandsTest {
   void bypass_needs_a_time_to_be_switched_on() {
     assertThat(cli.run("bypass", "models", "on", "--for", "10m").code()).isZero();
     assertThat(lastRequest())
-        .isEqualTo("POST /api/v1/mounts/models/bypass {\"on\":true,\"forSeconds\":600}");
+        .isEqualTo("POST /api/v1/volumes/models/bypass {\"on\":true,\"forSeconds\":600}");
     assertThat(cli.run("bypass", "/models", "off").code()).isZero();
-    assertThat(lastRequest()).isEqualTo("POST /api/v1/mounts/models/bypass {\"on\":false}");
+    assertThat(lastRequest()).isEqualTo("POST /api/v1/volumes/models/bypass {\"on\":false}");
     Cli.Run run = cli.run("bypass", "models", "on");
     assertThat(run.code()).isEqualTo(64);
     assertThat(run.err()).contains("--for");

@@ -58,7 +58,7 @@ class CompletionTest {
 
   @Test
   void knows_commands_options_and_their_values_without_the_cluster() {
-    assertThat(tab("mo")).containsExactly("mount", "mounts");
+    assertThat(tab("mo")).containsExactly("mount");
     assertThat(tab("node ma")).containsExactly("maintenance");
     assertThat(tab("node drain x --fo")).containsExactly("--force");
     assertThat(tab("status --output=j")).containsExactly("json");

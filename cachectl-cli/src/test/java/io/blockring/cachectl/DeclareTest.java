@@ -18,7 +18,7 @@ class DeclareTest {
   private static final String MODELS =
       """
       owner: platform
-      mounts:
+      volumes:
         models:
           origin: {url: s3://acme-models/prod}
           replicas: 2
@@ -58,17 +58,18 @@ class DeclareTest {
         .isEqualTo(
             """
             KIND   NAME    OWNER     CHANGE   KEY       BEFORE  AFTER
-            mount  models  platform  changed  replicas  3       2
+            volume  models  platform  changed  replicas  3       2
             """);
     String body =
         "{\"owner\":\"platform\",\"settings\":{\"origin.url\":\"s3://acme-models/prod\",\"replicas\":\"2\"}}";
     assertThat(node.requests)
         .containsExactly(
-            "PUT /api/v1/mounts/models?dry-run=true " + body, "PUT /api/v1/mounts/models " + body);
+            "PUT /api/v1/volumes/models?dry-run=true " + body,
+            "PUT /api/v1/volumes/models " + body);
   }
 
   @Test
-  void warm_sets_are_declared_beside_mounts() throws Exception {
+  void warm_sets_are_declared_beside_volumes() throws Exception {
     Cli.Run run = run("owner: a\nwarmSets: {sd: {paths: [/models/sd, '/models/a, b']}}", "diff");
     assertThat(run.out()).contains("warm_set  sd").contains("created  paths");
     assertThat(node.requests.getFirst())
@@ -79,52 +80,52 @@ class DeclareTest {
 
   @Test
   void prune_removes_what_only_this_owner_declared() throws Exception {
-    String others = "owner: platform\nmounts: {sets: {origin: {url: s3://sets}}}";
-    node.script("PUT /api/v1/mounts/sets", Reply.json(node.example("PUT /api/v1/mounts/models")));
+    String others = "owner: platform\nvolumes: {sets: {origin: {url: s3://sets}}}";
+    node.script("PUT /api/v1/volumes/sets", Reply.json(node.example("PUT /api/v1/volumes/models")));
     run(others, "apply");
     assertThat(node.requests).noneMatch(request -> request.startsWith("DELETE"));
     run(others.replace("platform", "team-b"), "apply", "--prune");
     assertThat(node.requests).noneMatch(request -> request.startsWith("DELETE"));
     run(others, "apply", "--prune", "--dry-run");
     assertThat(node.requests.getLast())
-        .isEqualTo("DELETE /api/v1/mounts/models?owner=platform&dry-run=true");
+        .isEqualTo("DELETE /api/v1/volumes/models?owner=platform&dry-run=true");
     run(others, "apply", "--prune");
-    assertThat(node.requests.getLast()).isEqualTo("DELETE /api/v1/mounts/models?owner=platform");
+    assertThat(node.requests.getLast()).isEqualTo("DELETE /api/v1/volumes/models?owner=platform");
   }
 
   @Test
   void diff_ends_with_0_when_nothing_differs_and_with_1_when_something_does() throws Exception {
     assertThat(run(MODELS, "diff").code()).isEqualTo(1);
-    String same = node.example("PUT /api/v1/mounts/models").replace("changed", "unchanged");
-    node.script("PUT /api/v1/mounts/models", Reply.json(same));
+    String same = node.example("PUT /api/v1/volumes/models").replace("changed", "unchanged");
+    node.script("PUT /api/v1/volumes/models", Reply.json(same));
     assertThat(run(MODELS, "diff").code()).isZero();
-    assertThat(run("owner: platform", "diff").out()).contains("mount  models  platform  removed");
+    assertThat(run("owner: platform", "diff").out()).contains("volume  models  platform  removed");
     assertThat(node.requests).allMatch(request -> request.matches("GET .*|.*dry-run=true.*"));
   }
 
   @Test
   void problems_are_told_with_their_lines_and_nothing_is_changed() throws Exception {
     node.script(
-        "PUT /api/v1/mounts/models",
+        "PUT /api/v1/volumes/models",
         Reply.of(
             400,
             """
             {"error": {"code": "invalid", "traceId": "f00d", "message":
-            "no setting is called mounts.models.replicas\\nmounts: origin is odd"}}\
+            "no setting is called volumes.models.replicas\\nvolumes: origin is odd"}}\
             """
                 .getBytes(java.nio.charset.StandardCharsets.UTF_8)));
     Cli.Run run = run(MODELS, "apply");
     assertThat(run.code()).isEqualTo(64);
     assertThat(run.err())
         .contains("nothing is changed")
-        .contains("cluster.yaml:5: no setting is called mounts.models.replicas")
-        .contains("cluster.yaml:4: mounts: origin is odd");
+        .contains("cluster.yaml:5: no setting is called volumes.models.replicas")
+        .contains("cluster.yaml:4: volumes: origin is odd");
     assertThat(node.requests).hasSize(1);
   }
 
   @Test
   void what_another_owner_declared_is_a_conflict_and_no_mistake_in_the_file() throws Exception {
-    node.script("PUT /api/v1/mounts/models", Reply.error(409, "conflict"));
+    node.script("PUT /api/v1/volumes/models", Reply.error(409, "conflict"));
     Cli.Run run = run(MODELS, "apply");
     assertThat(run.code()).isEqualTo(65);
     assertThat(run.err()).contains("nothing is changed").contains("because of 42");
@@ -132,11 +133,11 @@ class DeclareTest {
 
   @Test
   void a_file_that_says_something_else_is_refused_with_what_there_is() throws Exception {
-    assertThat(run("owner: a\nmount: {}", "apply").err())
+    assertThat(run("owner: a\nvolume: {}", "apply").err())
         .contains(
-            "cluster.yaml:2: nothing is declared by 'mount'; there is owner, mounts, warmSets");
-    assertThat(run("mounts: {}", "diff").err()).contains("owner is not set");
-    assertThat(run("owner: a\nmounts: [x]", "diff").err()).contains(":2: mounts takes keys");
+            "cluster.yaml:2: nothing is declared by 'volume'; there is owner, volumes, warmSets");
+    assertThat(run("volumes: {}", "diff").err()).contains("owner is not set");
+    assertThat(run("owner: a\nvolumes: [x]", "diff").err()).contains(":2: volumes takes keys");
     assertThat(run("owner: a\nowner: b", "diff").err()).contains("owner is given twice");
     assertThat(run("owner: {", "diff").code()).isEqualTo(64);
     assertThat(run("", "apply").code()).isEqualTo(64);
@@ -151,7 +152,7 @@ class DeclareTest {
         .isEqualTo(
             """
             owner: platform
-            mounts:
+            volumes:
               models:
                 origin:
                   url: s3://acme-models/prod
@@ -160,7 +161,7 @@ class DeclareTest {
     run(exported.out(), "diff");
     assertThat(node.requests)
         .contains(
-            "PUT /api/v1/mounts/models?dry-run=true {\"owner\":\"platform\",\"settings\":"
+            "PUT /api/v1/volumes/models?dry-run=true {\"owner\":\"platform\",\"settings\":"
                 + "{\"origin.url\":\"s3://acme-models/prod\",\"replicas\":\"3\"}}");
     assertThat(cli.run("export", "--owner", "team-b").out()).isEmpty();
   }

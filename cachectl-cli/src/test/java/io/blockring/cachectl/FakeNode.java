@@ -70,7 +70,7 @@ final class FakeNode implements AutoCloseable {
         String path =
             section
                 .group(2)
-                .replace("{mount}", "models")
+                .replace("{volume}", "models")
                 .replace("imports/{id}", "imports/i-1")
                 .replace("{id}", "w-1")
                 .replace("{name}", "sd");

@@ -61,7 +61,7 @@ final class Chromium implements AutoCloseable {
           "--disable-features=" + String.join(",", DISABLED_FEATURES),
           "--disable-sync");
 
-  private static final double PATIENCE_MILLIS = 60_000;
+  private static final double TIMEOUT_MILLIS = 60_000;
 
   private final Playwright playwright;
   private final Browser browser;
@@ -95,7 +95,7 @@ final class Chromium implements AutoCloseable {
     BrowserContext context =
         browser.newContext(
             new Browser.NewContextOptions().setViewportSize(width, height).setColorScheme(scheme));
-    context.setDefaultTimeout(PATIENCE_MILLIS);
+    context.setDefaultTimeout(TIMEOUT_MILLIS);
     Page page = context.newPage();
     page.onConsoleMessage(
         message -> {

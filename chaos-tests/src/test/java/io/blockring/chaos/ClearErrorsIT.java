@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.admin.Json;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -162,9 +162,9 @@ class ClearErrorsIT {
         NodeRun.refused(
             home,
             "",
-            "--mounts.a.origin.url=s3://models",
-            "--mounts.b.origin.url=s3://models",
-            "--mounts.b.freshness=always"));
+            "--volumes.a.origin.url=s3://models",
+            "--volumes.b.origin.url=s3://models",
+            "--volumes.b.freshness=always"));
   }
 
   @Test
@@ -175,17 +175,17 @@ class ClearErrorsIT {
   }
 
   private static ClusterPlan withBadMounts(ClusterPlan plan, Path badKey) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
     URI endpoint = URI.create(Objects.requireNonNull(models.settings().get("origin.endpoint")));
-    return plan.withMount(
-            "dead", MountPlan.bucket("s3://" + Stage.BUCKET, URI.create("http://127.0.0.1:9")))
-        .withMount("nobucket", MountPlan.bucket("s3://not-there", endpoint))
-        .withMount(
+    return plan.withVolume(
+            "dead", VolumePlan.bucket("s3://" + Stage.BUCKET, URI.create("http://127.0.0.1:9")))
+        .withVolume("nobucket", VolumePlan.bucket("s3://not-there", endpoint))
+        .withVolume(
             "denied",
             models.with("origin.credentials.file", badKey.toString()).with("blockBytes", "2MiB"))
-        .withMount(
+        .withVolume(
             "frugal", models.with("budget.bytesPerDay", "64KiB").with("blockBytes", "512KiB"))
-        .withMount("slow", models.with("origin.requestTimeout", "2s").with("blockBytes", "1MiB"))
+        .withVolume("slow", models.with("origin.requestTimeout", "2s").with("blockBytes", "1MiB"))
         .withSetting("timeouts.read", "20s");
   }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ColdStormIT {
   private static final int READERS = 32;
   private static final int TIMES_EACH = 4;
-  private static final int MOST_DETOURS = 5;
+  private static final int MAX_DETOURS = 5;
   private static final double MEGABYTES_OF_NORMAL = 370;
   private static final double SCALE =
       Integer.getInteger("blockring.chaos.storm.mb", 40) / MEGABYTES_OF_NORMAL;
@@ -72,7 +72,7 @@ class ColdStormIT {
     long before = stage.detours();
     OriginTraffic first = readAll(stage, samples, "first pass");
     long detours = stage.detours() - before;
-    assertThat(detours).as("blocks fetched past their owner").isLessThanOrEqualTo(MOST_DETOURS);
+    assertThat(detours).as("blocks fetched past their owner").isLessThanOrEqualTo(MAX_DETOURS);
     assertThat(first.bytes(Operation.GET))
         .as("bytes from the bucket, with %d blocks fetched past their owner", detours)
         .isBetween(samples.bytes(), samples.bytes() + detours * Blocks.DEFAULT_BLOCK_BYTES);
@@ -80,7 +80,7 @@ class ColdStormIT {
     before = stage.detours();
     OriginTraffic second = readAll(stage, samples, "second pass");
     detours = stage.detours() - before;
-    assertThat(detours).as("blocks fetched past their owner").isLessThanOrEqualTo(MOST_DETOURS);
+    assertThat(detours).as("blocks fetched past their owner").isLessThanOrEqualTo(MAX_DETOURS);
     assertThat(second.allRequests())
         .as("requests to the bucket, with %d blocks fetched past their owner", detours)
         .isLessThanOrEqualTo(detours);

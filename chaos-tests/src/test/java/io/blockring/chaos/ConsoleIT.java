@@ -59,7 +59,7 @@ class ConsoleIT {
         Stage.open(
             directory,
             SAMPLES.all(),
-            plan -> plan.withMount("mirrored", DashboardsIT.mirror(plan)),
+            plan -> plan.withVolume("mirrored", DashboardsIT.mirror(plan)),
             1,
             2,
             3);
@@ -368,12 +368,12 @@ class ConsoleIT {
     Page page = browser.page(390, 800, ColorScheme.LIGHT);
     ObjectMapper json = new ObjectMapper();
     ObjectNode real = (ObjectNode) json.readTree(ask(page, "nodes")).at("/nodes/0");
-    real.put("askedLast", "").withObjectProperty("figures");
+    real.put("askedLast", "").withObjectProperty("stats");
     ArrayNode nodes = json.createArrayNode();
     for (int i = 0; i < 200; i++) {
       nodes.add(real.deepCopy().put("id", "gpu-" + i).put("version", i < 20 ? "2.1" : "2.0"));
     }
-    ((ObjectNode) nodes.get(150)).put("version", "").putNull("figures");
+    ((ObjectNode) nodes.get(150)).put("version", "").putNull("stats");
     Route.FulfillOptions answer = new Route.FulfillOptions().setBody("{\"nodes\": " + nodes + "}");
     page.route("**/api/v1/nodes", route -> route.fulfill(answer));
 
@@ -442,7 +442,7 @@ class ConsoleIT {
     awaitText(node(page, 3).locator(".pill"), "away", "away"::equals);
     // Not only degraded: a read that the kill broke off counts for a minute.
     awaitText(page.locator("#health"), "not healthy", text -> !text.equals("healthy"));
-    awaitText(ofTheDead.locator("#banner-text"), "No figures from this node");
+    awaitText(ofTheDead.locator("#banner-text"), "No stats from this node");
     picture(ofTheDead, "unreachable");
 
     show(page, 2, "overview");
@@ -462,7 +462,7 @@ class ConsoleIT {
     assertThat(stage.node(2).terminate(Duration.ofSeconds(60)))
         .as("exit status after SIGTERM, with a console open")
         .isZero();
-    awaitText(page.locator("#banner-text"), "No figures from this node");
+    awaitText(page.locator("#banner-text"), "No stats from this node");
     page.context().close(); // An open page would go on complaining.
     // The removed node's page may have asked for its disks once more.
     assertThat(browser.takeComplaints())

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
@@ -76,7 +76,8 @@ class DashboardsIT {
             Stage.open(
                 directory,
                 samples.all(),
-                plan -> plan.withMount(DEAD, below(DEAD, plan)).withMount("mirrored", mirror(plan)),
+                plan ->
+                    plan.withVolume(DEAD, below(DEAD, plan)).withVolume("mirrored", mirror(plan)),
                 1,
                 2,
                 3);
@@ -106,14 +107,14 @@ class DashboardsIT {
     }
   }
 
-  private static MountPlan below(String prefix, ClusterPlan plan) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return new MountPlan(models.origin() + "/" + prefix, models.settings());
+  private static VolumePlan below(String prefix, ClusterPlan plan) {
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    return new VolumePlan(models.origin() + "/" + prefix, models.settings());
   }
 
   /** A mirror within the one bucket there is, so that its metrics are shown. */
-  static MountPlan mirror(ClusterPlan plan) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
+  static VolumePlan mirror(ClusterPlan plan) {
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
     return below("copies", plan)
         .with("source.url", models.origin() + "/sd")
         .with("source.endpoint", Objects.requireNonNull(models.settings().get("origin.endpoint")))
@@ -245,7 +246,7 @@ class DashboardsIT {
     Map<String, String> values = new HashMap<>();
     values.put("cluster", "blockring");
     values.put("node", node);
-    values.put("mount", mount);
+    values.put("volume", mount);
     values.put("__interval", seconds + "s");
     values.put("__rate_interval", 4 * seconds + "s");
     values.put("__range", "3600s");

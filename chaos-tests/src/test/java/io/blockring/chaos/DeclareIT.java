@@ -75,7 +75,7 @@ class DeclareIT {
   private static String document(String endpoint, String url, String bytesPerDay) {
     return """
     owner: platform
-    mounts:
+    volumes:
       sets:
         origin: {url: %s, endpoint: "%s", pathStyle: true}
         budget: {bytesPerDay: %s}

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.OriginRequest.Operation;
@@ -67,10 +67,10 @@ class FillsKilledIT {
   }
 
   private static ClusterPlan mounts(ClusterPlan plan) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
     ClusterPlan changed = plan;
     for (int round = 0; round < BLOCKS.size(); round++) {
-      changed = changed.withMount(mount(round), models.with("blockBytes", BLOCKS.get(round)));
+      changed = changed.withVolume(mount(round), models.with("blockBytes", BLOCKS.get(round)));
     }
     return changed;
   }

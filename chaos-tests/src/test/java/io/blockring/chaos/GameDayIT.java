@@ -6,7 +6,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.CountingProxy;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginFault;
@@ -38,7 +38,7 @@ class GameDayIT {
   private static final Duration OUTAGE =
       Duration.ofMinutes(Integer.getInteger("blockring.chaos.minutes", 0));
   private static final Duration NAMED_WITHIN = Duration.ofSeconds(15);
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration PAUSE = Duration.ofMillis(150);
   private static final int READS_PER_EVENT = 5;
   private static final String BUCKET_AWAY = "bucket_unreachable models";
@@ -109,8 +109,8 @@ class GameDayIT {
 
   /** Versions are soon out of date, and neither memory nor local copies hide an owner. */
   private static ClusterPlan plan(ClusterPlan plan) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return plan.withMount(
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    return plan.withVolume(
             Stage.MOUNT,
             models
                 .with("replicas", "2")
@@ -142,7 +142,7 @@ class GameDayIT {
       causes = new TreeSet<>(List.of(problems));
       Await.until(
           event + ": status names " + causes,
-          PATIENCE,
+          TIMEOUT,
           () -> {
             Set<String> named = problems();
             named.stream()
@@ -154,7 +154,7 @@ class GameDayIT {
       if (nanos > NAMED_WITHIN.toNanos()) {
         late.add(event);
       }
-      load.awaitMore(READS_PER_EVENT, PATIENCE);
+      load.awaitMore(READS_PER_EVENT, TIMEOUT);
       Load.Sample longest =
           load.samples().stream()
               .filter(read -> read.endNanos() - eventNanos > 0)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
 import io.blockring.demo.CountingProxy;
 import io.blockring.demo.GeneratedBucket;
@@ -95,8 +95,8 @@ class ListingIndexIT {
     Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("rw-------"));
     return ClusterPlan.ofWeights(1, 1)
         .withJvmFlags(NodeArchive.flags())
-        .withMount(
-            "models", MountPlan.bucket("s3://" + Stage.BUCKET, bucket).with("freshness", "ttl:1h"))
+        .withVolume(
+            "models", VolumePlan.bucket("s3://" + Stage.BUCKET, bucket).with("freshness", "ttl:1h"))
         .withSetting("security.eventsSecretFile", secret.toString())
         .withEnvironment(Map.of("AWS_ACCESS_KEY_ID", "any", "AWS_SECRET_ACCESS_KEY", "any"));
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
@@ -24,7 +24,7 @@ class LocalClusterIT {
     new SampleFiles(4, 0.001).writeTo(data);
     ClusterPlan plan =
         ClusterPlan.ofWeights(1)
-            .withMount("data", new MountPlan("file://" + data, Map.of()))
+            .withVolume("data", new VolumePlan("file://" + data, Map.of()))
             .withStoreBudget("256MiB")
             .withJvmFlags(NodeArchive.flags());
     try (LocalCluster cluster = LocalCluster.start(directory, plan)) {

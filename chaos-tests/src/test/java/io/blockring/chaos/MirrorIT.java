@@ -190,7 +190,7 @@ class MirrorIT {
     System.out.printf(
         "MirrorIT: own bucket hangs: first read %d ms, the next five %d ms%n",
         firstMillis, nextMillis);
-    assertThat(firstMillis).as("first read, own patience 3 s").isBetween(2_900L, 12_000L);
+    assertThat(firstMillis).as("first read, own timeout 3 s").isBetween(2_900L, 12_000L);
     assertThat(stage.status(1).text("originState")).isEqualTo("left_alone");
 
     stage.own().proxy().heal();
@@ -204,7 +204,7 @@ class MirrorIT {
     assertThat(stage.status(1).text("originState")).isEqualTo("answers");
   }
 
-  /** Asks again after a 503: on a busy machine a new source node misses sourcePatience, 1 s. */
+  /** Asks again after a 503: on a busy machine a new source node misses sourceTimeout, 1 s. */
   private static MirrorStage.Got answered(int node, SampleFile file) throws InterruptedException {
     MirrorStage.Got[] last = new MirrorStage.Got[1];
     Await.until(

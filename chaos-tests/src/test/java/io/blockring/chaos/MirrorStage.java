@@ -6,7 +6,7 @@ import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
 import io.blockring.demo.CountingProxy;
 import io.blockring.demo.EmbeddedBucket;
@@ -67,30 +67,30 @@ final class MirrorStage implements AutoCloseable {
     return new MirrorStage(directory);
   }
 
-  private static ClusterPlan plan(EmbeddedBucket bucket, MountPlan mount, Integer... weights)
+  private static ClusterPlan plan(EmbeddedBucket bucket, VolumePlan mount, Integer... weights)
       throws IOException {
     return ClusterPlan.ofWeights(weights)
         .withJvmFlags(NodeArchive.flags())
-        .withMount(Stage.MOUNT, mount.with("freshness", "ttl:1s").with("blockBytes", "1MiB"))
+        .withVolume(Stage.MOUNT, mount.with("freshness", "ttl:1s").with("blockBytes", "1MiB"))
         .withEnvironment(bucket.credentials().environment())
         // Everything shares one machine: a node may get no processor for a while.
         .withSetting("timeouts.peer", "10s");
   }
 
-  private MountPlan farMount() {
-    return MountPlan.bucket("s3://" + far.name(), far.endpoint());
+  private VolumePlan farMount() {
+    return VolumePlan.bucket("s3://" + far.name(), far.endpoint());
   }
 
-  private MountPlan ownMount() {
-    return MountPlan.bucket("s3://" + own.name(), own.endpoint())
+  private VolumePlan ownMount() {
+    return VolumePlan.bucket("s3://" + own.name(), own.endpoint())
         .with("source.url", "s3://" + Stage.MOUNT)
         .with("source.endpoint", link.endpoint().toString())
         .with("source.pathStyle", "true")
         .with("source.hedgeAfter", "10m")
         .with("source.credentials.anonymous", "true")
         .with("mirror.interval", "1s")
-        .with("mirror.sourcePatience", "1s")
-        .with("mirror.ownPatience", "3s");
+        .with("mirror.sourceTimeout", "1s")
+        .with("mirror.localTimeout", "3s");
   }
 
   private <T extends AutoCloseable> T opened(T part) {
@@ -135,12 +135,12 @@ final class MirrorStage implements AutoCloseable {
   /** Lets the mirror's nodes read from buckets only, or no more. */
   void bypass(boolean isOn) throws CommandFailure {
     String body = isOn ? Json.object("on", true, "forSeconds", 600) : Json.object("on", false);
-    admin(1).ask(Request.post(body, "mounts", Stage.MOUNT, "bypass"));
+    admin(1).ask(Request.post(body, "volumes", Stage.MOUNT, "bypass"));
   }
 
   /** Whether a node of the mirror reads from buckets only. */
   boolean isBypassed(int node) throws CommandFailure {
-    Json mount = admin(node).ask(Request.get("mounts")).objects("mounts").getFirst();
+    Json mount = admin(node).ask(Request.get("volumes")).objects("volumes").getFirst();
     return mount.number("bypassUntilEpochMillis") > 0;
   }
 

@@ -104,9 +104,9 @@ class MountIT {
             home,
             files,
             plan ->
-                plan.withMount(
+                plan.withVolume(
                     Stage.MOUNT,
-                    Objects.requireNonNull(plan.mounts().get(Stage.MOUNT))
+                    Objects.requireNonNull(plan.volumes().get(Stage.MOUNT))
                         .with("freshness", "always")),
             1,
             1);

@@ -24,7 +24,7 @@ class ReplicasIT {
   private static final double SCALE = 0.12;
   private static final int THREADS = 8;
   private static final Duration COPIED = Duration.ofMinutes(3);
-  private static final int MOST_ROUNDS = 10;
+  private static final int MAX_ROUNDS = 10;
 
   @Test
   void a_killed_node_costs_the_bucket_nothing(@TempDir Path directory) throws Exception {
@@ -42,7 +42,7 @@ class ReplicasIT {
           COPIED,
           () -> kept(stage) >= twice * 99 / 100 ? null : kept(stage) + " of " + twice);
       // A copy that failed is made when somebody reads the block where it should be.
-      for (int round = 0; round < MOST_ROUNDS && kept(stage) < twice; round++) {
+      for (int round = 0; round < MAX_ROUNDS && kept(stage) < twice; round++) {
         readAll(stage, samples);
       }
       assertThat(kept(stage)).as("every block is there twice").isGreaterThanOrEqualTo(twice);
@@ -64,11 +64,11 @@ class ReplicasIT {
   }
 
   private static ClusterPlan withTwo(ClusterPlan plan) {
-    ClusterPlan.MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
+    ClusterPlan.VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
     // A node that waits for a processor is not late: readers would go past it to the bucket.
     return plan.withSetting("timeouts.peer", "10s")
         .withoutLocalCopies()
-        .withMount(Stage.MOUNT, models.with("replicas", "2"));
+        .withVolume(Stage.MOUNT, models.with("replicas", "2"));
   }
 
   private static long kept(Stage stage) {

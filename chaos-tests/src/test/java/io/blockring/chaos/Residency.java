@@ -33,7 +33,7 @@ record Residency(Set<String> own, String ring) {
   private static final int THREADS = 8;
 
   /** A node that was away is asked last for up to 10 s after its return. */
-  private static final int MOST_DETOURS = 10;
+  private static final int MAX_DETOURS = 10;
 
   private static final Duration ANSWER = Duration.ofSeconds(60);
 
@@ -67,7 +67,7 @@ record Residency(Set<String> own, String ring) {
 
   /** Of all blocks on a node's SSD, whosever they are. */
   static long bytes(LocalNode node) throws CommandFailure {
-    return Stage.status(node).object("figures").number("storeBytes");
+    return Stage.status(node).object("stats").number("storeBytes");
   }
 
   /** Reads everything, and returns when the SSDs have it for good. */
@@ -103,7 +103,7 @@ record Residency(Set<String> own, String ring) {
         detours,
         asked.allRequests(),
         asked.bytes(Operation.GET));
-    assertThat(detours).as("blocks fetched past who has them").isLessThanOrEqualTo(MOST_DETOURS);
+    assertThat(detours).as("blocks fetched past who has them").isLessThanOrEqualTo(MAX_DETOURS);
     long allowed = detours * Blocks.DEFAULT_BLOCK_BYTES;
     assertThat(fetched).as("bytes fetched from the bucket").isLessThanOrEqualTo(allowed);
     assertThat(asked.bytes(Operation.GET)).as("bytes it sent").isLessThanOrEqualTo(allowed);
@@ -126,7 +126,7 @@ record Residency(Set<String> own, String ring) {
   private static long fetched(Stage stage) throws CommandFailure {
     long bytes = 0;
     for (LocalNode node : stage.nodes()) {
-      bytes += Stage.status(node).object("figures").number("originBytesForReaders");
+      bytes += Stage.status(node).object("stats").number("originBytesForReaders");
     }
     return bytes;
   }

@@ -59,7 +59,7 @@ final class Scenario implements AutoCloseable {
   /**
    * Puts the scenario's files into the bucket and connects its readers.
    *
-   * @param injected for the table: what goes wrong, in figures
+   * @param injected for the table: what goes wrong, in stats
    */
   static Scenario on(Stage stage, String name, String injected) throws Exception {
     Scenario scenario = new Scenario(stage, name, injected);

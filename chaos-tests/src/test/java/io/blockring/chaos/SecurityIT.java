@@ -90,8 +90,8 @@ class SecurityIT {
   private ClusterPlan plan(Integer... weights) throws IOException {
     return ClusterPlan.ofWeights(weights)
         .withJvmFlags(NodeArchive.flags())
-        .withMount(
-            "models", new ClusterPlan.MountPlan("file://" + directory.resolve("bucket"), Map.of()))
+        .withVolume(
+            "models", new ClusterPlan.VolumePlan("file://" + directory.resolve("bucket"), Map.of()))
         .withSetting("security.keysFile", secret("keys.yaml", KEYS).toString())
         .withSetting("security.tls.certificate", certificate.toString())
         .withSetting("security.tls.key", certificates.key("node").toString());

@@ -1,7 +1,7 @@
 package io.blockring.chaos;
 
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,9 +73,9 @@ final class SharedStage implements ParameterResolver, AfterAllCallback {
     }
 
     private static ClusterPlan plan(ClusterPlan plan) {
-      MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-      return plan.withMount(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
-          .withMount(LIVE, models.with("blockBytes", "512KiB").with("freshness", "ttl:1s"))
+      VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+      return plan.withVolume(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
+          .withVolume(LIVE, models.with("blockBytes", "512KiB").with("freshness", "ttl:1s"))
           .withoutLocalCopies()
           .withSetting(1, "store.localCopies", "25%")
           .withSetting("memory.size", "4MiB");

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.Programs;
@@ -73,8 +73,8 @@ class SixCauses {
   }
 
   private static ClusterPlan plan(ClusterPlan plan) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
-    return plan.withMount(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    return plan.withVolume(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
         .withoutLocalCopies()
         .withSetting("memory.size", "4MiB");
   }

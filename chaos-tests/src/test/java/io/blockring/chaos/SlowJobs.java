@@ -29,7 +29,7 @@ final class SlowJobs implements AutoCloseable {
   static final List<String> READERS = List.of("s3", "java");
   static final int ENDLESS = Integer.MAX_VALUE;
   private static final int PIECE_BYTES = 1 << 20;
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final Stage stage;
   private final String name;
@@ -47,7 +47,7 @@ final class SlowJobs implements AutoCloseable {
     List<CacheClient> connected = new ArrayList<>();
     Await.until(
         "the Java client connects",
-        PATIENCE,
+        TIMEOUT,
         () -> {
           connected.add(JavaReads.connect(stage.nodes()));
           return null;
@@ -125,7 +125,7 @@ final class SlowJobs implements AutoCloseable {
         URI.create("http://" + node.host().bound() + ":" + node.ports().s3() + path)
             .toURL()
             .openConnection();
-    request.setReadTimeout((int) PATIENCE.toMillis());
+    request.setReadTimeout((int) TIMEOUT.toMillis());
     byte[] piece = new byte[PIECE_BYTES / 16];
     try (InputStream body = request.getInputStream()) {
       while (!isClosed && body.readNBytes(piece, 0, piece.length) > 0) {
@@ -135,10 +135,10 @@ final class SlowJobs implements AutoCloseable {
   }
 
   private void readPieces(String path, Duration work) throws ReadException {
-    OpenObject object = cache.open(path, ReadScope.forReader(PATIENCE.toMillis()));
+    OpenObject object = cache.open(path, ReadScope.forReader(TIMEOUT.toMillis()));
     ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
     for (int at = 0; at < fileBytes && !isClosed; at += PIECE_BYTES) {
-      cache.read(object, at, piece.clear(), ReadScope.forReader(PATIENCE.toMillis()));
+      cache.read(object, at, piece.clear(), ReadScope.forReader(TIMEOUT.toMillis()));
       burn(work);
     }
   }

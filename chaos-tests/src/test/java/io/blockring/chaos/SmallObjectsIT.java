@@ -8,7 +8,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.SampleFile;
@@ -45,8 +45,8 @@ class SmallObjectsIT {
     ClusterPlan plan =
         ClusterPlan.ofWeights(1, 1, 2)
             .withJvmFlags(NodeArchive.flags())
-            .withMount(
-                Stage.MOUNT, new MountPlan("file://" + directory.resolve("origin"), Map.of()))
+            .withVolume(
+                Stage.MOUNT, new VolumePlan("file://" + directory.resolve("origin"), Map.of()))
             .withSetting("timeouts.peer", "10s");
     try (LocalCluster cluster = LocalCluster.start(directory.resolve("nodes"), plan)) {
       cluster.awaitReady(READY);

@@ -7,7 +7,7 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
 import io.blockring.demo.EmbeddedBucket;
 import io.blockring.demo.LocalCluster;
@@ -83,11 +83,11 @@ final class Stage implements AutoCloseable {
       bucket.putAll("", files, _ -> {});
       URI endpoint =
           toxiproxy == null ? bucket.endpoint() : Links.toBucket(toxiproxy, bucket.endpoint());
-      MountPlan models = MountPlan.bucket("s3://" + bucket.name(), endpoint);
+      VolumePlan models = VolumePlan.bucket("s3://" + bucket.name(), endpoint);
       ClusterPlan plan =
           ClusterPlan.ofWeights(weights)
               .withJvmFlags(NodeArchive.flags())
-              .withMount(MOUNT, models.with("freshness", "immutable"))
+              .withVolume(MOUNT, models.with("freshness", "immutable"))
               .withEnvironment(bucket.credentials().environment());
       ClusterPlan changed = changes.apply(toxiproxy == null ? plan : plan.proxied());
       LocalCluster cluster = LocalCluster.start(directory, changed);

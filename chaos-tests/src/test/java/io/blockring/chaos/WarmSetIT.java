@@ -13,7 +13,7 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.command.Cachectl;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.SampleFile;
@@ -116,10 +116,10 @@ class WarmSetIT {
   }
 
   private static ClusterPlan ofSmallBlocks(ClusterPlan plan) {
-    MountPlan models = Objects.requireNonNull(plan.mounts().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
     // A node that waits for a processor is not slow: others would prefer the bucket to a peek.
     return plan.withSetting("timeouts.peer", "10s")
-        .withMount(Stage.MOUNT, models.with("blockBytes", "1MiB"));
+        .withVolume(Stage.MOUNT, models.with("blockBytes", "1MiB"));
   }
 
   /** Also what is pinned, and what the bucket lost while nobody asked it. */

@@ -59,7 +59,7 @@ class WeekIT {
   private static final Duration LENGTH =
       Duration.ofMinutes(Integer.getInteger("blockring.chaos.minutes", 0));
   private static final boolean IS_LONG = LENGTH.isPositive();
-  private static final Duration PATIENCE = Duration.ofMinutes(3).plus(LENGTH.dividedBy(5));
+  private static final Duration TIMEOUT = Duration.ofMinutes(3).plus(LENGTH.dividedBy(5));
   private static final Duration PAUSE = Duration.ofMillis(150);
 
   private static final int READS = 5;
@@ -186,7 +186,7 @@ class WeekIT {
         leaving.name() + " is drained and stopped",
         _ -> {
           change("drain", leaving, "--wait");
-          assertThat(leaving.terminate(PATIENCE)).as("exit status").isZero();
+          assertThat(leaving.terminate(TIMEOUT)).as("exit status").isZero();
           Storm.read(readers, 4, 1, FILES);
         });
     long fetched = stage.settledTraffic().since(before).bytes(Operation.GET);
@@ -198,7 +198,7 @@ class WeekIT {
       for (Version version : resting) {
         int copies = 0;
         for (LocalNode node : allBut(leaving)) {
-          copies += control.residency(node.controlAddress(), version, PATIENCE).getCardinality();
+          copies += control.residency(node.controlAddress(), version, TIMEOUT).getCardinality();
         }
         assertThat(copies).as("copies of %s", version).isPositive();
       }
@@ -209,7 +209,7 @@ class WeekIT {
   private List<Version> storeResting() throws Exception {
     stage.bucket().putAll("", RESTING, _ -> {});
     Set<String> stored = new HashSet<>();
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long end = System.nanoTime() + TIMEOUT.toNanos();
     while (stored.size() < RESTING.size() / 2) {
       assertThat(end - System.nanoTime()).as("time left; owners have %s", stored).isPositive();
       Residency.readEverything(stage, RESTING);
@@ -219,7 +219,7 @@ class WeekIT {
     try (CacheClient cache = JavaReads.connect(stage.nodes())) {
       for (String block : stored) {
         String path = "/models/" + block.substring(0, block.indexOf(' '));
-        ReadScope scope = ReadScope.forReader(PATIENCE.toMillis());
+        ReadScope scope = ReadScope.forReader(TIMEOUT.toMillis());
         versions.add(Objects.requireNonNull(cache.open(path, scope).version()));
       }
     }
@@ -227,7 +227,7 @@ class WeekIT {
   }
 
   private void replace(LocalNode node) throws Exception {
-    ClusterStatus.awaitOneRing(allBut(node), 3, PATIENCE);
+    ClusterStatus.awaitOneRing(allBut(node), 3, TIMEOUT);
     change("remove", node);
     for (String folder : List.of("state", "blocks")) {
       Files.move(node.directory().resolve(folder), directory.resolve("old-" + folder));
@@ -266,7 +266,7 @@ class WeekIT {
     String version = Stage.status(killed).text("version");
     Await.until(
         "all nodes show version " + version,
-        PATIENCE,
+        TIMEOUT,
         () -> {
           String table = CachectlRun.at(killed, "nodes").out();
           return table.lines().filter(line -> line.contains(version)).count() == 4 ? null : table;
@@ -280,18 +280,18 @@ class WeekIT {
     try (Socket slow = new Socket();
         HttpClient http = HttpClient.newHttpClient()) {
       slow.setReceiveBufferSize(64 << 10); // The response does not fit the kernel's buffers.
-      slow.setSoTimeout((int) PATIENCE.toMillis());
+      slow.setSoTimeout((int) TIMEOUT.toMillis());
       slow.connect(new InetSocketAddress(node.host().bound(), node.ports().s3()));
       String get = "GET /models/%s HTTP/1.1\r\nHost: localhost\r\n\r\n".formatted(file.path());
       slow.getOutputStream().write(get.getBytes(StandardCharsets.US_ASCII));
       assertThat(slow.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
-      FutureTask<Integer> exit = new FutureTask<>(() -> node.terminate(PATIENCE));
+      FutureTask<Integer> exit = new FutureTask<>(() -> node.terminate(TIMEOUT));
       Thread.ofVirtual().start(exit);
       HttpRequest ready =
-          HttpRequest.newBuilder(node.adminEndpoint().resolve("/readyz")).timeout(PATIENCE).build();
+          HttpRequest.newBuilder(node.adminEndpoint().resolve("/readyz")).timeout(TIMEOUT).build();
       Await.until(
           "/readyz answers 503",
-          PATIENCE,
+          TIMEOUT,
           () ->
               http.send(ready, HttpResponse.BodyHandlers.discarding()).statusCode() == 503
                   ? null
@@ -306,7 +306,7 @@ class WeekIT {
   }
 
   private void startAgain(LocalNode node, Load load) throws Exception {
-    load.awaitMore(READS, PATIENCE);
+    load.awaitMore(READS, TIMEOUT);
     node.start();
     stage.awaitOneRing();
   }
@@ -314,9 +314,9 @@ class WeekIT {
   private void separate(Load load) throws Exception {
     Firewall firewall = stage.firewall();
     firewall.separate(stage.node(1), stage.node(2));
-    Await.until("the firewall is felt", PATIENCE, () -> firewall.blocked() > 1 ? null : "not yet");
+    Await.until("the firewall is felt", TIMEOUT, () -> firewall.blocked() > 1 ? null : "not yet");
     Thread.sleep(LENGTH.dividedBy(10));
-    load.awaitMore(READS, PATIENCE);
+    load.awaitMore(READS, TIMEOUT);
     firewall.lift();
     stage.awaitOneRing();
   }
@@ -328,7 +328,7 @@ class WeekIT {
     if (IS_LONG) {
       Await.until(
           "status is ok",
-          PATIENCE,
+          TIMEOUT,
           () -> {
             CachectlRun status = CachectlRun.at(stage.node(1), "status");
             return status.code() == 0 ? null : status.out();
@@ -345,7 +345,7 @@ class WeekIT {
     try (Load load = Load.start(all, 1, FILES, new Seed(seed.value() + name.hashCode()), PAUSE)) {
       event.play(load);
       Thread.sleep(LENGTH.dividedBy(20));
-      load.awaitMore(READS, PATIENCE);
+      load.awaitMore(READS, TIMEOUT);
       load.stop();
       long longest = load.samples().stream().mapToLong(Load.Sample::nanos).max().orElseThrow();
       System.out.printf(
@@ -374,7 +374,7 @@ class WeekIT {
     for (LocalNode asked : nodes) {
       Await.until(
           asked.name() + " sees the owners " + wanted,
-          PATIENCE,
+          TIMEOUT,
           () -> {
             List<String> owners = new ArrayList<>();
             for (Json member : ClusterStatus.ask(asked, Request.get("ring")).objects("members")) {
@@ -385,7 +385,7 @@ class WeekIT {
             return owners.equals(wanted) ? null : "it sees " + owners;
           });
     }
-    ClusterStatus.awaitOneRing(nodes, nodes.size(), PATIENCE);
+    ClusterStatus.awaitOneRing(nodes, nodes.size(), TIMEOUT);
   }
 
   private PrometheusServer prometheus() throws Exception {

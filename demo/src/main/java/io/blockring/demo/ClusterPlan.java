@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * What a local cluster should be. Immutable; the {@code with} methods give changed copies.
  *
  * @param weights one node for each, {@code node-1} first
- * @param mounts by name
+ * @param volumes by name
  * @param environment of the node processes, beside the harness's own; credentials go here
  * @param settings of every node by full key ({@code memory.size}), over the harness's own
  * @param storeBudget of every node, like {@code 2GiB}
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterPlan(
     List<Integer> weights,
-    Map<String, MountPlan> mounts,
+    Map<String, VolumePlan> volumes,
     Map<String, String> environment,
     Map<String, String> settings,
     String storeBudget,
@@ -32,10 +32,10 @@ public record ClusterPlan(
    * A name bound to an origin.
    *
    * @param origin {@code s3://BUCKET/PREFIX} or {@code file:///DIR}
-   * @param settings of this mount by key ({@code origin.endpoint}, {@code blockBytes})
+   * @param settings of this volume by key ({@code origin.endpoint}, {@code blockBytes})
    */
-  public record MountPlan(String origin, Map<String, String> settings) {
-    public MountPlan {
+  public record VolumePlan(String origin, Map<String, String> settings) {
+    public VolumePlan {
       settings = Map.copyOf(settings);
     }
 
@@ -43,14 +43,14 @@ public record ClusterPlan(
      * A bucket behind an endpoint that wants its name in the path. No request is hedged: runs count
      * the bucket's requests, and a busy machine must not add any.
      */
-    public static MountPlan bucket(String origin, URI endpoint) {
-      return new MountPlan(
+    public static VolumePlan bucket(String origin, URI endpoint) {
+      return new VolumePlan(
               origin, Map.of("origin.endpoint", endpoint.toString(), "origin.pathStyle", "true"))
           .with("origin.hedgeAfter", "10m");
     }
 
-    public MountPlan with(String key, String value) {
-      return new MountPlan(origin, put(settings, key, value));
+    public VolumePlan with(String key, String value) {
+      return new VolumePlan(origin, put(settings, key, value));
     }
   }
 
@@ -81,7 +81,7 @@ public record ClusterPlan(
 
   public ClusterPlan {
     weights = List.copyOf(weights);
-    mounts = Map.copyOf(mounts);
+    volumes = Map.copyOf(volumes);
     environment = Map.copyOf(environment);
     settings = Map.copyOf(settings);
     jvmFlags = List.copyOf(jvmFlags);
@@ -93,20 +93,26 @@ public record ClusterPlan(
         List.of(weights), Map.of(), Map.of(), SETTINGS, "2GiB", JVM_FLAGS, false);
   }
 
-  public ClusterPlan withMount(String name, MountPlan mount) {
+  public ClusterPlan withVolume(String name, VolumePlan volume) {
     return new ClusterPlan(
-        weights, put(mounts, name, mount), environment, settings, storeBudget, jvmFlags, isProxied);
+        weights,
+        put(volumes, name, volume),
+        environment,
+        settings,
+        storeBudget,
+        jvmFlags,
+        isProxied);
   }
 
   public ClusterPlan withEnvironment(Map<String, String> variables) {
     Map<String, String> merged = new LinkedHashMap<>(environment);
     merged.putAll(variables);
-    return new ClusterPlan(weights, mounts, merged, settings, storeBudget, jvmFlags, isProxied);
+    return new ClusterPlan(weights, volumes, merged, settings, storeBudget, jvmFlags, isProxied);
   }
 
   public ClusterPlan withSetting(String key, String value) {
     return new ClusterPlan(
-        weights, mounts, environment, put(settings, key, value), storeBudget, jvmFlags, isProxied);
+        weights, volumes, environment, put(settings, key, value), storeBudget, jvmFlags, isProxied);
   }
 
   /** A setting of one node, counted from 1. It overrides the setting of all nodes. */
@@ -134,14 +140,14 @@ public record ClusterPlan(
   }
 
   public ClusterPlan withStoreBudget(String size) {
-    return new ClusterPlan(weights, mounts, environment, settings, size, jvmFlags, isProxied);
+    return new ClusterPlan(weights, volumes, environment, settings, size, jvmFlags, isProxied);
   }
 
   /** Adds flags; of two that disagree the JVM takes the later. */
   public ClusterPlan withJvmFlags(String... flags) {
     List<String> merged = new ArrayList<>(jvmFlags);
     merged.addAll(List.of(flags));
-    return new ClusterPlan(weights, mounts, environment, settings, storeBudget, merged, isProxied);
+    return new ClusterPlan(weights, volumes, environment, settings, storeBudget, merged, isProxied);
   }
 
   /** Nodes that end before the second compiler's work pays, which would take half of their time. */
@@ -151,7 +157,7 @@ public record ClusterPlan(
 
   /** Nodes that are reached only through what forwards to them. */
   public ClusterPlan proxied() {
-    return new ClusterPlan(weights, mounts, environment, settings, storeBudget, jvmFlags, true);
+    return new ClusterPlan(weights, volumes, environment, settings, storeBudget, jvmFlags, true);
   }
 
   /** The certificate that S3 and admin ports show; null when they speak plain HTTP. */

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 
 /** The main job in one command: a real cluster serves real files, and every byte is checked. */
 public final class Demo implements Callable<Integer> {
-  static final Duration PATIENCE = Duration.ofMinutes(3);
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
   static final String MOUNT = "models";
 
   @Mixin private final DemoOptions options = new DemoOptions();
@@ -54,8 +54,8 @@ public final class Demo implements Callable<Integer> {
           Runtime.getRuntime().availableProcessors());
       ClusterPlan plan = plan(origin);
       LocalCluster cluster = work.add(LocalCluster.start(work.path, plan));
-      cluster.awaitReady(PATIENCE);
-      ClusterStatus.awaitOneRing(cluster, PATIENCE);
+      cluster.awaitReady(TIMEOUT);
+      ClusterStatus.awaitOneRing(cluster, TIMEOUT);
       MountReader mount = work.add(new MountReader(work.path, cluster.node(1), plan.jvmFlags()));
       new Story(out, origin, cluster).tell(mount, options.isFull);
       if (!options.isOnce) {
@@ -75,7 +75,7 @@ public final class Demo implements Callable<Integer> {
   private ClusterPlan plan(DemoOrigin origin) {
     ClusterPlan plan =
         ClusterPlan.ofWeights(1, 2, 3)
-            .withMount(MOUNT, origin.mount())
+            .withVolume(MOUNT, origin.mount())
             .withEnvironment(origin.environment())
             // A node that waits for a processor of this machine is neither slow nor dead.
             .withSetting("timeouts.peer", "10s")

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 record DemoFiles(List<Entry> entries, Proof proof) {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
-  private static final int MOST_FILES = 1_000;
+  private static final int MAX_FILES = 1_000;
 
   DemoFiles {
     entries = entries.stream().sorted(Comparator.comparingLong(Entry::size).reversed()).toList();
@@ -75,7 +75,7 @@ record DemoFiles(List<Entry> entries, Proof proof) {
     List<Entry> taken = new ArrayList<>();
     long left = bytes;
     for (Entry entry : all) {
-      if (taken.size() < MOST_FILES && entry.size() > 0 && entry.size() <= left) {
+      if (taken.size() < MAX_FILES && entry.size() > 0 && entry.size() <= left) {
         taken.add(entry);
         left -= entry.size();
       }
@@ -92,10 +92,10 @@ record DemoFiles(List<Entry> entries, Proof proof) {
     try {
       String after = "";
       do {
-        ListPage page = origin.list("", "", after, MOST_FILES, deadlineNanos());
+        ListPage page = origin.list("", "", after, MAX_FILES, deadlineNanos());
         page.entries().forEach(entry -> all.add(new Entry(entry.name(), entry.size())));
         after = page.nextStartAfter();
-      } while (!after.isEmpty() && all.size() < MOST_FILES);
+      } while (!after.isEmpty() && all.size() < MAX_FILES);
       return all;
     } catch (OriginException e) {
       throw new IOException("the files cannot be listed: " + e.getMessage(), e);

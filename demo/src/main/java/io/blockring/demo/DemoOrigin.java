@@ -1,6 +1,6 @@
 package io.blockring.demo;
 
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.providers.Origins;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param direct the way to the user's own data past the cache; null without
  */
 record DemoOrigin(
-    DemoFiles files, MountPlan mount, @Nullable EmbeddedBucket bucket, @Nullable Origin direct)
+    DemoFiles files, VolumePlan mount, @Nullable EmbeddedBucket bucket, @Nullable Origin direct)
     implements AutoCloseable {
   private static final String NAME = "acme-models";
   private static final String PREFIX = "prod/";
@@ -36,15 +36,15 @@ record DemoOrigin(
     EmbeddedBucket bucket = EmbeddedBucket.start(work.resolve("bucket"), NAME);
     List<SampleFile> stored = samples.under(options.isFull ? "" : "sd/");
     bucket.putAll(PREFIX, stored, _ -> {});
-    MountPlan mount = MountPlan.bucket("s3://" + NAME + "/" + PREFIX, bucket.endpoint());
+    VolumePlan mount = VolumePlan.bucket("s3://" + NAME + "/" + PREFIX, bucket.endpoint());
     return new DemoOrigin(DemoFiles.of(samples, stored), mount, bucket, null);
   }
 
   private static DemoOrigin ofOwn(DemoOptions options, String location) throws IOException {
-    MountPlan mount = new MountPlan(location, Map.of());
+    VolumePlan mount = new VolumePlan(location, Map.of());
     OriginSettings settings = OriginSettings.at(location);
     if (options.endpoint != null) {
-      mount = MountPlan.bucket(location, options.endpoint);
+      mount = VolumePlan.bucket(location, options.endpoint);
       settings = settings.withEndpoint(options.endpoint.toString(), "", true);
     }
     Origin direct = Origins.open(settings);

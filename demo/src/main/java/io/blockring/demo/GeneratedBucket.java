@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * what it is asked. Loopback only; safe for many threads.
  */
 public final class GeneratedBucket implements CountedBucket {
-  private static final int MOST_KEYS = 1000;
+  private static final int MAX_KEYS = 1000;
   private static final int PIECE_BYTES = 16 * 1024;
   private static final String MODIFIED = "2026-01-02T03:04:05.000Z";
   private static final String MODIFIED_HTTP = "Fri, 02 Jan 2026 03:04:05 GMT";
@@ -202,7 +202,7 @@ public final class GeneratedBucket implements CountedBucket {
     String prefix = query.getOrDefault("prefix", "");
     String after =
         query.getOrDefault("continuation-token", query.getOrDefault("start-after", prefix));
-    int most = Math.min(MOST_KEYS, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
+    int most = Math.min(MAX_KEYS, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
     boolean isEncoded = "url".equals(query.get("encoding-type"));
     List<String> found = names(prefix, query.getOrDefault("delimiter", ""), after, most + 1);
     boolean isMore = found.size() > most;

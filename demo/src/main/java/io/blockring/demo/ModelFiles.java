@@ -16,7 +16,7 @@ import java.util.Map;
  */
 final class ModelFiles {
   private static final int TOKENIZER_BYTES = 966_000;
-  private static final int LEAST_BYTES = 1 << 20;
+  private static final int MIN_BYTES = 1 << 20;
 
   private ModelFiles() {}
 
@@ -54,7 +54,7 @@ final class ModelFiles {
    * Tensors of one size: eight bytes of length, a JSON header that says where each lies, then they.
    */
   private static Recipe tensors(int count, double bytes) {
-    long numbers = (long) (LEAST_BYTES + bytes) / count / 2;
+    long numbers = (long) (MIN_BYTES + bytes) / count / 2;
     return stamp -> {
       byte[] head = head(stamp, count, numbers);
       return new Layout(head, head.length + 2 * numbers * count);

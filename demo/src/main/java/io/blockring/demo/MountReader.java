@@ -36,7 +36,7 @@ final class MountReader implements CheckedReads.Reader, AutoCloseable {
   boolean awaitMounted(String key) throws InterruptedException {
     Await.until(
         directory + " is mounted",
-        Demo.PATIENCE,
+        Demo.TIMEOUT,
         () -> !process.isAlive() || Files.exists(directory.resolve(key)) ? null : lastMessage());
     return process.isAlive();
   }
@@ -69,7 +69,7 @@ final class MountReader implements CheckedReads.Reader, AutoCloseable {
   public void close() throws IOException, InterruptedException {
     closeFile();
     process.destroy(); // SIGTERM unmounts.
-    if (process.waitFor(Demo.PATIENCE)) {
+    if (process.waitFor(Demo.TIMEOUT)) {
       guard.close();
     }
   }

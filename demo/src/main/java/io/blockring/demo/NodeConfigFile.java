@@ -1,6 +1,6 @@
 package io.blockring.demo;
 
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ final class NodeConfigFile {
     put(root, "ports.control", ports.control());
     put(root, "ports.admin", ports.admin());
     plan.settingsOf(index + 1).forEach((key, value) -> put(root, key, value));
-    plan.mounts().forEach((name, mount) -> putMount(root, name, mount));
+    plan.volumes().forEach((name, volume) -> putVolume(root, name, volume));
     return new Yaml().dump(root);
   }
 
@@ -51,11 +51,11 @@ final class NodeConfigFile {
             "freeSpaceFloor", "64MiB"));
   }
 
-  /** Mount names may have dots, so their keys are not cut there. */
-  private static void putMount(Map<String, Object> root, String name, MountPlan mount) {
-    Map<String, Object> section = section(section(root, "mounts"), name);
-    put(section, "origin.url", mount.origin());
-    mount.settings().forEach((key, value) -> put(section, key, value));
+  /** Volume names may have dots, so their keys are not cut there. */
+  private static void putVolume(Map<String, Object> root, String name, VolumePlan volume) {
+    Map<String, Object> section = section(section(root, "volumes"), name);
+    put(section, "origin.url", volume.origin());
+    volume.settings().forEach((key, value) -> put(section, key, value));
   }
 
   private static void put(Map<String, Object> root, String key, Object value) {

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Other programs of this machine: those of this process's JDK, and any that run to their end. */
 public final class Programs {
-  private static final long MOST_SECONDS = 120;
+  private static final long MAX_SECONDS = 120;
 
   private Programs() {}
 
@@ -45,7 +45,7 @@ public final class Programs {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     try {
-      if (!process.waitFor(MOST_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+      if (!process.waitFor(MAX_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
         process.destroyForcibly();
         throw new IOException(String.join(" ", command) + ": " + printed.strip());
       }

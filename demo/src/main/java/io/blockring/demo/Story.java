@@ -95,7 +95,7 @@ final class Story {
     // A node writes its local copies in the background.
     Await.until(
         "node-1 has the whole file",
-        Demo.PATIENCE,
+        Demo.TIMEOUT,
         () -> read(s3(1)).tiers().containsKey(TierName.PEER) ? "it still asks peers" : null);
     row("from its own SSD, at node-1", requireCached(read(s3(1))), cold, true);
     if (isMounted) {
@@ -149,7 +149,7 @@ final class Story {
     bucket.proxy().breakWith(_ -> new OriginFault.Refuse(500, "InternalError"));
     Await.until(
         "node-1 reports the outage",
-        Demo.PATIENCE,
+        Demo.TIMEOUT,
         () -> {
           List<String> problems = new ArrayList<>();
           for (Json problem : ClusterStatus.status(cluster.node(1)).objects("problems")) {

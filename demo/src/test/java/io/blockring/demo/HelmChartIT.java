@@ -58,7 +58,7 @@ class HelmChartIT {
     assertThat(node.security().mtls().isOn()).isTrue();
     assertThat(node.store().budgetBytes(node.node())).isEqualTo(3L << 30);
     assertThat(node.handoff().rate().bytes()).isEqualTo(2_000_000_000L);
-    assertThat(node.mounts()).containsOnlyKeys("models");
+    assertThat(node.volumes()).containsOnlyKeys("models");
     assertThat(work.resolve(FOLDER, "reader").toFile().list())
         .containsOnly("ca.pem", "token", "secretAccessKey");
     assertThat(work.resolve("keys.yaml"))

@@ -80,7 +80,7 @@ class InitTest {
     NodeSettings node = settings("localhost");
     assertThat(node.ports().host()).isEqualTo("127.0.0.1");
     assertThat(node.security().keysFile()).isNotEmpty();
-    assertThat(node.mounts().values())
+    assertThat(node.volumes().values())
         .singleElement()
         .extracting("origin.url", "origin.region", "origin.pathStyle", "origin.credentials.file")
         .containsExactly("s3://acme/it's", "eu-1", true, "/etc/blockring/bucket.key");

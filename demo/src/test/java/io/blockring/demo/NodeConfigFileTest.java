@@ -2,7 +2,7 @@ package io.blockring.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.node.config.JoinEntry;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
@@ -21,9 +21,10 @@ class NodeConfigFileTest {
     URI endpoint = URI.create("http://127.0.0.1:9000");
     ClusterPlan plan =
         ClusterPlan.ofWeights(1, 2, 3)
-            .withMount("models", MountPlan.bucket("s3://acme-models/prod", endpoint))
-            .withMount("a.b", new MountPlan("file:///data/with \"quotes\"", Map.of()))
-            .withMount("small", MountPlan.bucket("s3://small", endpoint).with("blockBytes", "1MiB"))
+            .withVolume("models", VolumePlan.bucket("s3://acme-models/prod", endpoint))
+            .withVolume("a.b", new VolumePlan("file:///data/with \"quotes\"", Map.of()))
+            .withVolume(
+                "small", VolumePlan.bucket("s3://small", endpoint).with("blockBytes", "1MiB"))
             .withStoreBudget("300MiB")
             .withSetting("cluster.grace", "30s");
     NodePorts first = new NodePorts(1001, 1002, 1003, 1004, 1005);
@@ -40,16 +41,16 @@ class NodeConfigFileTest {
     assertThat(settings.ports().admin()).isEqualTo(2004);
     assertThat(settings.cluster().grace()).hasSeconds(30);
     assertThat(settings.store().budgetBytes(settings.node())).isEqualTo(300L << 20);
-    assertThat(settings.mounts()).containsOnlyKeys("models", "a.b", "small");
-    assertThat(settings.mounts())
+    assertThat(settings.volumes()).containsOnlyKeys("models", "a.b", "small");
+    assertThat(settings.volumes())
         .hasEntrySatisfying(
             "a.b",
-            mount -> assertThat(mount.origin().url()).isEqualTo("file:///data/with \"quotes\""))
+            volume -> assertThat(volume.origin().url()).isEqualTo("file:///data/with \"quotes\""))
         .hasEntrySatisfying(
             "models",
-            mount -> assertThat(mount.origin().endpoint()).isEqualTo("http://127.0.0.1:9000"))
+            volume -> assertThat(volume.origin().endpoint()).isEqualTo("http://127.0.0.1:9000"))
         .hasEntrySatisfying(
-            "small", mount -> assertThat(mount.blockBytes().bytes()).isEqualTo(1L << 20));
+            "small", volume -> assertThat(volume.blockBytes().bytes()).isEqualTo(1L << 20));
   }
 
   @Test

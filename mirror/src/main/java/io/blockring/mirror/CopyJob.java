@@ -25,7 +25,7 @@ import java.util.function.LongConsumer;
  */
 final class CopyJob {
   private static final int PART = 8 << 20;
-  private static final int MOST_PARTS = 10_000;
+  private static final int MAX_PARTS = 10_000;
 
   /** A part lies in memory, of each worker: what would need larger ones is not copied. */
   private static final long LARGEST_PART = 64L << 20;
@@ -139,12 +139,12 @@ final class CopyJob {
 
   /** The smallest whole number of MiB, from 8, with which the object fits S3's limit on parts. */
   private static int partBytes(String key, long size) throws IOException {
-    if (size > LARGEST_PART * MOST_PARTS) {
+    if (size > LARGEST_PART * MAX_PARTS) {
       throw new IOException(
           "%s: %d bytes are more than %d parts of %d bytes, it is not copied"
-              .formatted(key, size, MOST_PARTS, LARGEST_PART));
+              .formatted(key, size, MAX_PARTS, LARGEST_PART));
     }
-    long least = (size + MOST_PARTS - 1) / MOST_PARTS;
+    long least = (size + MAX_PARTS - 1) / MAX_PARTS;
     return (int) Math.max(PART, (least + (1 << 20) - 1) >> 20 << 20);
   }
 

@@ -45,7 +45,7 @@ public final class Replicator implements AutoCloseable {
   public record Limits(
       long bytesPerSecond, Duration interval, Duration settling, Duration callTimeout) {}
 
-  private final String mount;
+  private final String volume;
   private final SourceReads source;
   private final Copies own;
   private final Limits limits;
@@ -58,20 +58,20 @@ public final class Replicator implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param mount for messages
+   * @param volume for messages
    * @param own set up with waits for large requests; belongs to the replicator
    * @param isRunner whether this node is the one that copies now
    * @param listener receives a report, at least with every change of state
    */
   public Replicator(
-      String mount,
+      String volume,
       String node,
       SourceReads source,
       Copies own,
       Limits limits,
       BooleanSupplier isRunner,
       Consumer<MirrorStatus> listener) {
-    this.mount = mount;
+    this.volume = volume;
     this.source = source;
     this.own = own;
     this.limits = limits;
@@ -80,7 +80,7 @@ public final class Replicator implements AutoCloseable {
     this.rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
     this.comparison = new BucketDiff(source, own, limits.callTimeout().toNanos());
     this.progress = new Counts(node);
-    this.thread = Thread.ofVirtual().name("mirror-" + mount).unstarted(this::runOn);
+    this.thread = Thread.ofVirtual().name("mirror-" + volume).unstarted(this::runOn);
   }
 
   public void start() {
@@ -127,10 +127,10 @@ public final class Replicator implements AutoCloseable {
       progress.waiting();
     } catch (OriginException e) {
       progress.unreachable(String.valueOf(e.getMessage()));
-      log.warn("mirror of {}: {}; tried again in {}", mount, e.getMessage(), limits.interval());
+      log.warn("mirror of {}: {}; tried again in {}", volume, e.getMessage(), limits.interval());
     } catch (RuntimeException e) {
       progress.unreachable(e.toString());
-      log.error("mirror of {}: a run broke; tried again in {}", mount, limits.interval(), e);
+      log.error("mirror of {}: a run broke; tried again in {}", volume, limits.interval(), e);
     }
     publish();
   }
@@ -142,10 +142,10 @@ public final class Replicator implements AutoCloseable {
     List<Thread> workers = new ArrayList<>();
     for (int i = 1; i <= WORKERS; i++) {
       workers.add(
-          Thread.ofVirtual().name("mirror-" + mount + "-" + i).start(() -> work(queue, isWalked)));
+          Thread.ofVirtual().name("mirror-" + volume + "-" + i).start(() -> work(queue, isWalked)));
     }
     Thread reporter =
-        Thread.ofVirtual().name("mirror-report-" + mount).start(this::publishPeriodically);
+        Thread.ofVirtual().name("mirror-report-" + volume).start(this::publishPeriodically);
     try {
       comparison.walk(object -> offered(queue, object, workers));
       isWalked.set(true);
@@ -202,10 +202,10 @@ public final class Replicator implements AutoCloseable {
       progress.settled(object, bytes > 0 || object.size() == 0);
     } catch (ReadException | OriginException | IOException e) {
       progress.failed(String.valueOf(e.getMessage()));
-      log.debug("mirror of {}: {} is not copied now", mount, object.name(), e);
+      log.debug("mirror of {}: {} is not copied now", volume, object.name(), e);
     } catch (RuntimeException e) {
       progress.failed(object.name() + ": " + e);
-      log.error("mirror of {}: copying {} broke", mount, object.name(), e);
+      log.error("mirror of {}: copying {} broke", volume, object.name(), e);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.blockring.mirror;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * through the cluster, so that what a reader brought over the link is not brought again, and what
  * the replicator brings is there for readers.
  */
-public record SourceReads(Origin origin, Namespace namespace, Namespace.Mount mount) {
+public record SourceReads(Origin origin, Namespace namespace, VolumeInfo volume) {
   private static final int PAGE = 1_000;
 
   ListPage list(@Nullable String startAfter, long deadlineNanos) throws OriginException {
@@ -26,7 +27,7 @@ public record SourceReads(Origin origin, Namespace namespace, Namespace.Mount mo
 
   OpenObject open(String key, ReadScope scope) throws ReadException {
     // Only asked for: its bytes come block by block, from wherever they are nearest.
-    return namespace.open(mount, key, Namespace.Intent.STAT, scope);
+    return namespace.open(volume, key, Namespace.Intent.STAT, scope);
   }
 
   void read(OpenObject object, long offset, ByteBuffer target, ReadScope scope)

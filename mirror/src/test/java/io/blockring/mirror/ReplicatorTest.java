@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
@@ -18,6 +19,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.origin.Origin;
 import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +47,7 @@ class ReplicatorTest {
       new Replicator(
           "models",
           "gpu-01",
-          new SourceReads(source, reads, reads.mount),
+          new SourceReads(source, reads, reads.volume),
           bucket.copies(),
           new Replicator.Limits(
               1L << 40, Duration.ofDays(1), Duration.ZERO, Duration.ofSeconds(10)),
@@ -226,8 +228,8 @@ class ReplicatorTest {
 
   /** The source itself, without a cluster between. */
   private final class Reads implements Namespace {
-    private final Namespace.Mount mount =
-        new Namespace.Mount("models", MountId.of("s3://far/", "", 1 << 20, "auto"), 1 << 20);
+    private final VolumeInfo volume =
+        new VolumeInfo("models", VolumeId.of("s3://far/", "", 1 << 20, "auto"), 1 << 20);
 
     /** What opening a key throws, other than the declared; null for nothing. */
     private volatile Function<String, @Nullable Throwable> thrown = _ -> null;
@@ -236,17 +238,17 @@ class ReplicatorTest {
     private volatile long size = -1;
 
     @Override
-    public List<Mount> mounts() {
-      return List.of(mount);
+    public List<Volume> volumes() {
+      return List.of(volume);
     }
 
     @Override
-    public Mount mount(String name) {
-      return mount;
+    public Volume volume(String name) {
+      return volume;
     }
 
     @Override
-    public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+    public OpenObject open(Volume volume, String key, Intent intent, ReadScope scope)
         throws ReadException {
       try {
         ObjectMetadata found = source.head(key, scope.deadlineNanos());
@@ -257,11 +259,11 @@ class ReplicatorTest {
           case null, default -> {}
         }
         long said = size < 0 ? found.size() : size;
-        ObjectName name = new ObjectName(mount.id(), key);
+        ObjectName name = new ObjectName(volume.id(), key);
         return new OpenObject(
-            mount,
+            volume,
             name,
-            new Version(name, identity, said, mount.blockBytes()),
+            new Version(name, identity, said, volume.blockBytes()),
             said,
             found.lastModifiedEpochMillis(),
             found.etag(),
@@ -298,7 +300,12 @@ class ReplicatorTest {
 
     @Override
     public ListPage list(
-        Mount mount, String prefix, String delimiter, String after, int maxKeys, ReadScope scope) {
+        Volume volume,
+        String prefix,
+        String delimiter,
+        String after,
+        int maxKeys,
+        ReadScope scope) {
       throw new AssertionError("names must come from the source itself");
     }
   }

@@ -93,8 +93,8 @@ public final class BudgetedOrigin implements Origin {
     Body send() throws OriginException;
   }
 
-  private Body within(int mostBytes, long deadlineNanos, Request request) throws OriginException {
-    OriginBudget.Grant grant = budget.take(mostBytes, trafficClass, deadlineNanos);
+  private Body within(int maxBytes, long deadlineNanos, Request request) throws OriginException {
+    OriginBudget.Grant grant = budget.take(maxBytes, trafficClass, deadlineNanos);
     Body body = null;
     try {
       body = request.send();

@@ -2,7 +2,7 @@ package io.blockring.origin;
 
 import java.util.Arrays;
 
-/** Where a mount takes the identity of its versions from. Part of the mount's id. */
+/** Where a volume takes the identity of its versions from. Part of the volume's id. */
 public enum IdentityMode {
   /** The bucket's version id where it has one, else the strong ETag. */
   AUTO("auto"),

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * bound how many requests run at once; a throttled origin is asked less (AIMD), a caller then waits
  * or gets {@link OriginException.Kind#THROTTLED}.
  *
- * <p>Keys are relative to the mount: an implementation adds and removes its prefix.
+ * <p>Keys are relative to the volume: an implementation adds and removes its prefix.
  */
 public interface Origin extends AutoCloseable {
 

@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What one node may take from one mount's origin: bytes of a second and of a day (UTC), and how
+ * What one node may take from one volume's origin: bytes of a second and of a day (UTC), and how
  * much of both, and of the requests at once, is left to readers. Reads go before read-ahead,
  * read-ahead before everything else; background work waits until the readers' share would not be
  * touched.
@@ -64,10 +64,10 @@ public final class OriginBudget {
   /** A reader may join a background request while that request waits. */
   private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final String mount;
+  private final String volume;
   private volatile Limits limits;
   private final DoubleSupplier share;
-  private final IntSupplier requestsAtOnce;
+  private final IntSupplier concurrentRequests;
   private final LongSupplier epochMillis;
   private final TokenBucket seconds;
   private final LongAdder refused = new LongAdder();
@@ -84,23 +84,23 @@ public final class OriginBudget {
   private int aheadWaiting;
 
   /**
-   * @param mount what messages call it
+   * @param volume what messages call it
    * @param share this node's part of the limits, 0 to 1, asked at each request
-   * @param requestsAtOnce how many requests the origin takes at the moment; 0 when nobody knows
+   * @param concurrentRequests how many requests the origin takes at the moment; 0 when nobody knows
    * @param epochMillis the wall clock, for days
    * @param nanoTime {@link System#nanoTime} outside of tests, for seconds
    */
   public OriginBudget(
-      String mount,
+      String volume,
       Limits limits,
       DoubleSupplier share,
-      IntSupplier requestsAtOnce,
+      IntSupplier concurrentRequests,
       LongSupplier epochMillis,
       LongSupplier nanoTime) {
-    this.mount = mount;
+    this.volume = volume;
     this.limits = limits;
     this.share = share;
-    this.requestsAtOnce = requestsAtOnce;
+    this.concurrentRequests = concurrentRequests;
     this.epochMillis = epochMillis;
     this.seconds =
         new TokenBucket(
@@ -157,12 +157,12 @@ public final class OriginBudget {
     return limits.bytesPerDay() > 0 && spent().bytes() + bytes > bytesPerDay();
   }
 
-  /** In one line, for people: mount, limit, value. */
+  /** In one line, for people: volume, limit, value. */
   public String describe() {
     Day today = spent();
     return "/%s: budget.bytesPerDay is %d, this node's share %d, and %d bytes came on %s (UTC)"
         .formatted(
-            mount,
+            volume,
             limits.bytesPerDay(),
             bytesPerDay(),
             today.bytes(),
@@ -221,7 +221,7 @@ public final class OriginBudget {
       refused.increment();
       throw spentFor(grant, today);
     }
-    if (!isReader && (isYielding(grant) || othersInFlight >= mostOthers())) {
+    if (!isReader && (isYielding(grant) || othersInFlight >= maxOthers())) {
       return LOOK_AGAIN_NANOS; // or earlier, when a request ends
     }
     if (limits.bytesPerSecond() == 0) {
@@ -242,8 +242,8 @@ public final class OriginBudget {
   }
 
   /** At least 1, so that a throttled bucket does not stop background work altogether. */
-  private int mostOthers() {
-    int all = requestsAtOnce.getAsInt();
+  private int maxOthers() {
+    int all = concurrentRequests.getAsInt();
     return all == 0 ? Integer.MAX_VALUE : (int) Math.max(1, unreserved(all));
   }
 
@@ -298,7 +298,7 @@ public final class OriginBudget {
       Thread.currentThread().interrupt();
       throw OriginException.ofCaller(
           Kind.UNAVAILABLE,
-          "/" + mount + ": interrupted while its budget was full",
+          "/" + volume + ": interrupted while its budget was full",
           Duration.ZERO,
           e);
     }
@@ -331,7 +331,7 @@ public final class OriginBudget {
         Kind.THROTTLED,
         "/%s: no budget for a %s before its deadline: budget.bytesPerSecond %d, budget.readerReserve %d,"
                 .formatted(
-                    mount,
+                    volume,
                     grant.trafficClass.label(),
                     limits.bytesPerSecond(),
                     limits.readerReserve())

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OriginLimiter {
   /** The length of the queue; further callers get THROTTLED. */
-  public static final int MOST_WAITING = 1024;
+  public static final int MAX_WAITING = 1024;
 
   private static final Duration COME_BACK = Duration.ofSeconds(1);
 

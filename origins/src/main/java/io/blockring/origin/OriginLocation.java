@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Where the bytes of a mount are. {@link #toString} is the canonical text, the same for every
- * spelling of one place, as a mount's id needs it.
+ * Where the bytes of a volume are. {@link #toString} is the canonical text, the same for every
+ * spelling of one place, as a volume's id needs it.
  */
 public sealed interface OriginLocation {
 

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * One mount's origin, as its settings give it. Wrong values are refused with a message that starts
+ * One volume's origin, as its settings give it. Wrong values are refused with a message that starts
  * with the setting's key. Holds no secrets and may be printed.
  *
  * @param assumeRoleArn a role to take with the credentials; empty for none

@@ -20,7 +20,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param retries the origin's own
  */
 public record PersistentSource(BlockSource origin, RetryBudget retries) implements BlockSource {
-  private static final int MOST_EMPTY_ATTEMPTS = 5;
+  private static final int MAX_EMPTY_ATTEMPTS = 5;
 
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
@@ -34,7 +34,7 @@ public record PersistentSource(BlockSource origin, RetryBudget retries) implemen
       emptyAttempts = counted.delivered() > before ? 0 : emptyAttempts + 1;
       if (!(answer instanceof Answer.OriginTrouble trouble)
           || !isWorthAnother(trouble)
-          || emptyAttempts == MOST_EMPTY_ATTEMPTS
+          || emptyAttempts == MAX_EMPTY_ATTEMPTS
           || !retries.mayRetry()) {
         return answer;
       }

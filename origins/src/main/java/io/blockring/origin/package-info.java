@@ -1,5 +1,5 @@
 /**
- * Buckets and directories behind mounts: what any origin can do, how it is set up, and how it says
+ * Buckets and directories behind volumes: what any origin can do, how it is set up, and how it says
  * no. {@code origin.s3} is the only place that knows the AWS SDK, {@code origin.file} the only one
  * that reads the user's files.
  *
@@ -8,12 +8,12 @@
  * A bucket is sent every key as it is, {@code .}, white space, {@code + % ? #} and any script among
  * it. Empty parts ({@code a//b}, {@code /a}) go as {@code a/%2Fb}, which Amazon reads as the same
  * key and signs alike; some other stores refuse the signature (DENIED, SignatureDoesNotMatch). An
- * object whose key is the mount's prefix itself has no name below the mount and is not listed.
+ * object whose key is the volume's prefix itself has no name below the volume and is not listed.
  * Listings are in the order of UTF-8 bytes, even where the store has another order. A key, prefix
  * or version id with a segment {@code ..} is DENIED.
  *
  * <p>In a directory a key names a file or nothing: empty parts, {@code .}, {@code ..} and NUL are
- * NOT_FOUND, links are followed below the mount's directory and DENIED beyond it, and file names
+ * NOT_FOUND, links are followed below the volume's directory and DENIED beyond it, and file names
  * that are not in the system's encoding (run with a UTF-8 locale) are left out of listings with a
  * warning.
  */

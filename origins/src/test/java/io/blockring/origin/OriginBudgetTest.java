@@ -201,9 +201,9 @@ class OriginBudgetTest {
     assertThatThrownBy(() -> new Limits(-1, 0, 0)).hasMessageContaining("-1");
   }
 
-  private OriginBudget budget(Limits limits, int requestsAtOnce) {
+  private OriginBudget budget(Limits limits, int concurrentRequests) {
     return new OriginBudget(
-        "models", limits, () -> share, () -> requestsAtOnce, wall::get, nanos::get);
+        "models", limits, () -> share, () -> concurrentRequests, wall::get, nanos::get);
   }
 
   /** Without waiting. */

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class PersistentSourceTest {
   private static final Version VERSION =
       new Version(
-          new ObjectName(MountId.of("s3://b/", "", 4096, "auto"), "k"),
+          new ObjectName(VolumeId.of("s3://b/", "", 4096, "auto"), "k"),
           new Identity(Identity.Kind.ETAG, "\"1\""),
           100,
           4096);

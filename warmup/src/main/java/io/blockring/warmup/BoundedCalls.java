@@ -29,7 +29,7 @@ final class BoundedCalls {
   private final WarmupClock clock;
   private final String traceId = ReadScope.newTraceId();
   private final int bytesAtOwner;
-  private final int mostRequests;
+  private final int maxRequests;
   private final Semaphore requests;
   private final LongAdder sent = new LongAdder();
   private final Map<String, Semaphore> bytesByOwner = new ConcurrentHashMap<>();
@@ -39,8 +39,8 @@ final class BoundedCalls {
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;
     this.bytesAtOwner = set.getPriority().equals("low") ? BYTES_AT_OWNER / 4 : BYTES_AT_OWNER;
-    this.mostRequests = set.getMaxOriginRequests() == 0 ? REQUESTS : set.getMaxOriginRequests();
-    this.requests = new Semaphore(mostRequests, true);
+    this.maxRequests = set.getMaxOriginRequests() == 0 ? REQUESTS : set.getMaxOriginRequests();
+    this.requests = new Semaphore(maxRequests, true);
     this.bytesPerSecond = set.getBytesPerSecond();
     this.freeAtNanos = clock.nanoTime();
   }
@@ -56,7 +56,7 @@ final class BoundedCalls {
 
   /** The most blocks or objects to ask for in one call. */
   int most(int useful) {
-    return Math.min(useful, mostRequests);
+    return Math.min(useful, maxRequests);
   }
 
   /**

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * ADR 0044. Safe for many threads.
  */
 public final class GateChecks implements AutoCloseable {
-  static final int MOST_RUNNING = 8;
-  static final int MOST_REMEMBERED = 256;
+  static final int MAX_RUNNING = 8;
+  static final int MAX_REMEMBERED = 256;
 
   /** The least pause between two checks of a path. A long check is followed by as long a pause. */
   static final Duration REST = Duration.ofSeconds(2);
@@ -112,7 +112,7 @@ public final class GateChecks implements AutoCloseable {
   private void remember(WarmSet set, Gate gate) {
     gates.putLast(set, gate);
     Iterator<Gate> oldestFirst = gates.values().iterator();
-    while (gates.size() > MOST_REMEMBERED) {
+    while (gates.size() > MAX_REMEMBERED) {
       if (oldestFirst.next().running == null) {
         oldestFirst.remove();
       }
@@ -123,7 +123,7 @@ public final class GateChecks implements AutoCloseable {
     if (gate.running != null || now - gate.restsUntilNanos < 0) {
       return;
     }
-    if (running == MOST_RUNNING) {
+    if (running == MAX_RUNNING) {
       gates.values().stream()
           .filter(other -> now - other.askedNanos >= ABANDONED.toNanos())
           .forEach(Gate::cancel);

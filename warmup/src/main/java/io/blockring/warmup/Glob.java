@@ -12,7 +12,7 @@ import java.util.Map;
  * mask stands for the state in which n characters of the pattern, stars aside, have matched.
  */
 public final class Glob {
-  public static final int MOST_CHARACTERS = 1024;
+  public static final int MAX_CHARACTERS = 1024;
 
   private final boolean isOfWholePath;
   private final int finalState;
@@ -25,10 +25,10 @@ public final class Glob {
    * @throws IllegalArgumentException when the pattern has more than 1,024 characters
    */
   public Glob(String pattern) {
-    if (pattern.length() > MOST_CHARACTERS) {
+    if (pattern.length() > MAX_CHARACTERS) {
       throw new IllegalArgumentException(
           "pattern '%.20s…' has %d characters, but must have at most %d"
-              .formatted(pattern, pattern.length(), MOST_CHARACTERS));
+              .formatted(pattern, pattern.length(), MAX_CHARACTERS));
     }
     int[] text = pattern.codePoints().toArray();
     int words = text.length / Long.SIZE + 1;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface WarmSetRecords {
   /** Of each set. */
-  int MOST_RUNS = 5;
+  int MAX_RUNS = 5;
 
   /**
    * A set and its runs.
@@ -120,7 +120,7 @@ public interface WarmSetRecords {
           before.getRunsList().stream()
               // A run's new report replaces its earlier one.
               .filter(one -> one.getStartedEpochMillis() != report.getStartedEpochMillis())
-              .limit(MOST_RUNS - 1)
+              .limit(MAX_RUNS - 1)
               .forEach(one -> state.addRuns(one.toBuilder().clearFirstFailures()));
           if (isEnd(report.getState()) && report.getIsListed()) {
             state.setFound(report).setFoundOwners(owners);

@@ -35,7 +35,7 @@ public final class WarmSetRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WarmSetRunner.class);
 
   /** Sets that run here at once; the others are queued. */
-  private static final int MOST_RUNNING = 8;
+  private static final int MAX_RUNNING = 8;
 
   private static final Duration TICK = Duration.ofSeconds(1);
 
@@ -43,7 +43,7 @@ public final class WarmSetRunner implements AutoCloseable {
   private static final Duration SETTLING = Duration.ofSeconds(5);
 
   /** How long a complete set waits for an owner that is away: a reboot moves nothing. */
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   /** After which a kept set that was complete is looked at again. */
   private static final Duration RECHECK = Duration.ofMinutes(10);
@@ -57,7 +57,7 @@ public final class WarmSetRunner implements AutoCloseable {
           .thenComparing(Entry::id);
 
   /** Checks run beside the sets, and so never keep one waiting. */
-  private static final int MOST_CHECKS = 4;
+  private static final int MAX_CHECKS = 4;
 
   /** A large set rests longer between checks: nearly 3 hours for a million objects. */
   private static final long REST_MILLIS_PER_OBJECT = 10;
@@ -228,7 +228,7 @@ public final class WarmSetRunner implements AutoCloseable {
     // An owner that was away and is back may have come back empty.
     boolean haveMoved = ownersSinceEpochMillis > endedEpochMillis(last);
     if (entry.isOutdated(owners, now) || (set.getKeep() && haveMoved)) {
-      Duration wait = isComplete && !records.isWhole() ? PATIENCE : SETTLING;
+      Duration wait = isComplete && !records.isWhole() ? TIMEOUT : SETTLING;
       return now - ownersSinceEpochMillis >= wait.toMillis();
     }
     Warmup found = Objects.requireNonNullElse(entry.found(), last);
@@ -303,7 +303,7 @@ public final class WarmSetRunner implements AutoCloseable {
     Running one;
     synchronized (this) {
       long alike = running.values().stream().filter(other -> other.isCheck() == isCheck).count();
-      if (isClosed || alike >= (isCheck ? MOST_CHECKS : MOST_RUNNING)) {
+      if (isClosed || alike >= (isCheck ? MAX_CHECKS : MAX_RUNNING)) {
         return;
       }
       PinnedVersions pinned = pins.computeIfAbsent(entry.id(), _ -> new PinnedVersions());

@@ -10,14 +10,14 @@ import java.util.stream.Stream;
 
 /** What a warm set may say, and what it means. */
 public final class WarmSets {
-  public static final int MOST_PATHS = 1_000;
-  private static final int MOST_PATTERNS = 100;
-  private static final int MOST_REPLICAS = 3;
-  private static final int MOST_ORIGIN_REQUESTS = 10_000;
-  private static final long MOST_TTL_SECONDS = Duration.ofDays(3650).toSeconds();
+  public static final int MAX_PATHS = 1_000;
+  private static final int MAX_PATTERNS = 100;
+  private static final int MAX_REPLICAS = 3;
+  private static final int MAX_ORIGIN_REQUESTS = 10_000;
+  private static final long MAX_TTL_SECONDS = Duration.ofDays(3650).toSeconds();
 
   /** A record of the cluster state takes little more. */
-  private static final int MOST_BYTES = 60_000;
+  private static final int MAX_BYTES = 60_000;
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,100}");
 
@@ -35,28 +35,27 @@ public final class WarmSets {
     WarmSet.Builder set = sent.toBuilder();
     set.setPriority(sent.getPriority().isEmpty() ? "normal" : sent.getPriority());
     set.setReplicas(Math.max(1, sent.getReplicas()));
-    // The name of a mount alone means all of it.
+    // The name of a volume alone means all of it.
     set.clearPaths();
     sent.getPathsList().forEach(path -> set.addPaths(path.indexOf('/', 1) < 0 ? path + "/" : path));
 
     require(
         NAME.matcher(set.getName()).matches(), "name", set.getName(), "1 to 100 of A-Za-z0-9._-");
-    requireAtMost("number of paths", set.getPathsCount(), MOST_PATHS);
+    requireAtMost("number of paths", set.getPathsCount(), MAX_PATHS);
     require(set.getPathsCount() > 0, "paths", "", "at least one path");
     for (String path : sent.getPathsList()) {
-      require(path.matches("(?s)/[^/].*"), "paths", path, "/MOUNT or /MOUNT/PREFIX");
+      require(path.matches("(?s)/[^/].*"), "paths", path, "/VOLUME or /VOLUME/PREFIX");
     }
-    requireAtMost("number of include", set.getIncludeCount(), MOST_PATTERNS);
-    requireAtMost("number of exclude", set.getExcludeCount(), MOST_PATTERNS);
+    requireAtMost("number of include", set.getIncludeCount(), MAX_PATTERNS);
+    requireAtMost("number of exclude", set.getExcludeCount(), MAX_PATTERNS);
     Stream.concat(sent.getIncludeList().stream(), sent.getExcludeList().stream())
         .forEach(
-            pattern ->
-                requireAtMost("length of a pattern", pattern.length(), Glob.MOST_CHARACTERS));
-    requireAtMost("replicas", set.getReplicas(), MOST_REPLICAS);
-    requireAtMost("maxOriginRequests", set.getMaxOriginRequests(), MOST_ORIGIN_REQUESTS);
-    requireAtMost("ttlSeconds", set.getTtlSeconds(), MOST_TTL_SECONDS);
+            pattern -> requireAtMost("length of a pattern", pattern.length(), Glob.MAX_CHARACTERS));
+    requireAtMost("replicas", set.getReplicas(), MAX_REPLICAS);
+    requireAtMost("maxOriginRequests", set.getMaxOriginRequests(), MAX_ORIGIN_REQUESTS);
+    requireAtMost("ttlSeconds", set.getTtlSeconds(), MAX_TTL_SECONDS);
     requireAtMost("bytesPerSecond", set.getBytesPerSecond(), Long.MAX_VALUE);
-    requireAtMost("bytes of all fields", set.build().getSerializedSize(), MOST_BYTES);
+    requireAtMost("bytes of all fields", set.build().getSerializedSize(), MAX_BYTES);
     require(
         PRIORITIES.contains(set.getPriority()),
         "priority",

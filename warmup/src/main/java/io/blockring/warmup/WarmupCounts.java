@@ -13,7 +13,7 @@ import java.util.Set;
  * many threads.
  */
 final class WarmupCounts {
-  private static final int MOST_FAILURES = 10;
+  private static final int MAX_FAILURES = 10;
   private static final int REASON_CHARACTERS = 300;
 
   /** What became of an object, or of some of its blocks; the worst is last. */
@@ -114,7 +114,7 @@ final class WarmupCounts {
   /** Says why something is not as it should be. */
   synchronized void failure(String path, String reason) {
     failures++;
-    if (firstFailures.size() < MOST_FAILURES) {
+    if (firstFailures.size() < MAX_FAILURES) {
       String brief =
           reason.length() <= REASON_CHARACTERS
               ? reason

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class WarmupPass {
   /** Large objects, and calls for small ones. */
-  private static final int AT_ONCE = 32;
+  private static final int MAX_CONCURRENT = 32;
 
   /** Objects to compare: each is read from its beginning to its end. */
-  private static final int COMPARED_AT_ONCE = 4;
+  private static final int CONCURRENT_COMPARISONS = 4;
 
   private static final int OBJECTS_IN_CALL = 64;
   private static final int BLOCKS_IN_CALL = 8;
@@ -107,7 +107,7 @@ final class WarmupPass {
     progress.beginPass();
     pins.beginPass();
     try (BoundedThreads threads =
-        new BoundedThreads(kind == Kind.VERIFY ? COMPARED_AT_ONCE : AT_ONCE)) {
+        new BoundedThreads(kind == Kind.VERIFY ? CONCURRENT_COMPARISONS : MAX_CONCURRENT)) {
       for (String root : WarmSets.outermostPaths(set)) {
         try {
           if (!list(root, threads)) {
@@ -118,7 +118,7 @@ final class WarmupPass {
                     + " is at or below this path");
           }
         } catch (ReadException e) {
-          // A mount that is gone has nothing more to unpin.
+          // A volume that is gone has nothing more to unpin.
           isWhole &= kind == Kind.UNPIN && e.kind() == ReadException.Kind.NOT_FOUND;
           progress.add(outcome(e), 0, 0);
           progress.failure(root, "could not be listed: " + e.getMessage());
@@ -480,7 +480,7 @@ final class WarmupPass {
   /** Has owners fetch blocks. Returns the worst that became of one of them. */
   private End fill(Version version, List<Integer> missing) throws InterruptedException {
     Queue<End> ends = new ConcurrentLinkedQueue<>();
-    try (BoundedThreads threads = new BoundedThreads(AT_ONCE)) {
+    try (BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT)) {
       for (Batch<Integer> batch :
           batches(missing, block -> cluster.owner(version, block), calls.most(BLOCKS_IN_CALL))) {
         threads.submit(() -> ends.add(fill(version, batch)));

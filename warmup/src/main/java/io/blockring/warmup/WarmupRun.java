@@ -28,9 +28,9 @@ final class WarmupRun {
   private static final Logger LOG = LoggerFactory.getLogger(WarmupRun.class);
 
   /** Blocks may be evicted for others, or be written anew, again and again. */
-  private static final int MOST_PASSES = 3;
+  private static final int MAX_PASSES = 3;
 
-  private static final int MOST_FAILED_PASSES = 6;
+  private static final int MAX_FAILED_PASSES = 6;
 
   private final WarmupCluster cluster;
   private final WarmSet set;
@@ -274,13 +274,13 @@ final class WarmupRun {
       }
       if (progress.has(Outcome.FAILED)) {
         failedPasses++;
-        if (failedPasses == MOST_FAILED_PASSES) {
+        if (failedPasses == MAX_FAILED_PASSES) {
           return State.INCOMPLETE;
         }
         calls.pause(failedPasses, Duration.ZERO);
       } else {
         passes++;
-        if (passes == MOST_PASSES) {
+        if (passes == MAX_PASSES) {
           return giveUp(pass.listingHash() == listingBefore);
         }
         listingBefore = pass.listingHash();

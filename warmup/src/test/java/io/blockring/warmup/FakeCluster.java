@@ -3,10 +3,10 @@ package io.blockring.warmup;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /** A bucket and its owners in memory. Faults are set by tests; one lock for everything. */
 class FakeCluster implements WarmupCluster {
   static final int BLOCK = 4096;
-  private static final MountId MOUNT = MountId.of("file:///fake", "", BLOCK, "auto");
-  private static final Namespace.Mount MODELS = new Namespace.Mount("models", MOUNT, BLOCK);
+  private static final VolumeId VOLUME = VolumeId.of("file:///fake", "", BLOCK, "auto");
+  private static final VolumeInfo MODELS = new VolumeInfo("models", VOLUME, BLOCK);
 
   /** What a test does to calls; each method may be overridden. */
   static class Faults {
@@ -76,14 +76,14 @@ class FakeCluster implements WarmupCluster {
   private long lost;
   private int blocksInFlight;
   private long bytesInFlight;
-  int mostBlocksInFlight;
-  long mostBytesInFlight;
+  int maxBlocksInFlight;
+  long maxBytesInFlight;
 
   /** Writes an object, again with a new identity. */
   synchronized FakeCluster put(String path, long size) {
     int write = writes.merge(path, 1, Integer::sum);
     Identity identity = new Identity(Identity.Kind.ETAG, "\"" + write + "\"");
-    bucket.put(path, new Version(new ObjectName(MOUNT, path), identity, size, BLOCK));
+    bucket.put(path, new Version(new ObjectName(VOLUME, path), identity, size, BLOCK));
     return this;
   }
 
@@ -217,8 +217,8 @@ class FakeCluster implements WarmupCluster {
     blocksAsked += Math.max(blocks, 0);
     blocksInFlight += blocks;
     bytesInFlight += bytes;
-    mostBlocksInFlight = Math.max(mostBlocksInFlight, blocksInFlight);
-    mostBytesInFlight = Math.max(mostBytesInFlight, bytesInFlight);
+    maxBlocksInFlight = Math.max(maxBlocksInFlight, blocksInFlight);
+    maxBytesInFlight = Math.max(maxBytesInFlight, bytesInFlight);
   }
 
   private synchronized FillResult fillOne(String member, Version version, int block) {
@@ -281,7 +281,7 @@ class FakeCluster implements WarmupCluster {
     return entry.etag().isEmpty() || entry.size() == 0 || entry.size() > BLOCK
         ? null
         : new Version(
-            new ObjectName(MOUNT, entry.name()),
+            new ObjectName(VOLUME, entry.name()),
             new Identity(Identity.Kind.ETAG, entry.etag()),
             entry.size(),
             BLOCK);

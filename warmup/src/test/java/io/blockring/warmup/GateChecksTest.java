@@ -76,7 +76,7 @@ class GateChecksTest {
     for (int i = 0; i < 20; i++) {
       ask("/models/" + i, MINUTE);
     }
-    assertThat(begun).hasSize(GateChecks.MOST_RUNNING);
+    assertThat(begun).hasSize(GateChecks.MAX_RUNNING);
     clock.advanceMillis(GateChecks.ABANDONED.toMillis());
     ask(SD, Duration.ZERO);
     begun.removeFirst().run();
@@ -85,7 +85,7 @@ class GateChecksTest {
 
   @Test
   void paths_that_wait_for_their_turn_displace_no_result() {
-    for (int i = 0; i < GateChecks.MOST_REMEMBERED; i++) {
+    for (int i = 0; i < GateChecks.MAX_REMEMBERED; i++) {
       ask("/models/" + i, MINUTE);
     }
     assertThat(ask(SD, MINUTE)).isEqualTo(State.COMPLETE);
@@ -94,7 +94,7 @@ class GateChecksTest {
   @Test
   void a_long_check_outlasts_many_short_ones() {
     ask(SD + "/a", MINUTE);
-    for (int i = 0; i < GateChecks.MOST_REMEMBERED; i++) {
+    for (int i = 0; i < GateChecks.MAX_REMEMBERED; i++) {
       ask("/models/" + i, MINUTE);
       begun.removeLast().run();
     }

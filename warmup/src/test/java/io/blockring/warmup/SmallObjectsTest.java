@@ -117,7 +117,7 @@ class SmallObjectsTest {
             Identity id = new Identity(Identity.Kind.VERSION_ID, "v" + listed.identity().value());
             Version named = new Version(listed.name(), id, listed.size(), BLOCK);
             return new OpenObject(
-                open.mount(), open.name(), named, open.size(), 0, "", Map.of(), "");
+                open.volume(), open.name(), named, open.size(), 0, "", Map.of(), "");
           }
 
           @Override

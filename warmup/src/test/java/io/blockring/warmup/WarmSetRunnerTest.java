@@ -446,7 +446,7 @@ class WarmSetRunnerTest {
         new Faults() {
           @Override
           void onList(String prefix, String startAfter) throws ReadException {
-            throw new ReadException(ReadException.Kind.NOT_FOUND, "there is no mount /models");
+            throw new ReadException(ReadException.Kind.NOT_FOUND, "there is no volume /models");
           }
         };
 

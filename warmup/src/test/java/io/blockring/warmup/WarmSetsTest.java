@@ -34,7 +34,7 @@ class WarmSetsTest {
   void what_cannot_be_is_refused_with_its_field_value_and_limit() {
     assertRefused(set("/m").setName("a b"), "name is 'a b', but must be");
     assertRefused(set(), "paths is ''");
-    assertRefused(set("models"), "paths is 'models', but must be /MOUNT");
+    assertRefused(set("models"), "paths is 'models', but must be /VOLUME");
     assertRefused(set().addAllPaths(Collections.nCopies(1_001, "/m/a")), "1001");
     assertRefused(set("/m/" + "漢".repeat(20_000)), "but must be at most 60000");
     assertRefused(set("/m").setReplicas(4), "replicas is '4', but must be at most 3");

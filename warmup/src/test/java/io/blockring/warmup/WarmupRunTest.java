@@ -563,7 +563,7 @@ class WarmupRunTest {
 
     assertThat(run(set("/many").setMaxOriginRequests(3)).run().getState())
         .isEqualTo(State.COMPLETE);
-    assertThat(cluster.mostBlocksInFlight).isBetween(1, 3);
+    assertThat(cluster.maxBlocksInFlight).isBetween(1, 3);
   }
 
   @Test

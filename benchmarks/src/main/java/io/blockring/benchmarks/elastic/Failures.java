@@ -125,7 +125,7 @@ final class Failures {
   static void replicas(Path folder) throws Exception {
     List<SampleFile> files = Planned.files(40);
     try (Fleet fleet =
-        Fleet.open(folder, files, Fleet.nodes(5).withSetting("mounts.models.replicas", "2"))) {
+        Fleet.open(folder, files, Fleet.nodes(5).withSetting("volumes.models.replicas", "2"))) {
       fleet.warmUp();
       fleet.awaitStill(Planned.KEPT);
       double copies = fleet.metric(Planned.KEPT) / files.stream().mapToLong(SampleFile::size).sum();
@@ -150,7 +150,7 @@ final class Failures {
         Fleet.open(
             folder,
             Planned.files(48),
-            Fleet.nodes(6).withSetting("mounts.models.budget.bytesPerSecond", "" + BUDGET))) {
+            Fleet.nodes(6).withSetting("volumes.models.budget.bytesPerSecond", "" + BUDGET))) {
       fleet.warmUp();
       try (SteadyLoad load = SteadyLoad.start(fleet)) {
         load.during("rack: warming", BEFORE);

@@ -20,7 +20,7 @@ import java.util.Set;
 /** How soon all nodes learn of a change made at one: a weight, a mount, an object. */
 final class Propagation {
   private static final int TIMES = 3;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private Propagation() {}
 
@@ -53,7 +53,7 @@ final class Propagation {
     ClusterStatus.ask(fleet.node(1), Request.post(body, "nodes", "node-2", "weight"));
     Await.until(
         "all have the new ring",
-        PATIENCE,
+        TIMEOUT,
         () -> {
           Set<String> rings = rings(fleet);
           return rings.size() == 1 && !rings.equals(before) ? null : "rings: " + rings;
@@ -80,7 +80,7 @@ final class Propagation {
             .formatted(bucket.endpoint(), 256 << number);
     String name = "more-" + number;
     long begun = System.nanoTime();
-    ClusterStatus.ask(fleet.node(1), Request.put(declared, "mounts", name));
+    ClusterStatus.ask(fleet.node(1), Request.put(declared, "volumes", name));
     awaitRead(fleet, name, file);
     return secondsSince(begun);
   }
@@ -104,7 +104,7 @@ final class Propagation {
       S3Reader reader = new S3Reader(node.s3Endpoint());
       Await.until(
           node.name() + " answers with " + file,
-          PATIENCE,
+          TIMEOUT,
           () -> {
             ByteBuffer bytes = reader.read(mount, file.path(), 0, (int) file.size()).bytes();
             return file.firstDifference(0, bytes) < 0 ? null : "other bytes";

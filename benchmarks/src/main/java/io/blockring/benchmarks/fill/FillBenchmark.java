@@ -80,10 +80,10 @@ public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
     printRate("a whole object in ranges of 1 MiB, one by one", System.nanoTime() - begun);
   }
 
-  private record Figures(String name, Histogram micros, OriginTraffic asked) {}
+  private record Stats(String name, Histogram micros, OriginTraffic asked) {}
 
   /** For each block: two S3 readers a node and three Java clients, all at once. */
-  private Figures followers(SampleFile file, CacheClient client, ExecutorService readers)
+  private Stats followers(SampleFile file, CacheClient client, ExecutorService readers)
       throws Exception {
     open(file);
     OpenObject object =
@@ -107,11 +107,11 @@ public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
       }
     }
     bucket.thinksFor(Duration.ZERO);
-    return new Figures("followers' first byte behind the bucket's", micros, bucket.asked());
+    return new Stats("followers' first byte behind the bucket's", micros, bucket.asked());
   }
 
   /** 4 KiB far behind the start of each cold block. */
-  private Figures midBlock(SampleFile file) throws Exception {
+  private Stats midBlock(SampleFile file) throws Exception {
     open(file);
     Histogram micros = new Histogram(3);
     bucket.reset();
@@ -121,7 +121,7 @@ public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
       micros.recordValue((System.nanoTime() - begun) / 1_000);
     }
     bucket.awaitBytes((blocks - 1L) * BLOCK);
-    return new Figures("4 KiB in mid-block", micros, bucket.asked());
+    return new Stats("4 KiB in mid-block", micros, bucket.asked());
   }
 
   private void printRate(String what, long nanos) {
@@ -132,7 +132,7 @@ public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
     Goal.atLeast(what + ", times one body's rate", oneBody / seconds, 2);
   }
 
-  private void print(Figures figures, double goalMillis, double goalRequests) {
+  private void print(Stats figures, double goalMillis, double goalRequests) {
     double p50 = figures.micros().getValueAtPercentile(50) / 1e3;
     double p99 = figures.micros().getValueAtPercentile(99) / 1e3;
     double requests = figures.asked().requests(Operation.GET) / (blocks - 1.0);

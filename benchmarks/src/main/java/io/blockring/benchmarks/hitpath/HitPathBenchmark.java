@@ -154,7 +154,7 @@ public final class HitPathBenchmark {
 
   /** Two nodes have all blocks, as owners or as copies. One of them has to ask for the version. */
   private void members(Path folder) throws Exception {
-    ClusterPlan plan = servers.plan(1, 1).withMount(Fleet.MOUNT, servers.mount());
+    ClusterPlan plan = servers.plan(1, 1).withVolume(Fleet.MOUNT, servers.mount());
     try (Fleet fleet = Fleet.open(folder, List.of(), plan)) {
       List<Long> pids = fleet.pids();
       List<Side> sides = new ArrayList<>();

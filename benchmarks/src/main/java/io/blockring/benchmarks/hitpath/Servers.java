@@ -4,7 +4,7 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.read.ReadException;
 import io.blockring.demo.Certificates;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.SampleFile;
 import java.io.BufferedOutputStream;
@@ -77,8 +77,8 @@ final class Servers implements AutoCloseable {
     }
   }
 
-  MountPlan mount() {
-    return new MountPlan("file://" + data, Map.of("freshness", "immutable"));
+  VolumePlan mount() {
+    return new VolumePlan("file://" + data, Map.of("freshness", "immutable"));
   }
 
   SampleFile file() {
@@ -146,7 +146,7 @@ final class Servers implements AutoCloseable {
 
   ClusterPlan plan(Integer... weights) {
     return ClusterPlan.ofWeights(weights)
-        .withMount(ServingNode.MOUNT, mount())
+        .withVolume(ServingNode.MOUNT, mount())
         .withSetting("memory.size", "0")
         .withSetting("limits.cpu", "" + LOOPS)
         .withSetting("limits.connections", "4096")

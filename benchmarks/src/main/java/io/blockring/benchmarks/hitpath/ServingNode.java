@@ -113,7 +113,7 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
     return "GET %s%s/%d/%s HTTP/1.1\r\nhost: 127.0.0.1\r\n%sx-blockring-identity: %s\r\nx-blockring-size: %d\r\n"
         .formatted(
             BlockWire.PATH,
-            version.name().mount(),
+            version.name().volume(),
             offset / version.blockBytes(),
             WireText.escapeKey(version.name().key()),
             HttpReader.range(offset % version.blockBytes(), bytes),

@@ -27,7 +27,7 @@ final class Window {
   private static final int POLL_MILLIS = 100;
 
   /** What one load of a window came to. */
-  record Figures(double readsPerSecond, double gigabytesPerSecond, double p50, double p99) {}
+  record Stats(double readsPerSecond, double gigabytesPerSecond, double p50, double p99) {}
 
   /**
    * @param figures in the order of the loads
@@ -39,7 +39,7 @@ final class Window {
    * @param others processors that neither of the two kept busy
    */
   record Result(
-      List<Figures> figures,
+      List<Stats> figures,
       double serverPerGb,
       double serverPerRead,
       double clientPerGb,
@@ -125,7 +125,7 @@ final class Window {
     double server = whole - compilers;
     double busy = Processor.busyTicks() - busyBefore;
     double seconds = (System.nanoTime() - start) / 1e9;
-    List<Figures> figures = new ArrayList<>();
+    List<Stats> figures = new ArrayList<>();
     double allReads = 0;
     double allBytes = 0;
     for (int i = 0; i < groups.size(); i++) {
@@ -135,7 +135,7 @@ final class Window {
       allReads += reads;
       allBytes += bytes;
       figures.add(
-          new Figures(
+          new Stats(
               reads / seconds,
               bytes / seconds / 1e9,
               group.micros.getValueAtPercentile(50),

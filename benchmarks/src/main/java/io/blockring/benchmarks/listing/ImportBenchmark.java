@@ -4,7 +4,7 @@ import io.blockring.benchmarks.Goal;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
@@ -75,7 +75,7 @@ public final class ImportBenchmark {
 
   /** Lists names in equal parts, one thread each; returns keys per second. */
   private static double pages(Origin origin, ImageNames names, int count) throws Exception {
-    int threads = ListingImport.REQUESTS_AT_ONCE;
+    int threads = ListingImport.CONCURRENT_REQUESTS;
     long start = System.nanoTime();
     List<Future<Integer>> parts = new ArrayList<>();
     try (ExecutorService all = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -144,11 +144,11 @@ public final class ImportBenchmark {
 
   /** Compares one node without and with an index, each time after a start and the same listings. */
   private static void nodeMemory(Path folder, String port, ImageNames names) throws Exception {
-    MountPlan mount =
-        MountPlan.bucket("s3://bench", URI.create("http://127.0.0.1:" + port))
+    VolumePlan mount =
+        VolumePlan.bucket("s3://bench", URI.create("http://127.0.0.1:" + port))
             .with("origin.credentials.anonymous", "true");
     try (LocalCluster cluster =
-            LocalCluster.start(folder, ClusterPlan.ofWeights(1024).withMount("bench", mount));
+            LocalCluster.start(folder, ClusterPlan.ofWeights(1024).withVolume("bench", mount));
         HttpClient http = HttpClient.newHttpClient()) {
       cluster.awaitReady(Duration.ofMinutes(2));
       LocalNode node = cluster.node(1);

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * Prints its port and runs until its input ends.
  */
 public record ListingServer(ImageNames names, long thinkMillis) {
-  private static final int MOST_KEYS = 1000;
+  private static final int MAX_KEYS = 1000;
 
   /** Arguments: how many objects, milliseconds for a page. */
   public static void main(String[] arguments) throws IOException {
@@ -55,9 +55,9 @@ public record ListingServer(ImageNames names, long thinkMillis) {
     String prefix = query.getOrDefault("prefix", "");
     String delimiter = query.getOrDefault("delimiter", "");
     String after = query.getOrDefault("start-after", "");
-    int left = Math.min(MOST_KEYS, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
+    int left = Math.min(MAX_KEYS, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
     int next = names.upTo(after.compareTo(prefix) > 0 ? after : prefix);
-    StringBuilder xml = new StringBuilder(MOST_KEYS * 256);
+    StringBuilder xml = new StringBuilder(MAX_KEYS * 256);
     xml.append("<ListBucketResult>");
     for (; left > 0 && has(next, prefix); left--) {
       String key = names.key(next);

@@ -40,9 +40,9 @@ final class WarmCluster implements AutoCloseable {
     }
     // Nodes cache a file only when it has not changed for some time.
     Programs.run("find", "" + source, "" + chunks, "-exec", "touch", "-d", "yesterday", "{}", "+");
-    ClusterPlan plan = Fleet.nodes(2).withStoreBudget("4GiB").withMount("chunks", origin(chunks));
+    ClusterPlan plan = Fleet.nodes(2).withStoreBudget("4GiB").withVolume("chunks", origin(chunks));
     if (objects.isEmpty()) {
-      plan = plan.withMount(Fleet.MOUNT, origin(source));
+      plan = plan.withVolume(Fleet.MOUNT, origin(source));
     }
     this.bucket = GeneratedBucket.start("bench", objects);
     this.fleet = Fleet.open(work, objects, plan, bucket, 2);
@@ -53,8 +53,8 @@ final class WarmCluster implements AutoCloseable {
     Programs.run("sync", "-f", "" + work);
   }
 
-  private static ClusterPlan.MountPlan origin(Path directory) {
-    return new ClusterPlan.MountPlan("file://" + directory, Map.of("freshness", "immutable"));
+  private static ClusterPlan.VolumePlan origin(Path directory) {
+    return new ClusterPlan.VolumePlan("file://" + directory, Map.of("freshness", "immutable"));
   }
 
   /** Adds an object to the S3 origin alone. */

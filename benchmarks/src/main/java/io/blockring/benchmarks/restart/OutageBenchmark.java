@@ -8,13 +8,13 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
@@ -48,7 +48,7 @@ public final class OutageBenchmark {
   private static final int REPLICAS = 2;
   private static final int BYTES = 256;
   private static final int OPENS = 10_000;
-  private static final int WRITES_AT_ONCE = 32;
+  private static final int CONCURRENT_WRITES = 32;
   private static final long BUDGET_BYTES = 4L << 30;
   private static final Duration WAIT = Duration.ofMinutes(3);
 
@@ -62,11 +62,11 @@ public final class OutageBenchmark {
                 i -> SampleFile.ofBytes("train/%04d/%07d.json".formatted(i / 1_000, i), BYTES, i))
             .toList();
     GeneratedBucket bucket = GeneratedBucket.start("bench", files);
-    MountPlan data =
-        MountPlan.bucket("s3://bench", bucket.endpoint()).with("replicas", "" + REPLICAS);
+    VolumePlan data =
+        VolumePlan.bucket("s3://bench", bucket.endpoint()).with("replicas", "" + REPLICAS);
     ClusterPlan plan =
         Fleet.nodes(4)
-            .withMount(Fleet.MOUNT, data)
+            .withVolume(Fleet.MOUNT, data)
             .withStoreBudget("" + BUDGET_BYTES)
             .withJvmFlags("-Xmx384m"); // as cachectl serve
     try (Fleet fleet = Fleet.open(Path.of(arguments[0]), files, plan, bucket, 4)) {
@@ -88,10 +88,10 @@ public final class OutageBenchmark {
 
   private static void makeResident(Fleet fleet) throws Exception {
     Ring ring;
-    Namespace.Mount mount;
+    VolumeInfo mount;
     try (CacheClient client = fleet.connect()) {
       ring = client.ring();
-      mount = client.mounts().getFirst();
+      mount = client.volumes().getFirst();
     }
     for (LocalNode node : fleet.up()) {
       node.terminate(WAIT);
@@ -105,15 +105,14 @@ public final class OutageBenchmark {
     fleet.awaitOneRing(fleet.up().size());
   }
 
-  private static void write(
-      LocalNode node, Ring ring, Namespace.Mount mount, List<SampleFile> files)
+  private static void write(LocalNode node, Ring ring, VolumeInfo mount, List<SampleFile> files)
       throws IOException, InterruptedException {
     var disk =
         new StoreSettings.DiskSettings(
             node.directory().resolve("blocks"), new StoreSettings.Budget.Bytes(BUDGET_BYTES), 0);
     List<KnownVersions.Entry> known = new ArrayList<>();
-    BlockingQueue<ByteBuffer> free = new ArrayBlockingQueue<>(WRITES_AT_ONCE);
-    for (int i = 0; i < WRITES_AT_ONCE; i++) {
+    BlockingQueue<ByteBuffer> free = new ArrayBlockingQueue<>(CONCURRENT_WRITES);
+    for (int i = 0; i < CONCURRENT_WRITES; i++) {
       free.add(ByteBuffer.allocateDirect(BYTES));
     }
     try (BlockStore store = SsdBlockStore.open(StoreSettings.of(List.of(disk)))) {
@@ -143,7 +142,7 @@ public final class OutageBenchmark {
               return null;
             });
       }
-      for (int i = 0; i < WRITES_AT_ONCE; i++) {
+      for (int i = 0; i < CONCURRENT_WRITES; i++) {
         free.take();
       }
     }

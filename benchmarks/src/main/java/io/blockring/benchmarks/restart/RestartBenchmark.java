@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * until it says that it is ready, and what it remembers of each block, heap and native together.
  */
 public final class RestartBenchmark {
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final int MILLION = 1_000_000;
   private static final Pattern CLASS = Pattern.compile(" *\\d+: +\\d+ +(\\d+) +(.*)");
   private static final Pattern DIRECT =
@@ -73,7 +73,7 @@ public final class RestartBenchmark {
             .withJvmFlags("-Xmx1g", "-XX:NativeMemoryTracking=summary");
     long start = System.nanoTime();
     try (LocalCluster cluster = LocalCluster.start(home, plan)) {
-      cluster.awaitReady(PATIENCE);
+      cluster.awaitReady(TIMEOUT);
       double seconds = (System.nanoTime() - start) / 1e9;
       LocalNode node = cluster.node(1);
       double cpu = node.cpuTime().toMillis() / 1000.0;

@@ -25,7 +25,7 @@ final class SparseStore {
   private static final int SMALL_RECORD_BYTES = 10_368;
   private static final int SMALL_PER_SLOT = SLOT_BYTES / SMALL_RECORD_BYTES;
   private static final long INDEX_BYTES = 100;
-  private static final long MOST_INDEX_BYTES = (1 << 20) + INDEX_BYTES * (16 << 20);
+  private static final long MAX_INDEX_BYTES = (1 << 20) + INDEX_BYTES * (16 << 20);
   private static final long DISK_ID = 0x5b0c2f8a91d3e644L;
 
   private SparseStore() {}
@@ -46,7 +46,7 @@ final class SparseStore {
     }
     // Room for the slots, and an index of a 32nd of all, as long as that is not more than it needs.
     long needed = (long) slots * (SLOT_BYTES + HEADER_BYTES);
-    long index = areLarge ? Math.min(needed / 31, MOST_INDEX_BYTES) : INDEX_BYTES * blocks;
+    long index = areLarge ? Math.min(needed / 31, MAX_INDEX_BYTES) : INDEX_BYTES * blocks;
     return areLarge ? needed + index + (1 << 20) : 32 * Math.max(index, needed / 31) + (1 << 20);
   }
 

@@ -3,7 +3,7 @@ package io.blockring.benchmarks.restart;
 import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Spread;
 import io.blockring.demo.ClusterPlan;
-import io.blockring.demo.ClusterPlan.MountPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
@@ -79,8 +79,8 @@ public final class StartBenchmark {
       ByteBuffer expected = file.map(FileChannel.MapMode.READ_ONLY, 0, FILE.size()).load();
       ClusterPlan plan =
           ClusterPlan.ofWeights(1)
-              .withMount("files", new MountPlan("file://" + files, Map.of()))
-              .withMount("bucket", MountPlan.bucket("s3://bucket", bucket.endpoint()))
+              .withVolume("files", new VolumePlan("file://" + files, Map.of()))
+              .withVolume("bucket", VolumePlan.bucket("s3://bucket", bucket.endpoint()))
               .withEnvironment(bucket.environment());
       for (int round = 1; round <= ROUNDS; round++) {
         System.out.printf("round %d of %d%n", round, ROUNDS);

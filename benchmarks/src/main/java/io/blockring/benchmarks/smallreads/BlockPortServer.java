@@ -4,15 +4,15 @@ import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.demo.SampleFile;
-import io.blockring.node.read.BlockService;
+import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
@@ -27,11 +27,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Serves small objects, all resident, until its standard input ends. */
-record BlockPortServer(BlockStore store) implements BlockService {
+record BlockPortServer(BlockStore store) implements ServedBlocks {
   static final int OBJECT_BYTES = 10 * 1024;
 
   private static final int BLOCK_BYTES = 4 << 20;
-  private static final MountId MOUNT = MountId.of("bench://object", "", BLOCK_BYTES, "etag");
+  private static final VolumeId MOUNT = VolumeId.of("bench://object", "", BLOCK_BYTES, "etag");
 
   /** Arguments: a folder for the blocks, how many objects. Prints its port. */
   public static void main(String[] arguments) throws Exception {
@@ -72,7 +72,7 @@ record BlockPortServer(BlockStore store) implements BlockService {
       Version version = object(number);
       SampleFile.ofBytes(version.name().key(), OBJECT_BYTES, 1).read(0, bytes.clear());
       try (BlockStore.Reservation place =
-          store.reserve(version.block(0), version.name().mount(), 0, OBJECT_BYTES)) {
+          store.reserve(version.block(0), version.name().volume(), 0, OBJECT_BYTES)) {
         if (place == null || !place.commit(bytes.flip()).get()) {
           throw new IOException("object " + number + " was not kept");
         }
@@ -81,7 +81,7 @@ record BlockPortServer(BlockStore store) implements BlockService {
   }
 
   @Override
-  public int blockBytes(MountId mount) {
+  public int blockBytes(VolumeId mount) {
     return mount.equals(MOUNT) ? BLOCK_BYTES : -1;
   }
 

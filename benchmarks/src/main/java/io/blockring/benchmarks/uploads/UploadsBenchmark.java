@@ -47,8 +47,8 @@ public final class UploadsBenchmark {
     ClusterPlan plan =
         ClusterPlan.ofWeights(1)
             .withEnvironment(BucketCredentials.random().environment())
-            .withMount("passed", writable("passed", endpoint))
-            .withMount("cached", writable("cached", endpoint).with("cacheOnWrite", "true"));
+            .withVolume("passed", writable("passed", endpoint))
+            .withVolume("cached", writable("cached", endpoint).with("cacheOnWrite", "true"));
     try (LocalCluster cluster = LocalCluster.start(Path.of(arguments[0]), plan)) {
       cluster.awaitReady(Duration.ofMinutes(2));
       LocalNode node = cluster.nodes().getFirst();
@@ -64,8 +64,8 @@ public final class UploadsBenchmark {
     }
   }
 
-  private static ClusterPlan.MountPlan writable(String name, URI endpoint) {
-    return ClusterPlan.MountPlan.bucket("s3://" + name, endpoint).with("writable", "true");
+  private static ClusterPlan.VolumePlan writable(String name, URI endpoint) {
+    return ClusterPlan.VolumePlan.bucket("s3://" + name, endpoint).with("writable", "true");
   }
 
   private static long peakMib(LocalNode node, String mount, int partMib) throws Exception {

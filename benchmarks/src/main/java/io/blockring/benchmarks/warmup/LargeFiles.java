@@ -48,7 +48,7 @@ final class LargeFiles {
 
   private static double share(Fleet fleet, String folder) throws Exception {
     Warmed warmed = Warmed.up(fleet, folder);
-    double rate = warmed.provedBytes() / warmed.seconds();
+    double rate = warmed.verifiedBytes() / warmed.seconds();
     System.out.printf(
         Locale.ROOT,
         "%s %d MiB through a link of %d MiB/s: %.1f s, %.1f MiB/s, %s%n",

@@ -62,7 +62,7 @@ final class Losses {
       long all = fleet.traffic().objectBytes();
       report("an empty one in its place", second, all - before, unique);
       Goal.atLeast(
-          "losses: bytes proved at the end", (double) second.provedBytes() / second.bytes(), 1);
+          "losses: bytes proved at the end", (double) second.verifiedBytes() / second.bytes(), 1);
       System.out.printf(
           Locale.ROOT, "the killed node had %.4f of the unique bytes%n", died / unique);
       Goal.atMost(
@@ -82,7 +82,7 @@ final class Losses {
         warmed.seconds(),
         warmed.provedObjects(),
         warmed.objects(),
-        100.0 * warmed.provedBytes() / warmed.bytes(),
+        100.0 * warmed.verifiedBytes() / warmed.bytes(),
         (double) originBytes / unique);
   }
 }

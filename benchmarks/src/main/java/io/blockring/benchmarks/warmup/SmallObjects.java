@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 final class SmallObjects {
   private static final int BYTES = 10_000;
   private static final int ROUNDS = 3;
-  private static final int MOST_SYNCED = 5_000;
+  private static final int MAX_SYNCED = 5_000;
   private static final String AWS_CONFIG =
       """
       [default]
@@ -53,7 +53,7 @@ final class SmallObjects {
       System.err.println("warmup.sh: no AWS CLI at " + aws + ": set AWS_CLI");
       System.exit(72);
     }
-    int synced = Math.min(objects, MOST_SYNCED);
+    int synced = Math.min(objects, MAX_SYNCED);
     List<SampleFile> files = new ArrayList<>();
     for (int round = 1; round <= ROUNDS; round++) {
       files.addAll(files("small-" + round + "/synced", synced));

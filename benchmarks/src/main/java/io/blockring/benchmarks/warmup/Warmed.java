@@ -11,7 +11,7 @@ import java.io.IOException;
  * @param commandSeconds from the start of cachectl to its end
  * @param seconds from its start to its end on the node
  * @param bytes that it was about
- * @param provedBytes of these, at its end
+ * @param verifiedBytes of these, at its end
  */
 record Warmed(
     String state,
@@ -20,7 +20,7 @@ record Warmed(
     long objects,
     long provedObjects,
     long bytes,
-    long provedBytes) {
+    long verifiedBytes) {
 
   /** Runs {@code cachectl warmup --wait} of a folder, however it ends. */
   static Warmed up(Fleet fleet, String path)

@@ -239,7 +239,7 @@ public final class DiskFile implements AutoCloseable {
    *
    * @return false when it is not; the buffer is as it was then, but for its bytes
    */
-  public boolean readAtOnce(ByteBuffer target, long position) throws IOException {
+  public boolean readNonBlocking(ByteBuffer target, long position) throws IOException {
     int wanted = target.remaining();
     if (canReadWithoutWaiting && isCounted(position, wanted)) {
       if (readWithoutWaiting(MemorySegment.ofBuffer(target), position) == wanted) {

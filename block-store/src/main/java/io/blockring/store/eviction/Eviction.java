@@ -17,12 +17,12 @@ public final class Eviction {
   /** No entry. */
   public static final int NONE = Links.NONE;
 
-  public static final int MOST_SHARES = Links.SHARE_LIMIT;
+  public static final int MAX_SHARES = Links.SHARE_LIMIT;
 
   /** Marks are from 0 to one below this. */
   public static final int MARKS = Links.MARK_LIMIT;
 
-  private static final int MOST_RECENT = 64;
+  private static final int MAX_RECENT = 64;
   private static final int ENTRIES_PER_RECENT = 16;
 
   /**
@@ -51,7 +51,7 @@ public final class Eviction {
   private final Links links;
   private final UseCounts counts;
   private final IntToLongFunction fingerprints;
-  private final Order[] orders = new Order[MOST_SHARES];
+  private final Order[] orders = new Order[MAX_SHARES];
 
   /** The last used fingerprints, by hash: a block read in a thousand small ranges was used once. */
   private final long[] recent;
@@ -92,7 +92,7 @@ public final class Eviction {
     this.links = new Links(entries);
     this.counts = new UseCounts(entries);
     this.fingerprints = fingerprints;
-    this.recent = new long[Math.clamp(entries / ENTRIES_PER_RECENT, 1, MOST_RECENT)];
+    this.recent = new long[Math.clamp(entries / ENTRIES_PER_RECENT, 1, MAX_RECENT)];
     for (int share = 0; share < orders.length; share++) {
       orders[share] = new Order();
     }

@@ -16,7 +16,7 @@ final class PolicyChoice {
   /** Hits count half after this many uses per entry of a shadow. */
   private static final int HALF_LIFE = 60;
 
-  private static final int FEWEST_ENTRIES = 20;
+  private static final int MIN_ENTRIES = 20;
 
   /** Another policy must have hit more by this, so that equals do not alternate. */
   private static final double LEAD = 1.01;
@@ -38,7 +38,7 @@ final class PolicyChoice {
     this.shadows = Policy.ALL.stream().map(policy -> new Shadow(size, policy, counts)).toList();
     this.scores = new double[shadows.size()];
     this.sampled = ((long) size << SAMPLE_BITS) / entries;
-    this.growth = Math.pow(2, 1.0 / (HALF_LIFE * Math.max(size, FEWEST_ENTRIES)));
+    this.growth = Math.pow(2, 1.0 / (HALF_LIFE * Math.max(size, MIN_ENTRIES)));
   }
 
   /** The policy to follow, now that this was used. */

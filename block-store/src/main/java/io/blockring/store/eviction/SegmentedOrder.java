@@ -20,10 +20,10 @@ final class SegmentedOrder {
   private static final int LISTS = 3;
 
   /** Entries moved from list to list in one call: bounds how long a change of policy can hold. */
-  private static final int MOST_MOVES = 64;
+  private static final int MAX_MOVES = 64;
 
   /** Entries passed over in one list because they may not go. */
-  private static final int MOST_PASSED = 1024;
+  private static final int MAX_PASSED = 1024;
 
   /** A newcomer as often used as this is sometimes let in though it does not lead. */
   private static final int WARM = 6;
@@ -150,11 +150,11 @@ final class SegmentedOrder {
   private void settle() {
     int entries = size();
     int window = policy.window(entries);
-    for (int moves = 0; sizes[WINDOW] > window && moves < MOST_MOVES; moves++) {
+    for (int moves = 0; sizes[WINDOW] > window && moves < MAX_MOVES; moves++) {
       move(WINDOW, PROBATION);
     }
     int most = policy.protectedEntries(entries);
-    for (int moves = 0; sizes[PROTECTED] > most && moves < MOST_MOVES; moves++) {
+    for (int moves = 0; sizes[PROTECTED] > most && moves < MAX_MOVES; moves++) {
       move(PROTECTED, PROBATION);
     }
   }
@@ -167,7 +167,7 @@ final class SegmentedOrder {
 
   private int oldest(int list, IntPredicate mayGo) {
     int entry = oldest[list];
-    for (int passed = 0; entry != NONE && passed < MOST_PASSED; passed++) {
+    for (int passed = 0; entry != NONE && passed < MAX_PASSED; passed++) {
       if (mayGo.test(entry)) {
         return entry;
       }

@@ -16,12 +16,12 @@ final class UseCounts {
   /** Four counters a fingerprint, two bytes an entry; the least is 32 KiB. */
   private static final int COUNTERS_PER_ENTRY = 4;
 
-  private static final int FEWEST_COUNTERS = 1 << 16;
+  private static final int MIN_COUNTERS = 1 << 16;
 
   /** All counters are halved once in this many uses per entry. */
   private static final int USES_PER_AGEING = 20;
 
-  private static final int FEWEST_ENTRIES = 10;
+  private static final int MIN_ENTRIES = 10;
 
   /** Each counter's bits but its lowest: what is left of a word after a shift by one. */
   private static final long HALVES = 0x7777_7777_7777_7777L;
@@ -39,9 +39,9 @@ final class UseCounts {
   void resize(int entries) {
     uses = 0;
     hand = 0;
-    long counters = Math.max(FEWEST_COUNTERS, (long) COUNTERS_PER_ENTRY * entries);
+    long counters = Math.max(MIN_COUNTERS, (long) COUNTERS_PER_ENTRY * entries);
     words = new long[(int) (counters / COUNTERS_IN_WORD)];
-    usesPerLap = (long) USES_PER_AGEING * Math.max(entries, FEWEST_ENTRIES);
+    usesPerLap = (long) USES_PER_AGEING * Math.max(entries, MIN_ENTRIES);
   }
 
   /** At most {@link #MOST}; never less than the truth since the last ageing. */

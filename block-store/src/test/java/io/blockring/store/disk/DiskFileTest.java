@@ -102,9 +102,9 @@ class DiskFileTest {
     try (DiskFile file = open()) {
       file.write(filled(BYTES, (byte) 1), 0);
       ByteBuffer read = ByteBuffer.allocateDirect(4096);
-      assertThat(file.readAtOnce(read.clear(), 8192)).isTrue();
+      assertThat(file.readNonBlocking(read.clear(), 8192)).isTrue();
       assertThat(read.flip()).isEqualTo(filled(4096, (byte) 1));
-      assertThat(file.readAtOnce(read.clear(), BYTES - 1000)).isFalse();
+      assertThat(file.readNonBlocking(read.clear(), BYTES - 1000)).isFalse();
       assertThat(read.position()).isZero();
     }
   }

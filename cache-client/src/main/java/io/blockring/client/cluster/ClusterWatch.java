@@ -1,7 +1,7 @@
 package io.blockring.client.cluster;
 
-import io.blockring.client.names.MountId;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Routes;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
@@ -35,7 +35,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
       Topology topology,
       Ring ring,
       Map<String, io.blockring.wire.v1.Member> byId,
-      List<Namespace.Mount> mounts) {}
+      List<VolumeInfo> volumes) {}
 
   private final ControlClient control;
   private final List<ControlAddress> seeds;
@@ -73,15 +73,15 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /** By name; several may have one id. */
-  public List<Namespace.Mount> mounts() {
-    return view.mounts();
+  public List<VolumeInfo> volumes() {
+    return view.volumes();
   }
 
-  /** How many members keep each block of a mount; 1 for one that is not known. */
-  public int replicasOf(MountId mount) {
-    return view.mounts().stream()
-        .filter(known -> known.id().equals(mount))
-        .mapToInt(Namespace.Mount::replicas)
+  /** How many members keep each block of a volume; 1 for one that is not known. */
+  public int replicasOf(VolumeId volume) {
+    return view.volumes().stream()
+        .filter(known -> known.id().equals(volume))
+        .mapToInt(VolumeInfo::replicas)
         .findFirst()
         .orElse(1);
   }
@@ -100,7 +100,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
       now.ring().owners(slot, replicas).forEach(order::add);
     }
     for (RingMember next : now.ring().failoverWalk(slot)) {
-      if (order.alive.size() >= MOST_CANDIDATES) {
+      if (order.alive.size() >= MAX_CANDIDATES) {
         break;
       }
       order.add(next);
@@ -108,7 +108,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     // One that looks away to the node we asked may still be reached by us: better late than not at
     // all.
     order.alive.addAll(order.away);
-    return order.alive.stream().limit(MOST_CANDIDATES).toList();
+    return order.alive.stream().limit(MAX_CANDIDATES).toList();
   }
 
   private final class Candidates {
@@ -252,26 +252,26 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private static View view(Topology topology, @Nullable View before) {
     Map<String, io.blockring.wire.v1.Member> byId = new HashMap<>();
     topology.getMembersList().forEach(member -> byId.put(member.getId(), member));
-    List<Namespace.Mount> mounts =
-        topology.getMountsList().stream()
-            .map(mount -> mount(mount, topology))
-            .sorted(Comparator.comparing(Namespace.Mount::name))
+    List<VolumeInfo> volumes =
+        topology.getVolumesList().stream()
+            .map(volume -> volume(volume, topology))
+            .sorted(Comparator.comparing(VolumeInfo::name))
             .toList();
     Ring ring =
         before != null
                 && before.topology().getRingFingerprint().equals(topology.getRingFingerprint())
             ? before.ring()
             : ring(topology);
-    return new View(topology, ring, byId, mounts);
+    return new View(topology, ring, byId, volumes);
   }
 
-  private static Namespace.Mount mount(io.blockring.wire.v1.Mount mount, Topology topology) {
-    return new Namespace.Mount(
-        mount.getName(),
-        MountId.parse(mount.getId()),
-        mount.getBlockBytes(),
-        Math.max(1, mount.getReplicas()),
-        Duration.ofMillis(topology.getFreshnessMillisOrDefault(mount.getName(), 0)));
+  private static VolumeInfo volume(io.blockring.wire.v1.Volume volume, Topology topology) {
+    return new VolumeInfo(
+        volume.getName(),
+        VolumeId.parse(volume.getId()),
+        volume.getBlockBytes(),
+        Math.max(1, volume.getReplicas()),
+        Duration.ofMillis(topology.getFreshnessMillisOrDefault(volume.getName(), 0)));
   }
 
   /** Takes tens of milliseconds. */

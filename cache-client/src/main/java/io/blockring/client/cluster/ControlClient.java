@@ -3,9 +3,9 @@ package io.blockring.client.cluster;
 import com.google.protobuf.ByteString;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
@@ -17,8 +17,6 @@ import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.DoctorGrpc;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.ExamineRequest;
-import io.blockring.wire.v1.Figures;
-import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ForgetKnownRequest;
@@ -36,6 +34,8 @@ import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.VersionOffer;
@@ -117,7 +117,7 @@ public final class ControlClient implements AutoCloseable {
     channels.answerSelf(services);
   }
 
-  /** Who is in the cluster, where they listen, which mounts there are. */
+  /** Who is in the cluster, where they listen, which volumes there are. */
   public Topology topology(ControlAddress node, Duration deadline) throws ControlException {
     return call(node, deadline, stub -> stub.getTopology(TopologyRequest.getDefaultInstance()));
   }
@@ -147,7 +147,7 @@ public final class ControlClient implements AutoCloseable {
    */
   public LastAnswer open(
       ControlAddress node,
-      MountId mount,
+      VolumeId volume,
       String key,
       Namespace.Intent intent,
       boolean isFresh,
@@ -156,7 +156,7 @@ public final class ControlClient implements AutoCloseable {
       throws ControlException, OriginException {
     OpenRequest.Builder request =
         OpenRequest.newBuilder()
-            .setMountId(mount.toString())
+            .setVolumeId(volume.toString())
             .setKey(key)
             .setIntent(
                 switch (intent) {
@@ -179,7 +179,7 @@ public final class ControlClient implements AutoCloseable {
             node,
             remaining(scope),
             stub ->
-                PatientOpen.ask(
+                RetriedOpen.ask(
                     ControlGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline()),
                     request.build(),
@@ -190,13 +190,13 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
-   * One page of a mount's names, see {@link io.blockring.origin.Origin#list}.
+   * One page of a volume's names, see {@link io.blockring.origin.Origin#list}.
    *
    * @throws OriginException the bucket's answer to the node
    */
   public ListPage list(
       ControlAddress node,
-      MountId mount,
+      VolumeId volume,
       String prefix,
       String delimiter,
       String startAfter,
@@ -205,7 +205,7 @@ public final class ControlClient implements AutoCloseable {
       throws ControlException, OriginException {
     ListRequest request =
         ListRequest.newBuilder()
-            .setMountId(mount.toString())
+            .setVolumeId(volume.toString())
             .setPrefix(prefix)
             .setDelimiter(delimiter)
             .setStartAfter(startAfter)
@@ -331,11 +331,11 @@ public final class ControlClient implements AutoCloseable {
    * @return some of them; none when there are no more
    */
   public List<Version> forgetKnown(
-      ControlAddress node, MountId mount, String prefix, Duration age, ReadScope scope)
+      ControlAddress node, VolumeId volume, String prefix, Duration age, ReadScope scope)
       throws ControlException {
     ForgetKnownRequest request =
         ForgetKnownRequest.newBuilder()
-            .setMountId(mount.toString())
+            .setVolumeId(volume.toString())
             .setPrefix(prefix)
             .setAgeMillis(age.toMillis())
             .build();
@@ -400,9 +400,9 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /** What a node counted and does; for nodes. */
-  public Figures figures(ControlAddress node, FiguresRequest request, Duration deadline)
+  public Stats stats(ControlAddress node, StatsRequest request, Duration deadline)
       throws ControlException {
-    return call(node, deadline, stub -> stub.getFigures(request));
+    return call(node, deadline, stub -> stub.getStats(request));
   }
 
   /** What this node has found out about a gate's path. */

@@ -26,7 +26,7 @@ public final class ControlException extends IOException {
     UNAVAILABLE,
     /** The node has too much in flight: come back later. */
     BUSY,
-    /** The node does not take this request: another cluster, an unknown mount, a bad value. */
+    /** The node does not take this request: another cluster, an unknown volume, a bad value. */
     REFUSED
   }
 

@@ -5,11 +5,11 @@ import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ListReply;
@@ -35,7 +35,7 @@ public final class ControlWire {
    */
   public static Version version(io.blockring.wire.v1.Version wire) {
     return new Version(
-        new ObjectName(MountId.parse(wire.getMountId()), wire.getKey()),
+        new ObjectName(VolumeId.parse(wire.getVolumeId()), wire.getKey()),
         Identity.parse(wire.getIdentity()),
         wire.getSize(),
         wire.getBlockBytes());
@@ -43,7 +43,7 @@ public final class ControlWire {
 
   public static io.blockring.wire.v1.Version wire(Version version) {
     return io.blockring.wire.v1.Version.newBuilder()
-        .setMountId(version.name().mount().toString())
+        .setVolumeId(version.name().volume().toString())
         .setKey(version.name().key())
         .setIdentity(version.identity().toString())
         .setSize(version.size())
@@ -52,10 +52,11 @@ public final class ControlWire {
   }
 
   /** An open's reply. */
-  public static OpenReply wire(MountId mount, String key, int blockBytes, ObjectMetadata metadata) {
+  public static OpenReply wire(
+      VolumeId volume, String key, int blockBytes, ObjectMetadata metadata) {
     return OpenReply.newBuilder()
         .setVersion(
-            wire(metadata).setMountId(mount.toString()).setKey(key).setBlockBytes(blockBytes))
+            wire(metadata).setVolumeId(volume.toString()).setKey(key).setBlockBytes(blockBytes))
         .build();
   }
 
@@ -192,17 +193,16 @@ public final class ControlWire {
   }
 
   /**
-   * A mount as it travels.
+   * A volume as it travels.
    *
    * @param bypassUntilEpochMillis 0 when it is not bypassed
    */
-  public static io.blockring.wire.v1.Mount wire(
-      Namespace.Mount mount, long bypassUntilEpochMillis) {
-    return io.blockring.wire.v1.Mount.newBuilder()
-        .setName(mount.name())
-        .setId(mount.id().toString())
-        .setBlockBytes(mount.blockBytes())
-        .setReplicas(mount.replicas())
+  public static io.blockring.wire.v1.Volume wire(VolumeInfo volume, long bypassUntilEpochMillis) {
+    return io.blockring.wire.v1.Volume.newBuilder()
+        .setName(volume.name())
+        .setId(volume.id().toString())
+        .setBlockBytes(volume.blockBytes())
+        .setReplicas(volume.replicas())
         .setBypassUntilEpochMillis(bypassUntilEpochMillis)
         .build();
   }

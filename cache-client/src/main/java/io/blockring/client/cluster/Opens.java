@@ -6,6 +6,7 @@ import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerHealth;
 import io.blockring.client.read.Namespace;
@@ -47,12 +48,12 @@ public final class Opens {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
-  private static final int MOST_REMEMBERED = 20_000;
+  private static final int MAX_REMEMBERED = 20_000;
   private static final Duration REOPEN_DEADLINE = Duration.ofSeconds(5);
 
   private final Cache<ObjectName, LastAnswer> lastAnswers =
       Caffeine.newBuilder()
-          .maximumWeight(MOST_REMEMBERED)
+          .maximumWeight(MAX_REMEMBERED)
           .weigher((ObjectName _, LastAnswer last) -> last.metadata().weight())
           .executor(Runnable::run)
           .build();
@@ -80,17 +81,17 @@ public final class Opens {
    * @param isFresh ask the bucket whatever the freshness says
    */
   public OpenObject open(
-      Namespace.Mount mount, String key, Namespace.Intent intent, boolean isFresh, ReadScope scope)
+      VolumeInfo volume, String key, Namespace.Intent intent, boolean isFresh, ReadScope scope)
       throws ReadException {
     if (key.isEmpty()) {
-      throw new ReadException(ReadException.Kind.NOT_FOUND, "'' is not a key of " + mount.name());
+      throw new ReadException(ReadException.Kind.NOT_FOUND, "'' is not a key of " + volume.name());
     }
-    ObjectName name = new ObjectName(mount.id(), key);
-    return open(mount, name, intent, isFresh, isFresh ? null : lastAnswer(name), scope);
+    ObjectName name = new ObjectName(volume.id(), key);
+    return open(volume, name, intent, isFresh, isFresh ? null : lastAnswer(name), scope);
   }
 
   private OpenObject open(
-      Namespace.Mount mount,
+      VolumeInfo volume,
       ObjectName name,
       Namespace.Intent intent,
       boolean isFresh,
@@ -107,7 +108,7 @@ public final class Opens {
         continue;
       }
       try {
-        return OpenObject.of(mount, name, ask(member, name, intent, isFresh, last, scope));
+        return OpenObject.of(volume, name, ask(member, name, intent, isFresh, last, scope));
       } catch (ControlException e) {
         if (e.kind() == ControlException.Kind.BUSY) {
           throw new ReadException(
@@ -118,13 +119,13 @@ public final class Opens {
         if (e.kind() == OriginException.Kind.NOT_FOUND) {
           lastAnswers.invalidate(name);
         }
-        throw refusal(mount, name.key(), e);
+        throw refusal(volume, name.key(), e);
       }
     }
     throw new ReadException(
         ReadException.Kind.UNAVAILABLE,
         "/%s/%s: no member could say which version is current (%s)"
-            .formatted(mount.name(), name.key(), refusals));
+            .formatted(volume.name(), name.key(), refusals));
   }
 
   /** What another process last answered for this key; null when that is not remembered. */
@@ -166,7 +167,7 @@ public final class Opens {
     Runnable reopen =
         () -> {
           try {
-            open(object.mount(), object.name(), Namespace.Intent.STAT, true, replaced, own);
+            open(object.volume(), object.name(), Namespace.Intent.STAT, true, replaced, own);
           } catch (ReadException e) {
             // The next open meets the same error, and has a reader to report it to.
           }
@@ -188,7 +189,7 @@ public final class Opens {
     ControlAddress address = ControlAddress.of(member);
     try {
       LastAnswer answer =
-          control.open(address, name.mount(), name.key(), intent, isFresh, last, scope);
+          control.open(address, name.volume(), name.key(), intent, isFresh, last, scope);
       lastAnswers.put(name, answer);
       health.answered(port(member));
       return answer.metadata();
@@ -221,7 +222,7 @@ public final class Opens {
   }
 
   /** What a bucket's refusal means to someone who opens or lists. */
-  public static ReadException refusal(Namespace.Mount mount, String key, OriginException e) {
+  public static ReadException refusal(VolumeInfo volume, String key, OriginException e) {
     ReadException.Kind kind =
         switch (e.kind()) {
           case NOT_FOUND, CHANGED -> ReadException.Kind.NOT_FOUND;
@@ -231,6 +232,6 @@ public final class Opens {
           case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;
         };
     return new ReadException(
-        kind, "/" + mount.name() + "/" + key + ": " + e.getMessage(), e.retryAfter(), e);
+        kind, "/" + volume.name() + "/" + key + ": " + e.getMessage(), e.retryAfter(), e);
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public enum Role {
   /** A node: writes cluster state, hands blocks over, and is asked for blocks. */
   MEMBER,
-  /** A mount or an application: reads every mount, and is never asked for anything. */
+  /** A mount or an application: reads every volume, and is never asked for anything. */
   READER;
 
   /** The name in tokens, certificates and options. */

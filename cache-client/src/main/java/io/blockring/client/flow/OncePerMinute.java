@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 
 /** Allows one log line per source and minute, for at most 100 sources. Safe for many threads. */
 public final class OncePerMinute {
-  public static final int MOST_SOURCES = 100;
+  public static final int MAX_SOURCES = 100;
 
   private final LongSupplier nanoClock;
   private final Map<String, Long> loggedAtNanos = new HashMap<>(); // guarded by this
@@ -19,6 +19,6 @@ public final class OncePerMinute {
   public synchronized boolean isDue(String source) {
     long now = nanoClock.getAsLong();
     loggedAtNanos.values().removeIf(at -> now - at >= TimeUnit.MINUTES.toNanos(1));
-    return loggedAtNanos.size() < MOST_SOURCES && loggedAtNanos.putIfAbsent(source, now) == null;
+    return loggedAtNanos.size() < MAX_SOURCES && loggedAtNanos.putIfAbsent(source, now) == null;
   }
 }

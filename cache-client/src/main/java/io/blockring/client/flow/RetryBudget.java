@@ -11,11 +11,11 @@ import java.util.function.LongSupplier;
 public final class RetryBudget {
   private static final double PER_QUESTION = 0.1;
   private static final double PER_SECOND = 10;
-  private static final double MOST_SAVED = 100;
+  private static final double MAX_SAVED = 100;
 
   private final LongSupplier nanoTime;
   // Both: only under this object's monitor.
-  private double saved = MOST_SAVED;
+  private double saved = MAX_SAVED;
   private long savedNanos;
 
   /**
@@ -28,13 +28,13 @@ public final class RetryBudget {
 
   /** A question is asked for the first time. */
   public synchronized void asked() {
-    saved = Math.min(MOST_SAVED, saved + PER_QUESTION);
+    saved = Math.min(MAX_SAVED, saved + PER_QUESTION);
   }
 
   /** Whether a question may be asked once more; it is to be asked then. */
   public synchronized boolean mayRetry() {
     long now = nanoTime.getAsLong();
-    saved = Math.min(MOST_SAVED, saved + (now - savedNanos) / 1e9 * PER_SECOND);
+    saved = Math.min(MAX_SAVED, saved + (now - savedNanos) / 1e9 * PER_SECOND);
     savedNanos = now;
     if (saved < 1) {
       return false;

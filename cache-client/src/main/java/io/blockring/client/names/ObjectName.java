@@ -3,11 +3,11 @@ package io.blockring.client.names;
 import java.util.regex.Pattern;
 
 /**
- * One key of one mount, whatever its bytes are at the moment.
+ * One key of one volume, whatever its bytes are at the moment.
  *
- * @param key the object's name below the mount, without the mount's prefix; not empty
+ * @param key the object's name below the volume, without the volume's prefix; not empty
  */
-public record ObjectName(MountId mount, String key) {
+public record ObjectName(VolumeId volume, String key) {
 
   private static final Pattern PARENT = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");
 
@@ -23,16 +23,16 @@ public record ObjectName(MountId mount, String key) {
   }
 
   /**
-   * What placement hashes: mount and key, never the identity, so that owners are known before any
+   * What placement hashes: volume and key, never the identity, so that owners are known before any
    * metadata.
    */
   public Placement placement() {
-    return new Placement(Digest.of("place", mount.toString(), key));
+    return new Placement(Digest.of("place", volume.toString(), key));
   }
 
   @Override
   public String toString() {
-    return mount.toString().substring(0, 8) + ":" + key;
+    return volume.toString().substring(0, 8) + ":" + key;
   }
 
   /**
@@ -42,7 +42,7 @@ public record ObjectName(MountId mount, String key) {
   public record Placement(Digest key) {
 
     /**
-     * A well-mixed 64-bit hash of (mount, key, block): the ring takes its slot from the top bits.
+     * A well-mixed 64-bit hash of (volume, key, block): the ring takes its slot from the top bits.
      */
     public long hash(int blockIndex) {
       // Stafford's variant 13 of the MurmurHash3 finalizer (as in SplitMix64), over the key's

@@ -3,7 +3,7 @@ package io.blockring.client.names;
 import java.util.Objects;
 
 /**
- * One immutable content of one key: the same (mount, key, identity, size) names the same bytes for
+ * One immutable content of one key: the same (volume, key, identity, size) names the same bytes for
  * ever. Everything cached is named by a version, so nothing cached is ever stale; only the question
  * which version is current can be.
  */
@@ -20,7 +20,7 @@ public final class Version {
 
   /**
    * @param size bytes of the whole object
-   * @param blockBytes of the mount; part of the mount's id
+   * @param blockBytes of the volume; part of the volume's id
    */
   public Version(ObjectName name, Identity identity, long size, int blockBytes) {
     if (size < 0 || size > (long) Integer.MAX_VALUE * blockBytes) {
@@ -37,7 +37,7 @@ public final class Version {
     this.digest =
         Digest.of(
             "version",
-            name.mount().toString(),
+            name.volume().toString(),
             name.key(),
             identity.toString(),
             Long.toString(size));
@@ -46,7 +46,7 @@ public final class Version {
   }
 
   private Version(Digest digest, int blockIndex, int blockLength) {
-    this.name = new ObjectName(new MountId(digest), UNNAMED);
+    this.name = new ObjectName(new VolumeId(digest), UNNAMED);
     this.identity = new Identity(Identity.Kind.ETAG, UNNAMED);
     this.blockBytes = Blocks.cells(blockLength) * Blocks.CELL_BYTES;
     this.size = (long) blockIndex * blockBytes + blockLength;
@@ -89,7 +89,7 @@ public final class Version {
     return blockBytes;
   }
 
-  /** 128 bits that stand for (mount, key, identity, size). */
+  /** 128 bits that stand for (volume, key, identity, size). */
   public Digest digest() {
     return digest;
   }

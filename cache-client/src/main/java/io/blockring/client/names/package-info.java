@@ -1,5 +1,5 @@
 /**
- * The words of the product as values: mounts, keys, identities, versions, blocks. Pure: no I/O, no
+ * The words of the product as values: volumes, keys, identities, versions, blocks. Pure: no I/O, no
  * clocks, no libraries. What knows how to read a block lives elsewhere.
  */
 @NullMarked

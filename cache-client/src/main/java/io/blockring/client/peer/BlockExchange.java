@@ -187,7 +187,7 @@ final class BlockExchange {
       field(text, BlockWire.SIZE, Integer.toString(cells.blockLength()));
       return;
     }
-    text.append(' ').append(BlockWire.PATH).append(version.name().mount()).append('/');
+    text.append(' ').append(BlockWire.PATH).append(version.name().volume()).append('/');
     text.append(cells.blockIndex()).append('/');
     text.append(WireText.escapeKey(version.name().key())).append(" HTTP/1.1\r\n");
     field(text, BlockWire.IDENTITY, WireText.escapeValue(version.identity().toString()));

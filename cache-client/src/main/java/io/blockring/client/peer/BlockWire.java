@@ -8,7 +8,7 @@ import io.blockring.client.names.Blocks;
  * in {@code docs/design/block-port.md}.
  */
 public final class BlockWire {
-  /** Where blocks are: followed by mount id, block index and key, each after a slash. */
+  /** Where blocks are: followed by volume id, block index and key, each after a slash. */
   public static final String PATH = "/v1/blocks/";
 
   /**

@@ -60,13 +60,13 @@ final class HedgedRequest {
    */
   static final class Budget {
     private static final int READS_FOR_ONE = 25;
-    private static final int MOST_AT_ONCE = 8;
+    private static final int MAX_CONCURRENT = 8;
 
-    private final AtomicInteger reads = new AtomicInteger(MOST_AT_ONCE * READS_FOR_ONE);
+    private final AtomicInteger reads = new AtomicInteger(MAX_CONCURRENT * READS_FOR_ONE);
 
     /** A read began. */
     void read() {
-      if (reads.get() < MOST_AT_ONCE * READS_FOR_ONE) {
+      if (reads.get() < MAX_CONCURRENT * READS_FOR_ONE) {
         reads.incrementAndGet();
       }
     }

@@ -24,7 +24,7 @@ public final class HttpHead {
   public static final int MAX_FIELDS = 256;
 
   private static final int OFFSETS = 5;
-  private static final int MOST_DIGITS = 18;
+  private static final int MAX_DIGITS = 18;
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final long LOWEST_BITS = 0x0101010101010101L;
@@ -205,7 +205,7 @@ public final class HttpHead {
 
   /** Whether this is 1 to 18 decimal digits and nothing else. */
   public static boolean isDigits(String text) {
-    boolean isDigits = !text.isEmpty() && text.length() <= MOST_DIGITS;
+    boolean isDigits = !text.isEmpty() && text.length() <= MAX_DIGITS;
     for (int i = 0; i < text.length() && isDigits; i++) {
       isDigits = text.charAt(i) >= '0' && text.charAt(i) <= '9';
     }

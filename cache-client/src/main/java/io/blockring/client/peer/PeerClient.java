@@ -42,7 +42,7 @@ public final class PeerClient implements AutoCloseable {
   private static final int PROBE_BYTES = 64 * 1024;
 
   /** How often a queued read asks a member that the owner names whether it has a copy. */
-  private static final int MOST_COPIES_ASKED = 3;
+  private static final int MAX_COPIES_ASKED = 3;
 
   private final PeerSettings settings;
   private final PeerCredentials credentials;
@@ -515,13 +515,13 @@ public final class PeerClient implements AutoCloseable {
               .orElse(null);
       return copyAt != null
           && !health.isLeftAlone(copyAt)
-          && copiesAsked++ < MOST_COPIES_ASKED
+          && copiesAsked++ < MAX_COPIES_ASKED
           && isThere(copyAt, range, scope);
     }
 
     private void readCopy(PeerAddress member) throws IOException {
       counters.leftQueued.increment();
-      copiesAsked = MOST_COPIES_ASKED;
+      copiesAsked = MAX_COPIES_ASKED;
       CountedSink counted = new CountedSink(sink);
       peekForRest(member, counted);
       delivery.skip((int) counted.delivered());
@@ -535,7 +535,7 @@ public final class PeerClient implements AutoCloseable {
 
     private HedgedRequest hedge(PeerConnection connection) {
       return new HedgedRequest(
-          System.nanoTime() + latencies.patienceNanos(peer),
+          System.nanoTime() + latencies.timeoutNanos(peer),
           hedge -> {
             PeerAddress other = whoElseHasIt();
             foundAt = other;

@@ -95,15 +95,15 @@ final class PeerConnection implements Watchdog.Watched {
   }
 
   private void connect(InetSocketAddress address, PeerCredentials credentials) throws PeerFault {
-    long patience = settings.connectTimeout().toNanos();
-    long waitsSince = arm(patience);
+    long timeout = settings.connectTimeout().toNanos();
+    long waitsSince = arm(timeout);
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       socket.connect(address);
     } catch (IOException e) {
-      throw fault("connecting to", patience, waitsSince, e);
+      throw fault("connecting to", timeout, waitsSince, e);
     }
-    disarm("connecting to", patience, waitsSince);
+    disarm("connecting to", timeout, waitsSince);
     if (credentials instanceof PeerCredentials.Mtls(PeerTls tls)) {
       handshake(tls);
     } else if (credentials instanceof PeerCredentials.Token token) {
@@ -112,16 +112,16 @@ final class PeerConnection implements Watchdog.Watched {
   }
 
   private void handshake(TokenHandshake handshake) throws PeerFault {
-    long patience = handshakeNanos();
-    long waitsSince = arm(patience);
+    long timeout = handshakeNanos();
+    long waitsSince = arm(timeout);
     try {
       for (String line = handshake.greeting(); line != null; line = handshake.answer(readLine())) {
         socket.write(StandardCharsets.US_ASCII.encode(line + "\n"));
       }
     } catch (IOException e) {
-      throw fault("the token handshake with", patience, waitsSince, e);
+      throw fault("the token handshake with", timeout, waitsSince, e);
     }
-    disarm("the token handshake with", patience, waitsSince);
+    disarm("the token handshake with", timeout, waitsSince);
   }
 
   /** A node sends nothing behind a line of the handshake. */
@@ -141,16 +141,16 @@ final class PeerConnection implements Watchdog.Watched {
   }
 
   private void handshake(PeerTls tls) throws PeerFault {
-    long patience = handshakeNanos();
-    long waitsSince = arm(patience);
+    long timeout = handshakeNanos();
+    long waitsSince = arm(timeout);
     try {
       TlsChannel encrypted = new TlsChannel(socket, tls.clientEngine(peer.host(), peer.port()));
       encrypted.handshake();
       channel = encrypted;
     } catch (IOException e) {
-      throw fault("the TLS handshake with", patience, waitsSince, e);
+      throw fault("the TLS handshake with", timeout, waitsSince, e);
     }
-    disarm("the TLS handshake with", patience, waitsSince);
+    disarm("the TLS handshake with", timeout, waitsSince);
   }
 
   /** Begins an exchange on a new or kept connection. */
@@ -223,17 +223,17 @@ final class PeerConnection implements Watchdog.Watched {
   void send(byte[] request) throws PeerFault {
     ByteBuffer out = request.length <= buffer.capacity() ? buffer.clear() : scratch(request.length);
     out.put(request).flip();
-    long patience = settings.silence().toNanos();
-    long waitsSince = arm(patience);
+    long timeout = settings.silence().toNanos();
+    long waitsSince = arm(timeout);
     try {
       while (out.hasRemaining()) {
         channel.write(out);
       }
     } catch (IOException e) {
-      throw fault("writing to", patience, waitsSince, e);
+      throw fault("writing to", timeout, waitsSince, e);
     }
     buffer.clear().limit(0);
-    disarm("writing to", patience, waitsSince);
+    disarm("writing to", timeout, waitsSince);
   }
 
   /**
@@ -319,8 +319,8 @@ final class PeerConnection implements Watchdog.Watched {
   }
 
   private void receive(ByteBuffer target, @Nullable ByteBuffer overflow) throws PeerFault {
-    long patience = settings.silence().toNanos();
-    long waitsSince = arm(patience);
+    long timeout = settings.silence().toNanos();
+    long waitsSince = arm(timeout);
     long received;
     try {
       received =
@@ -328,9 +328,9 @@ final class PeerConnection implements Watchdog.Watched {
               ? socket.read(new ByteBuffer[] {target, overflow})
               : channel.read(target);
     } catch (IOException e) {
-      throw fault("reading from", patience, waitsSince, e);
+      throw fault("reading from", timeout, waitsSince, e);
     }
-    disarm("reading from", patience, waitsSince);
+    disarm("reading from", timeout, waitsSince);
     if (received < 0) {
       throw isStale()
           ? new PeerFault(PeerFault.Kind.STALE, peer + " had closed a kept connection")
@@ -342,7 +342,7 @@ final class PeerConnection implements Watchdog.Watched {
     waitedNanos += now - waitsSince;
     receivedBytes += (int) received;
     // Settings that allow a long silence also allow a pause of a busy host within a reply.
-    if (waitedNanos > patience / 4 && usual.isTooSlow(waitedNanos, receivedBytes)) {
+    if (waitedNanos > timeout / 4 && usual.isTooSlow(waitedNanos, receivedBytes)) {
       throw new PeerFault(
           PeerFault.Kind.SLOW,
           "%s sent %d bytes that it has in %d ms; usual is %s"
@@ -350,20 +350,18 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  /**
-   * From now on the watchdog closes this connection when patience or the reader's deadline ends.
-   */
-  private long arm(long patienceNanos) {
+  /** From now on the watchdog closes this connection when timeout or the reader's deadline ends. */
+  private long arm(long timeoutNanos) {
     long now = System.nanoTime();
-    long until = Math.min(patienceNanos, Math.max(0, scope.deadlineNanos() - now));
+    long until = Math.min(timeoutNanos, Math.max(0, scope.deadlineNanos() - now));
     overdueAt.compareAndSet(NOT_WAITING, now + until);
     return now;
   }
 
-  private void disarm(String doing, long patience, long waitsSince) throws PeerFault {
+  private void disarm(String doing, long timeout, long waitsSince) throws PeerFault {
     if (overdueAt.getAndSet(NOT_WAITING) == OVERDUE) {
       overdueAt.set(OVERDUE);
-      throw overdue(doing, patience, waitsSince);
+      throw overdue(doing, timeout, waitsSince);
     }
   }
 
@@ -394,13 +392,13 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  private PeerFault fault(String doing, long patience, long waitsSince, IOException e) {
+  private PeerFault fault(String doing, long timeout, long waitsSince, IOException e) {
     HedgedRequest looking = hedge;
     if (looking != null && looking.hasLeft()) {
       return elsewhere();
     }
     if (overdueAt.getAndSet(NOT_WAITING) == OVERDUE) {
-      return overdue(doing, patience, waitsSince);
+      return overdue(doing, timeout, waitsSince);
     }
     if (e instanceof ClosedByInterruptException) {
       return new PeerFault(PeerFault.Kind.GIVEN_UP, "interrupted while " + doing + " " + peer);
@@ -409,9 +407,9 @@ final class PeerConnection implements Watchdog.Watched {
     return isStale() ? new PeerFault(PeerFault.Kind.STALE, message) : PeerFault.broken(message);
   }
 
-  private PeerFault overdue(String doing, long patience, long waitsSince) {
+  private PeerFault overdue(String doing, long timeout, long waitsSince) {
     long waited = System.nanoTime() - waitsSince;
-    if (scope.isExpired() && waited < patience) {
+    if (scope.isExpired() && waited < timeout) {
       return new PeerFault(
           PeerFault.Kind.GIVEN_UP, "the reader's deadline passed while " + doing + " " + peer);
     }

@@ -42,9 +42,9 @@ final class PeerConnections {
 
   /** Waits for the right to use a connection; false when all were in use for too long. */
   boolean enter(ReadScope scope) throws InterruptedException {
-    long patience =
+    long timeout =
         Math.min(settings.queueing().toNanos(), scope.deadlineNanos() - System.nanoTime());
-    return permits.tryAcquire() || permits.tryAcquire(patience, TimeUnit.NANOSECONDS);
+    return permits.tryAcquire() || permits.tryAcquire(timeout, TimeUnit.NANOSECONDS);
   }
 
   /** Reads that use a connection now. */
@@ -78,11 +78,11 @@ final class PeerConnections {
 
   private PeerConnection connect(ReadScope scope) throws PeerFault {
     try {
-      long patience =
+      long timeout =
           Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
       PeerConnection connection =
           PeerConnection.open(
-              peer, names.resolve(peer, patience), settings, credentials, watchdog, this, scope);
+              peer, names.resolve(peer, timeout), settings, credentials, watchdog, this, scope);
       counters.connections.increment();
       return connection;
     } catch (PeerFault e) {

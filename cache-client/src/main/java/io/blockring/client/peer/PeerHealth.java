@@ -61,10 +61,10 @@ public final class PeerHealth {
    */
   private static final long SLOW_FOR_NANOS = Duration.ofSeconds(30).toNanos();
 
-  private static final int MOST_DOUBLINGS = 4;
+  private static final int MAX_DOUBLINGS = 4;
 
   /** A peer that has not been slow for this long begins anew: twice the longest of the above. */
-  private static final long REMEMBERED_NANOS = SLOW_FOR_NANOS << (MOST_DOUBLINGS + 1);
+  private static final long REMEMBERED_NANOS = SLOW_FOR_NANOS << (MAX_DOUBLINGS + 1);
 
   /**
    * When a peer was slow; outlives its trouble, because one that is slow for good would otherwise
@@ -75,7 +75,7 @@ public final class PeerHealth {
    */
   private record Slowness(int times, long lastNanos) {
     boolean isOver(long now) {
-      return now - lastNanos >= SLOW_FOR_NANOS << Math.min(times - 1, MOST_DOUBLINGS);
+      return now - lastNanos >= SLOW_FOR_NANOS << Math.min(times - 1, MAX_DOUBLINGS);
     }
 
     boolean isForgotten(long now) {

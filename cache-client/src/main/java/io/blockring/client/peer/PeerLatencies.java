@@ -26,7 +26,7 @@ final class PeerLatencies {
    * Nobody hedges its request sooner: by then the owner of a block that is being filled has sent a
    * keep-alive.
    */
-  static final Duration LEAST_PATIENCE = Duration.ofMillis(BlockWire.FIRST_KEEP_ALIVE_MILLIS + 10);
+  static final Duration MIN_TIMEOUT = Duration.ofMillis(BlockWire.FIRST_KEEP_ALIVE_MILLIS + 10);
 
   /** Bytes behind the first may take this long, whatever others take. */
   private static final Duration ALWAYS_QUICK = Duration.ofMillis(400);
@@ -41,14 +41,14 @@ final class PeerLatencies {
   private static final double SLUGGISH = 10;
 
   /** The smallest reply that gives a time per byte. */
-  private static final int LEAST_BYTES = 16 * 1024;
+  private static final int MIN_BYTES = 16 * 1024;
 
-  private static final int LEAST_SAMPLES = 4;
+  private static final int MIN_SAMPLES = 4;
 
   /** A reader that breaks off has waited for long: it counts for several. */
-  private static final int SAMPLES_OF_BREAKING_OFF = LEAST_SAMPLES / 2;
+  private static final int SAMPLES_OF_BREAKING_OFF = MIN_SAMPLES / 2;
 
-  private static final int MOST_OTHERS = 16;
+  private static final int MAX_OTHERS = 16;
   private static final long MUST_LAST_NANOS = Duration.ofMillis(500).toNanos();
   private static final long COMPARED_NANOS = Duration.ofMillis(100).toNanos();
   private static final long FORGOTTEN_NANOS = Duration.ofSeconds(30).toNanos();
@@ -106,7 +106,7 @@ final class PeerLatencies {
       double perByte = before.perByte();
       double away = first == 0 ? sample.firstNanos / 2.0 : Math.abs(sample.firstNanos - first);
       deviation = first == 0 ? away : mixed(deviation, away);
-      if (sample.bytes >= LEAST_BYTES) {
+      if (sample.bytes >= MIN_BYTES) {
         perByte = mixed(perByte, (double) sample.restNanos / sample.bytes);
       }
       own = new Usual(mixed(first, sample.firstNanos), perByte);
@@ -119,7 +119,7 @@ final class PeerLatencies {
         slowSinceNanos = now;
       }
       slowSamples += sample.isBrokenOff ? SAMPLES_OF_BREAKING_OFF : 1;
-      return slowSamples >= LEAST_SAMPLES && now - slowSinceNanos >= MUST_LAST_NANOS;
+      return slowSamples >= MIN_SAMPLES && now - slowSinceNanos >= MUST_LAST_NANOS;
     }
 
     /** Behind every peer is a bucket, even where no other peer is known. */
@@ -172,7 +172,7 @@ final class PeerLatencies {
 
   /** A reader broke off because the bytes behind the first came too slowly. */
   void brokeOff(PeerAddress peer, long firstNanos, long restNanos, int bytes) {
-    judge(peer, new Sample(firstNanos, restNanos, Math.max(bytes, LEAST_BYTES), true));
+    judge(peer, new Sample(firstNanos, restNanos, Math.max(bytes, MIN_BYTES), true));
   }
 
   private void judge(PeerAddress peer, Sample sample) {
@@ -203,10 +203,10 @@ final class PeerLatencies {
   }
 
   /** How long to wait for a first byte before others are asked whether they have the block. */
-  long patienceNanos(PeerAddress peer) {
+  long timeoutNanos(PeerAddress peer) {
     Latency latency = latencies.get(peer);
     long usual = latency == null ? 0 : (long) (latency.own.firstByte() + 4 * latency.deviation);
-    return Math.max(LEAST_PATIENCE.toNanos(), usual);
+    return Math.max(MIN_TIMEOUT.toNanos(), usual);
   }
 
   /** Whether the peer counts as slow because its bytes trickle, not only because they are late. */
@@ -238,7 +238,7 @@ final class PeerLatencies {
         (other, latency) -> {
           Usual usual = latency.own;
           if (other.equals(peer)
-              || firstBytes.size() == MOST_OTHERS
+              || firstBytes.size() == MAX_OTHERS
               || usual.firstByte() == 0
               || now - latency.lastNanos > FORGOTTEN_NANOS) {
             return;

@@ -35,23 +35,23 @@ final class PeerNames implements AutoCloseable {
     lookups.allowCoreThreadTimeOut(true);
   }
 
-  InetSocketAddress resolve(PeerAddress peer, long patienceNanos) throws PeerFault {
+  InetSocketAddress resolve(PeerAddress peer, long timeoutNanos) throws PeerFault {
     InetAddress literal = literal(peer.host());
     return new InetSocketAddress(
-        literal != null ? literal : lookUp(peer.host(), patienceNanos), peer.port());
+        literal != null ? literal : lookUp(peer.host(), timeoutNanos), peer.port());
   }
 
-  private InetAddress lookUp(String host, long patienceNanos) throws PeerFault {
+  private InetAddress lookUp(String host, long timeoutNanos) throws PeerFault {
     String trouble;
     try {
       Future<InetAddress> lookup = lookups.submit(() -> InetAddress.getByName(host));
-      InetAddress found = lookup.get(patienceNanos, TimeUnit.NANOSECONDS);
+      InetAddress found = lookup.get(timeoutNanos, TimeUnit.NANOSECONDS);
       lastKnown.put(host, found);
       return found;
     } catch (ExecutionException e) {
       trouble = String.valueOf(e.getCause());
     } catch (TimeoutException e) {
-      trouble = "no answer within " + patienceNanos / 1_000_000 + " ms";
+      trouble = "no answer within " + timeoutNanos / 1_000_000 + " ms";
     } catch (RejectedExecutionException e) {
       trouble = QUEUE + " look-ups are waiting";
     } catch (InterruptedException e) {

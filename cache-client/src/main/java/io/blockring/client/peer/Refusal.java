@@ -15,7 +15,7 @@ public enum Refusal {
   /** A reader sent a request that only members may send. */
   FORBIDDEN(403, "forbidden", "Forbidden"),
   ABSENT(404, "absent", "Not Found"),
-  UNKNOWN_MOUNT(404, "unknown-mount", "Not Found"),
+  UNKNOWN_VOLUME(404, "unknown-volume", "Not Found"),
   UNKNOWN_PATH(404, "unknown-path", "Not Found"),
   METHOD(405, "method", "Method Not Allowed"),
   HEAD_TIMEOUT(408, "head-timeout", "Request Timeout"),

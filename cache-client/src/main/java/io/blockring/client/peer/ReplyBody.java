@@ -174,16 +174,16 @@ final class ReplyBody {
     ByteBuffer room = isWantedWhole ? delivery.claim(length) : null;
     if (room != null && room.remaining() >= length) {
       ByteBuffer frame = room.slice(room.position(), length);
-      readAndProve(frame, checksum, position);
+      readAndVerify(frame, checksum, position);
       delivery.commit(length, tier);
     } else {
       ByteBuffer scratch = connection.scratch(length);
-      readAndProve(scratch, checksum, position);
+      readAndVerify(scratch, checksum, position);
       delivery.copy(scratch, position, tier);
     }
   }
 
-  private void readAndProve(ByteBuffer frame, int checksum, int position) throws PeerFault {
+  private void readAndVerify(ByteBuffer frame, int checksum, int position) throws PeerFault {
     connection.readFullyAndNextHead(frame);
     prove(frame.flip(), checksum, "frame at byte " + position);
     frame.rewind();

@@ -51,7 +51,7 @@ public record Trouble(
   Answer toAnswer(PeerAddress peer) {
     String reason = peer + ": " + message;
     return switch (refusal) {
-      case ABSENT, UNKNOWN_MOUNT -> new Answer.Absent(reason);
+      case ABSENT, UNKNOWN_VOLUME -> new Answer.Absent(reason);
       case CHANGED -> new Answer.Changed(reason);
       case BUSY -> new Answer.Busy(reason, retryAfter);
       case ORIGIN_TROUBLE ->

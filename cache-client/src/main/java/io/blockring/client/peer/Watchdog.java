@@ -24,7 +24,7 @@ final class Watchdog implements AutoCloseable {
 
   static final long TICK_NANOS = 10_000_000;
   private static final long LATE_NANOS = 5 * TICK_NANOS;
-  private static final long MOST_GRACE_NANOS = 2_000_000_000;
+  private static final long MAX_GRACE_NANOS = 2_000_000_000;
   private static final long SWEEP_NANOS = 5_000_000_000L;
   private static final int QUIET_TICKS_BEFORE_SLEEP = 100;
 
@@ -106,7 +106,7 @@ final class Watchdog implements AutoCloseable {
    */
   void tick(long nowNanos, long lateNanos) {
     if (lateNanos > LATE_NANOS) {
-      graceUntilNanos = nowNanos + Math.min(lateNanos, MOST_GRACE_NANOS);
+      graceUntilNanos = nowNanos + Math.min(lateNanos, MAX_GRACE_NANOS);
     }
     if (nowNanos - graceUntilNanos >= 0) {
       connections.forEach(connection -> connection.closeIfOverdue(nowNanos));

@@ -28,7 +28,7 @@ public final class ByteBudget {
   /**
    * @param totalBytes what may be in flight; rounded down to whole buffers, of which there must be
    *     4
-   * @param bufferBytes the largest block of any mount
+   * @param bufferBytes the largest block of any volume
    */
   public ByteBudget(long totalBytes, int bufferBytes) {
     this.bufferBytes = bufferBytes;

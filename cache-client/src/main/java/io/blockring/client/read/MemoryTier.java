@@ -108,7 +108,7 @@ public final class MemoryTier {
       sink.write(segment.bytes(from, count), TierName.MEMORY);
       return count;
     } finally {
-      segment.letGo();
+      segment.release();
     }
   }
 
@@ -124,7 +124,7 @@ public final class MemoryTier {
   private static void onRemoval(
       @Nullable SegmentKey key, SegmentPool.@Nullable Segment segment, RemovalCause cause) {
     if (segment != null) {
-      segment.letGo();
+      segment.release();
     }
   }
 
@@ -175,7 +175,7 @@ public final class MemoryTier {
     @Override
     public void close() {
       if (segment != null) {
-        segment.letGo();
+        segment.release();
       }
     }
 

@@ -1,37 +1,16 @@
 package io.blockring.client.read;
 
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeInfo;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every mounted object, readable: what the S3 endpoint, the admin API, the FUSE mount and
- * applications stand on. Calls block; make them on virtual threads. Safe for many threads.
+ * The objects of all volumes. The S3 port, the admin API, the FUSE mount and applications read
+ * through it. Calls block; make them on virtual threads. Safe for many threads.
  */
 public interface Namespace {
-
-  /**
-   * A name bound to an origin.
-   *
-   * @param name without slashes: the first part of every path and the S3 endpoint's bucket
-   * @param replicas how many members keep each of its blocks
-   * @param freshness how long an answer of the bucket counts; zero when every open must ask
-   */
-  record Mount(String name, MountId id, int blockBytes, int replicas, Duration freshness) {
-
-    /** A mount whose versions nobody may cache. */
-    public Mount(String name, MountId id, int blockBytes, int replicas) {
-      this(name, id, blockBytes, replicas, Duration.ZERO);
-    }
-
-    /** A mount with one replica. */
-    public Mount(String name, MountId id, int blockBytes) {
-      this(name, id, blockBytes, 1);
-    }
-  }
 
   /** What an open is for. */
   enum Intent {
@@ -41,15 +20,15 @@ public interface Namespace {
     STAT
   }
 
-  /** All mounts, by name. */
-  List<Mount> mounts();
+  /** All volumes, by name. */
+  List<VolumeInfo> volumes();
 
   /**
-   * A mount by name.
+   * A volume by name.
    *
-   * @return null when no mount is called that
+   * @return null when no volume is called that
    */
-  @Nullable Mount mount(String name);
+  @Nullable VolumeInfo volume(String name);
 
   /**
    * Asks the key's resolver which version is current. All reads of the result answer from that one
@@ -57,10 +36,11 @@ public interface Namespace {
    *
    * @throws ReadException of kind NOT_FOUND, DENIED, THROTTLED, UNAVAILABLE or BUSY
    */
-  OpenObject open(Mount mount, String key, Intent intent, ReadScope scope) throws ReadException;
+  OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
+      throws ReadException;
 
   /** Like {@link #open}, for event loops: returns null where that method would have to wait. */
-  default @Nullable OpenObject openAtOnce(Mount mount, String key) {
+  default @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
     return null;
   }
 
@@ -68,12 +48,12 @@ public interface Namespace {
    * Like {@link #read}, for event loops: never waits, and delivers only as far as the bytes are in
    * memory.
    */
-  default void readAtOnce(
+  default void readNonBlocking(
       OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {}
 
   /** Like {@link #open} for metadata; a node asks the bucket, however fresh its knowledge is. */
-  default OpenObject openAnew(Mount mount, String key, ReadScope scope) throws ReadException {
-    return open(mount, key, Intent.STAT, scope);
+  default OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
+    return open(volume, key, Intent.STAT, scope);
   }
 
   /**
@@ -98,16 +78,21 @@ public interface Namespace {
 
   /** One page of names in UTF-8 byte order, see {@link io.blockring.origin.Origin#list}. */
   ListPage list(
-      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      VolumeInfo volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope)
       throws ReadException;
 
   /**
-   * What else a mount's bucket can be asked. Does not block.
+   * What else a volume's bucket can be asked. Does not block.
    *
    * @return null for a directory, and in a process that is not a node
    * @throws ReadException while the bucket is known to be down
    */
-  default @Nullable BucketDetails details(Mount mount) throws ReadException {
+  default @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
     return null;
   }
 }

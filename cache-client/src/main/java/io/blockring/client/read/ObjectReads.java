@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ObjectReads {
   /** Blocks fetched ahead of readers at once, for them all. */
-  private static final int MOST_FETCHED_AHEAD = 16;
+  private static final int MAX_FETCHED_AHEAD = 16;
 
-  private static final int MOST_ATTEMPTS = 10;
+  private static final int MAX_ATTEMPTS = 10;
   private static final long FIRST_PAUSE_MILLIS = 25;
   private static final long LONGEST_PAUSE_MILLIS = 1_000;
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
@@ -31,7 +31,7 @@ public final class ObjectReads {
   private final int aheadBlocks;
   private final int parallelBlocks;
   private final SequentialReads sequences;
-  private final Semaphore fetches = new Semaphore(MOST_FETCHED_AHEAD);
+  private final Semaphore fetches = new Semaphore(MAX_FETCHED_AHEAD);
 
   /**
    * @param aheadBlocks how many blocks a streaming reader may be ahead of itself
@@ -206,7 +206,7 @@ public final class ObjectReads {
       throws ReadException {
     ReadException refusal = refusal(range, answer);
     long pause = pauseMillis(attempt, refusal);
-    if (attempt == MOST_ATTEMPTS || pause < 0 || pause >= scope.remainingMillis()) {
+    if (attempt == MAX_ATTEMPTS || pause < 0 || pause >= scope.remainingMillis()) {
       throw refusal;
     }
     try {

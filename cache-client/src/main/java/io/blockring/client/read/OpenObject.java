@@ -4,6 +4,7 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param versionId the bucket's own name of this version, empty when it has none
  */
 public record OpenObject(
-    Namespace.Mount mount,
+    VolumeInfo volume,
     ObjectName name,
     @Nullable Version version,
     long size,
@@ -33,12 +34,12 @@ public record OpenObject(
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   /** The version that an origin described. */
-  public static OpenObject of(Namespace.Mount mount, ObjectName name, ObjectMetadata metadata) {
+  public static OpenObject of(VolumeInfo volume, ObjectName name, ObjectMetadata metadata) {
     Identity identity = metadata.identity();
     return new OpenObject(
-        mount,
+        volume,
         name,
-        identity == null ? null : new Version(name, identity, metadata.size(), mount.blockBytes()),
+        identity == null ? null : new Version(name, identity, metadata.size(), volume.blockBytes()),
         metadata.size(),
         metadata.lastModifiedEpochMillis(),
         metadata.etag(),

@@ -46,7 +46,7 @@ final class ReadAhead implements Prefetch {
   @Override
   public void close() {
     isAbandoned = true;
-    letGo();
+    release();
   }
 
   private void fetch(BlockSource readPath, ReadScope scope) {
@@ -57,11 +57,11 @@ final class ReadAhead implements Prefetch {
       answer = new Answer.Failed("the reader of " + range + " left");
     } finally {
       arriving.finish(answer);
-      letGo();
+      release();
     }
   }
 
-  private void letGo() {
+  private void release() {
     if (references.decrementAndGet() == 0) {
       loan.close();
     }

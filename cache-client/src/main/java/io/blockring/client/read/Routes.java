@@ -15,7 +15,7 @@ public interface Routes {
    * asked last from its second silence on. The one bound of opens, of clients' reads and of
    * listings; nodes, which have the bucket, read from fewer.
    */
-  int MOST_CANDIDATES = 8;
+  int MAX_CANDIDATES = 8;
 
   /**
    * A member as a router needs it.
@@ -33,7 +33,7 @@ public interface Routes {
   }
 
   /**
-   * The owner first, then the next candidate, {@link #MOST_CANDIDATES} at most; members that are
+   * The owner first, then the next candidate, {@link #MAX_CANDIDATES} at most; members that are
    * away are left out.
    */
   List<Member> candidates(long placementHash);

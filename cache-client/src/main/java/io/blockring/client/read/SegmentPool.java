@@ -79,7 +79,7 @@ final class SegmentPool {
       return references.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
     }
 
-    void letGo() {
+    void release() {
       if (references.decrementAndGet() == 0) {
         giveBack(number);
       }

@@ -14,7 +14,7 @@ final class SequentialReads {
   private static final int PLACES = 8_192;
 
   /** A header and what it points to are two; nobody knows what comes then. */
-  private static final int LEAST_READS = 3;
+  private static final int MIN_READS = 3;
 
   // The fields of a run: what was read up to a place without a gap.
   private static final int PLACE = 0;
@@ -64,7 +64,7 @@ final class SequentialReads {
       bytes += runs[before + BYTES];
       first = (int) Math.max(first, runs[before + NEXT]);
     }
-    long ahead = reads < LEAST_READS ? 0 : Math.min(aheadBlocks, 2 * bytes / version.blockBytes());
+    long ahead = reads < MIN_READS ? 0 : Math.min(aheadBlocks, 2 * bytes / version.blockBytes());
     int stop = (int) Math.min(version.blockCount(), last + 1 + ahead);
     runs[after + PLACE] = next;
     runs[after + READS] = reads;

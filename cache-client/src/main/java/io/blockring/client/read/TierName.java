@@ -11,9 +11,9 @@ public enum TierName {
   SSD("ssd"),
   /** Another member that had the block. */
   PEER("peer"),
-  /** The mount's own bucket. */
+  /** The volume's own bucket. */
   ORIGIN("origin"),
-  /** The bucket behind the mount's own. */
+  /** The bucket behind the volume's own. */
   SOURCE_REGION("source-region");
 
   private final String label;

@@ -10,7 +10,7 @@ public enum TrafficClass {
   /** Handoff and repair: blocks that move between members. */
   REPAIR("repair"),
   WARM_UP("warm-up"),
-  /** A replicator that copies objects into a mount's own bucket. */
+  /** A replicator that copies objects into a volume's own bucket. */
   MIRROR("mirror"),
   SCRUB("scrub");
 

@@ -3,9 +3,10 @@ package io.blockring.client.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerHealth;
 import io.blockring.client.peer.PeerSettings;
@@ -29,8 +30,8 @@ import org.junit.jupiter.api.Test;
 
 class OpensTest {
   private static final Duration SILENCE = Duration.ofMillis(300);
-  private static final Namespace.Mount MOUNT =
-      new Namespace.Mount("models", MountId.of("s3://models", "", 1 << 20, "auto"), 1 << 20);
+  private static final VolumeInfo VOLUME =
+      new VolumeInfo("models", VolumeId.of("s3://models", "", 1 << 20, "auto"), 1 << 20);
   private static final ObjectMetadata METADATA = new ObjectMetadata(null, 5, 0, "", "");
 
   /** Takes connections and never says anything. */
@@ -65,11 +66,11 @@ class OpensTest {
   void a_reader_that_leaves_says_nothing_about_the_member_and_asks_no_other() throws Exception {
     Routes.Member slow = new Routes.Member("slow", "127.0.0.1", 1, silent.getLocalPort(), false);
     Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true);
-    Duration patience = Duration.ofSeconds(60);
+    Duration timeout = Duration.ofSeconds(60);
     AtomicBoolean isSelfAsked = new AtomicBoolean();
     AtomicReference<Throwable> end = new AtomicReference<>();
     try (silent;
-        ControlClient control = new ControlClient(PeerCredentials.none(), patience, patience)) {
+        ControlClient control = new ControlClient(PeerCredentials.none(), timeout, timeout)) {
       Opens opens =
           new Opens(
               routes(List.of(slow, self)),
@@ -112,7 +113,7 @@ class OpensTest {
           new Opens(
               routes(line), control, (name, intent, isFresh, last, scope) -> METADATA, blockPorts);
       OpenObject object =
-          opens.open(MOUNT, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
+          opens.open(VOLUME, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
       assertThat(object.size()).isEqualTo(METADATA.size());
     }
   }
@@ -130,7 +131,7 @@ class OpensTest {
       Routes self = routes(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true)));
       new Opens(self, control, resolver, blockPorts)
           .readFailed(
-              OpenObject.of(MOUNT, new ObjectName(MOUNT.id(), "key"), METADATA),
+              OpenObject.of(VOLUME, new ObjectName(VOLUME.id(), "key"), METADATA),
               new ReadException(ReadException.Kind.CHANGED, "412"),
               ReadScope.forReader(20_000));
       assertThat(asked.get(60, TimeUnit.SECONDS)).isTrue();
@@ -139,7 +140,7 @@ class OpensTest {
 
   private static long nanosOfOpen(Opens opens) throws Exception {
     long start = System.nanoTime();
-    opens.open(MOUNT, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
+    opens.open(VOLUME, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
     return System.nanoTime() - start;
   }
 

@@ -168,7 +168,7 @@ class PeerClientTest {
   @Test
   void refusals_mean_what_status_and_reason_say_together() throws Exception {
     assertThat(refused(404, "absent", "")).isInstanceOf(Answer.Absent.class);
-    assertThat(refused(404, "unknown-mount", "")).isInstanceOf(Answer.Absent.class);
+    assertThat(refused(404, "unknown-volume", "")).isInstanceOf(Answer.Absent.class);
     assertThat(refused(412, "changed", "")).isInstanceOf(Answer.Changed.class);
     assertThat(refused(502, "failed", "")).isInstanceOf(Answer.Failed.class);
     assertThat(refused(504, "deadline", "")).isInstanceOf(Answer.Failed.class);
@@ -472,7 +472,8 @@ class PeerClientTest {
       }
       assertThat(otherRings).containsExactly("theirs");
       assertThat(peer.requests.getFirst())
-          .startsWith("GET /v1/blocks/" + WHOLE.version().name().mount() + "/0/models%2F%C3%A4%20b")
+          .startsWith(
+              "GET /v1/blocks/" + WHOLE.version().name().volume() + "/0/models%2F%C3%A4%20b")
           .contains("x-blockring-kind: peek\r\n", "x-blockring-ring: ours\r\n");
     }
   }

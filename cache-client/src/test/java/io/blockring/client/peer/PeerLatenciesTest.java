@@ -135,9 +135,9 @@ class PeerLatenciesTest {
 
   @Test
   void hedges_no_sooner_than_an_owner_says_that_it_fills_and_later_where_that_is_usual() {
-    assertThat(latencies.patienceNanos(SLOW)).isEqualTo(PeerLatencies.LEAST_PATIENCE.toNanos());
+    assertThat(latencies.timeoutNanos(SLOW)).isEqualTo(PeerLatencies.MIN_TIMEOUT.toNanos());
     latencies.waited(SLOW, 200 * MILLI, 0, 0);
-    assertThat(latencies.patienceNanos(SLOW)).isGreaterThan(200 * MILLI);
+    assertThat(latencies.timeoutNanos(SLOW)).isGreaterThan(200 * MILLI);
   }
 
   @Test

@@ -3,9 +3,9 @@ package io.blockring.client.peer;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import java.io.ByteArrayOutputStream;
@@ -23,9 +23,9 @@ final class WireReplies {
   private WireReplies() {}
 
   static Version version(long size) {
-    MountId mount = MountId.of("s3://bucket/prefix", "", BLOCK_BYTES, "etag");
+    VolumeId volume = VolumeId.of("s3://bucket/prefix", "", BLOCK_BYTES, "etag");
     return new Version(
-        new ObjectName(mount, "models/ä b.safetensors"),
+        new ObjectName(volume, "models/ä b.safetensors"),
         new Identity(Identity.Kind.ETAG, "\"abc\""),
         size,
         BLOCK_BYTES);

@@ -2,9 +2,9 @@ package io.blockring.client.read;
 
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -12,13 +12,13 @@ import java.util.List;
 
 /** Bytes that tell where they belong: each one is a function of its version and position. */
 public final class Content {
-  public static final MountId MOUNT = MountId.of("s3://test/", "", 64 * 1024, "auto");
+  public static final VolumeId VOLUME = VolumeId.of("s3://test/", "", 64 * 1024, "auto");
 
   private Content() {}
 
   public static Version version(String key, String etag, long size, int blockBytes) {
     return new Version(
-        new ObjectName(MOUNT, key), new Identity(Identity.Kind.ETAG, etag), size, blockBytes);
+        new ObjectName(VOLUME, key), new Identity(Identity.Kind.ETAG, etag), size, blockBytes);
   }
 
   public static byte at(Version version, long position) {

@@ -29,10 +29,10 @@ final class Volumes {
   private static final Logger LOG = LoggerFactory.getLogger(Volumes.class);
 
   /** A look-up in a mount that hangs cannot be broken off, and keeps its thread. */
-  static final int MOST_LOOKUPS = 32;
+  static final int MAX_LOOKUPS = 32;
 
   private final MountPoint host;
-  private final Semaphore lookups = new Semaphore(MOST_LOOKUPS);
+  private final Semaphore lookups = new Semaphore(MAX_LOOKUPS);
   private final Set<MountPoint> changing = ConcurrentHashMap.newKeySet();
 
   /** Volumes whose failed repair is in the log. Only the thread of {@link #repair} uses the set. */
@@ -130,7 +130,7 @@ final class Volumes {
       throw failure(Status.NOT_FOUND, "this host mounts only " + mounted.path() + ", not " + path);
     }
     if (!lookups.tryAcquire()) {
-      throw unavailable("has not answered " + MOST_LOOKUPS + " look-ups yet");
+      throw unavailable("has not answered " + MAX_LOOKUPS + " look-ups yet");
     }
     try {
       if (host.ask() != MountPoint.State.ALIVE) {

@@ -16,10 +16,10 @@ import java.util.concurrent.Future;
  * caller that takes a block fetches it and calls {@link #finish}. Safe for many threads.
  */
 final class Copy {
-  private static final int MOST_WANTED = 256;
+  private static final int MAX_WANTED = 256;
 
   /** Failed fetches in a row, after which only readers go on asking. */
-  private static final int MOST_FAILURES = 32;
+  private static final int MAX_FAILURES = 32;
 
   final OpenObject object;
   final Version version;
@@ -55,7 +55,7 @@ final class Copy {
   /** Notes that a reader will soon need these blocks. */
   synchronized void want(int first, int count) {
     for (int block = first; block < Math.min(version.blockCount(), first + count); block++) {
-      if (!present.get(block) && wanted.size() < MOST_WANTED) {
+      if (!present.get(block) && wanted.size() < MAX_WANTED) {
         wanted.add(block);
       }
     }
@@ -102,7 +102,7 @@ final class Copy {
   }
 
   synchronized boolean isFilling() {
-    return missing > 0 && failures < MOST_FAILURES && !isDiscarded;
+    return missing > 0 && failures < MAX_FAILURES && !isDiscarded;
   }
 
   /** Ends all use of this copy; true for the first caller. */

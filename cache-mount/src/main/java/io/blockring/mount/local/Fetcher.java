@@ -31,7 +31,7 @@ final class Fetcher implements AutoCloseable {
   private static final int PREFETCH_WORKERS = 8;
   private static final int DEMAND_WORKERS = 16;
   private static final int SYNC_WORKERS = 4;
-  private static final int MOST_FILLING = 256;
+  private static final int MAX_FILLING = 256;
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
   /** Small enough to stay in the processor's cache between the socket and the file. */
@@ -89,7 +89,7 @@ final class Fetcher implements AutoCloseable {
 
   /** Fetches the rest of a held copy in the background, also after its file is closed. */
   synchronized void fill(Copy copy) {
-    if (copy.isFilling() && filling.size() < MOST_FILLING && filling.add(copy)) {
+    if (copy.isFilling() && filling.size() < MAX_FILLING && filling.add(copy)) {
       copies.hold(copy.version.digest());
       notifyAll();
     }

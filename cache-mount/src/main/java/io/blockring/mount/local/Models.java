@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class Models implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Models.class);
   private static final int SHARDS_AHEAD = 2;
-  private static final int MOST_REMEMBERED = 4096;
+  private static final int MAX_REMEMBERED = 4096;
   private static final int LARGEST_INDEX_BYTES = 32 << 20;
   private static final int HEADER_BYTES = 9;
   private static final String INDEX = ".index.json";
@@ -48,13 +48,13 @@ final class Models implements AutoCloseable {
   /** All ranks open the same files, and one look is enough. */
   private final Cache<Version, Boolean> seen =
       Caffeine.newBuilder()
-          .maximumSize(MOST_REMEMBERED)
+          .maximumSize(MAX_REMEMBERED)
           .expireAfterWrite(Duration.ofMinutes(1))
           .build();
 
   /** The keys that follow each shard of an index. */
   private final Cache<ObjectName, List<String>> following =
-      Caffeine.newBuilder().maximumSize(MOST_REMEMBERED).build();
+      Caffeine.newBuilder().maximumSize(MAX_REMEMBERED).build();
 
   Models(Namespace cluster, Duration deadline, Consumer<OpenObject> prefetch) {
     this.cluster = cluster;
@@ -90,7 +90,7 @@ final class Models implements AutoCloseable {
         return;
       }
       for (String key : next) {
-        prefetch.accept(cluster.open(object.mount(), key, Namespace.Intent.READ, scope));
+        prefetch.accept(cluster.open(object.volume(), key, Namespace.Intent.READ, scope));
       }
     } catch (ReadException | IOException e) {
       log.debug("nothing is fetched ahead for {}", object.name(), e);
@@ -138,11 +138,11 @@ final class Models implements AutoCloseable {
             .results()
             .map(shard -> folder + shard.group(1))
             .distinct()
-            .limit(MOST_REMEMBERED)
+            .limit(MAX_REMEMBERED)
             .sorted()
             .toList();
     for (int i = 0; i < shards.size(); i++) {
-      following.put(new ObjectName(index.name().mount(), shards.get(i)), from(i + 1, shards));
+      following.put(new ObjectName(index.name().volume(), shards.get(i)), from(i + 1, shards));
     }
     return from(0, shards);
   }

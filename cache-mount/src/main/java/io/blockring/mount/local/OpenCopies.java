@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 final class OpenCopies {
   private static final Logger log = LoggerFactory.getLogger(OpenCopies.class);
-  private static final long LEAST_READ_BYTES = 256 * 1024;
+  private static final long MIN_READ_BYTES = 256 * 1024;
   private static final long WARNING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final class Use {
@@ -79,7 +79,7 @@ final class OpenCopies {
       boolean exists = use.bytesRead == 0 && directory.touch(version.digest());
       use.bytesRead += bytes;
       if (!use.isDecided
-          && (exists || use.bytesRead >= Math.max(LEAST_READ_BYTES, version.size() / 1024))) {
+          && (exists || use.bytesRead >= Math.max(MIN_READ_BYTES, version.size() / 1024))) {
         use.isDecided = true;
         use.copy = open(object, version);
       }

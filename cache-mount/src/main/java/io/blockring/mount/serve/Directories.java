@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Answers;
@@ -94,12 +95,12 @@ final class Directories {
 
   /** A stream begins with its first read, so the handles of an earlier daemon work too. */
   private DirectoryStream stream(Inode.Directory directory, long handle) throws ErrnoException {
-    if (directory.isListOfMounts()) {
-      return streams.computeIfAbsent(handle, _ -> new DirectoryStream(listings, cluster.mounts()));
+    if (directory.isListOfVolumes()) {
+      return streams.computeIfAbsent(handle, _ -> new DirectoryStream(listings, cluster.volumes()));
     }
-    Namespace.Mount mount = lookups.mount(directory.mount());
+    VolumeInfo volume = lookups.volume(directory.volume());
     return streams.computeIfAbsent(
-        handle, _ -> new DirectoryStream(listings, mount, directory.prefix()));
+        handle, _ -> new DirectoryStream(listings, volume, directory.prefix()));
   }
 
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {

@@ -2,7 +2,7 @@ package io.blockring.mount.serve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Page;
@@ -23,7 +23,7 @@ final class DirectoryStream {
   static final long AFTER_DOTS = 2;
 
   private final Listings listings;
-  private final Namespace.@Nullable Mount mount;
+  private final @Nullable VolumeInfo volume;
   private final String prefix;
   private Children rules;
   private @Nullable Page page;
@@ -31,21 +31,21 @@ final class DirectoryStream {
   private List<Children.Child> names = List.of();
   private long firstPosition = AFTER_DOTS;
 
-  DirectoryStream(Listings listings, Namespace.Mount mount, String prefix) {
+  DirectoryStream(Listings listings, VolumeInfo volume, String prefix) {
     this.listings = listings;
-    this.mount = mount;
+    this.volume = volume;
     this.prefix = prefix;
     this.rules = new Children(prefix);
     rewind();
   }
 
   /** The directory of all mounts. */
-  DirectoryStream(Listings listings, List<Namespace.Mount> mounts) {
+  DirectoryStream(Listings listings, List<VolumeInfo> volumes) {
     this.listings = listings;
-    this.mount = null;
+    this.volume = null;
     this.prefix = "";
     this.rules = new Children(prefix);
-    this.names = mounts.stream().map(one -> new Children.Child(one.name(), null)).toList();
+    this.names = volumes.stream().map(one -> new Children.Child(one.name(), null)).toList();
   }
 
   static long cookieAfter(long position, String name) {
@@ -86,10 +86,10 @@ final class DirectoryStream {
       rewind();
     }
     while (position >= firstPosition + names.size()) {
-      if (mount == null || next == null) {
+      if (volume == null || next == null) {
         return List.of();
       }
-      page = listings.get(mount, next, scope);
+      page = listings.get(volume, next, scope);
       next = page.next();
       firstPosition += names.size();
       names = rules.of(page.entries(0, page.size()));
@@ -99,15 +99,15 @@ final class DirectoryStream {
 
   /** How long the kernel may cache the names that {@link #from} returned last. */
   Duration valid() {
-    return mount == null || page == null ? Duration.ZERO : listings.remaining(mount, page);
+    return volume == null || page == null ? Duration.ZERO : listings.remaining(volume, page);
   }
 
   private void rewind() {
-    if (mount != null) {
+    if (volume != null) {
       rules = new Children(prefix);
       names = List.of();
       firstPosition = AFTER_DOTS;
-      next = new Page.Start(mount.id(), prefix, "");
+      next = new Page.Start(volume.id(), prefix, "");
     }
   }
 }

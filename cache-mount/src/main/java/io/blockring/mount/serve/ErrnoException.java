@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** A request that is answered with an error number. */
 final class ErrnoException extends Exception {
   private static final long serialVersionUID = 1L;
-  private static final int MOST_UNAVAILABLE = 4;
+  private static final int MAX_UNAVAILABLE = 4;
   private static final long FIRST_PAUSE_MILLIS = 50;
   private static final long LONGEST_PAUSE_MILLIS = 1_000;
 
@@ -66,7 +66,7 @@ final class ErrnoException extends Exception {
         boolean mayHelp =
             switch (e.kind()) {
               case THROTTLED, BUSY -> true;
-              case UNAVAILABLE -> ++unavailable < MOST_UNAVAILABLE;
+              case UNAVAILABLE -> ++unavailable < MAX_UNAVAILABLE;
               case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
             };
         long wait = Math.max(pause, Math.min(e.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS));

@@ -49,7 +49,7 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
         }
       }
     } finally {
-      pieces.forEach(piece -> piece.window().letGo());
+      pieces.forEach(piece -> piece.window().release());
     }
   }
 
@@ -65,7 +65,7 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
       if (window == null && ahead >= 0) {
         window = windows.open(object, at, scope);
         if (!window.covers(at, part)) {
-          window.letGo();
+          window.release();
           window = null;
         }
       }
@@ -103,10 +103,10 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
     try {
       own.fetch(cluster, scope);
     } catch (ErrnoException e) {
-      own.letGo();
+      own.release();
       throw e;
     }
-    piece.window().letGo();
+    piece.window().release();
     return new Piece(own, piece.offset(), piece.count());
   }
 
@@ -134,11 +134,11 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
      * @return how many bytes ahead of it are worth fetching; -1 when not even the rest of its
      *     window
      */
-    synchronized long note(long offset, int count, long mostAhead) {
+    synchronized long note(long offset, int count, long maxAhead) {
       boolean isNear = Math.abs(offset - frontier) <= 2L * Windows.BYTES;
       run = isNear ? run + count : count;
       frontier = isNear ? Math.max(frontier, offset + count) : offset + count;
-      return run < RUN_BYTES ? -1 : Math.min(mostAhead, run);
+      return run < RUN_BYTES ? -1 : Math.min(maxAhead, run);
     }
   }
 }

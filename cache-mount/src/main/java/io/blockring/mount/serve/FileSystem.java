@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -49,7 +50,7 @@ public final class FileSystem {
     Path state = settings.stateDirectory();
     this.inodes =
         new InodeTable(
-            settings.mount(), settings.prefix(), state == null ? null : state.resolve("inodes"));
+            settings.volume(), settings.prefix(), state == null ? null : state.resolve("inodes"));
     Listings listings = new Listings(cluster, settings.freshness(), timing.nanoTime());
     this.versions = new Versions(cluster, listings, timing.nanoTime());
     this.lookups = new Lookups(cluster, listings, versions, inodes, timing);
@@ -137,7 +138,7 @@ public final class FileSystem {
       }
     } else if (request instanceof FuseRequest.Open asked
         && inode(asked) instanceof Inode.File file) {
-      OpenObject current = smallFiles.openCached(lookups.mount(file.mount()), file, scope());
+      OpenObject current = smallFiles.openCached(lookups.volume(file.volume()), file, scope());
       if (current != null) {
         open(file, current, pending);
       }
@@ -161,7 +162,7 @@ public final class FileSystem {
       throw new ErrnoException(Errno.EISDIR, "a directory is no file");
     }
     try {
-      open(file, current(lookups.mount(file.mount()), file, scope()), pending);
+      open(file, current(lookups.volume(file.volume()), file, scope()), pending);
     } catch (ErrnoException e) {
       // A daemon that was killed before its answer may have saved this handle.
       release(file.id(), asked.header().id());
@@ -173,7 +174,7 @@ public final class FileSystem {
       throws ErrnoException, IOException {
     if (current.version() == null) {
       throw new ErrnoException(
-          Errno.EOPNOTSUPP, "/" + file.mount() + "/" + file.key() + " has no strong identity");
+          Errno.EOPNOTSUPP, "/" + file.volume() + "/" + file.key() + " has no strong identity");
     }
     if (!inodes.bind(file, current)) {
       throw stale(file);
@@ -201,11 +202,11 @@ public final class FileSystem {
       // After ENODATA, `ls -l` would ask for the labels of every other file too.
       throw new ErrnoException(Errno.EOPNOTSUPP, "no attribute " + asked.name());
     }
-    Namespace.Mount mount = lookups.mount(file.mount());
+    VolumeInfo volume = lookups.volume(file.volume());
     ReadScope scope = scope();
     OpenObject current =
         ErrnoException.retrying(
-            scope, () -> versions.resolve(mount, file.key(), Namespace.Intent.STAT, scope));
+            scope, () -> versions.resolve(volume, file.key(), Namespace.Intent.STAT, scope));
     ByteBuffer value = StandardCharsets.US_ASCII.encode("" + local.copies().percent(current));
     if (asked.size() == 0) {
       // The value may grow before the program asks for it.
@@ -217,14 +218,14 @@ public final class FileSystem {
     return value;
   }
 
-  private OpenObject current(Namespace.Mount mount, Inode.File file, ReadScope scope)
+  private OpenObject current(VolumeInfo volume, Inode.File file, ReadScope scope)
       throws ErrnoException {
     try {
-      OpenObject small = smallFiles.open(mount, file, scope);
+      OpenObject small = smallFiles.open(volume, file, scope);
       return small != null
           ? small
           : ErrnoException.retrying(
-              scope, () -> versions.resolve(mount, file.key(), Namespace.Intent.READ, scope));
+              scope, () -> versions.resolve(volume, file.key(), Namespace.Intent.READ, scope));
     } catch (ErrnoException e) {
       throw e.errno() == Errno.ENOENT || e.errno() == Errno.ESTALE ? stale(file) : e;
     }
@@ -232,9 +233,9 @@ public final class FileSystem {
 
   private ErrnoException stale(Inode.File file) throws ErrnoException {
     inodes.retire(file);
-    versions.noteReplaced(lookups.mount(file.mount()), file.key());
+    versions.noteReplaced(lookups.volume(file.volume()), file.key());
     return new ErrnoException(
-        Errno.ESTALE, "/" + file.mount() + "/" + file.key() + " was replaced or deleted");
+        Errno.ESTALE, "/" + file.volume() + "/" + file.key() + " was replaced or deleted");
   }
 
   private void read(FuseRequest.Read asked, PendingRequest pending)
@@ -256,7 +257,7 @@ public final class FileSystem {
   private FileReads.OpenFile inherit(FuseRequest.Read asked) throws ErrnoException {
     OpenObject bound =
         inodes.get(asked.header().inode()) instanceof Inode.File file
-            ? inodes.bound(file, lookups.mount(file.mount()))
+            ? inodes.bound(file, lookups.volume(file.volume()))
             : null;
     if (bound == null) {
       throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
@@ -286,7 +287,7 @@ public final class FileSystem {
   /**
    * How a mounted file system behaves.
    *
-   * @param mount the cluster's mount; empty for a directory of all mounts
+   * @param volume the cluster's mount; empty for a directory of all mounts
    * @param prefix below it; empty, or ending with a slash
    * @param deadline of each request of the kernel
    * @param freshness how long names are cached; null to follow each mount's setting
@@ -295,7 +296,7 @@ public final class FileSystem {
    * @param stateDirectory for what the next daemon of this mount must know; null when none follows
    */
   public record Options(
-      String mount,
+      String volume,
       String prefix,
       Duration deadline,
       @Nullable Duration freshness,

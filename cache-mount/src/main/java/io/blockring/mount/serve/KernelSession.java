@@ -23,13 +23,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
-  private static final int MOST_AT_ONCE = 512;
+  private static final int MAX_CONCURRENT = 512;
   private static final long LOOK_AGAIN_MILLIS = 100;
   private static final long SIGKILL_BIT = 1L << 8;
 
   private final FileSystem files;
   private final IntPredicate isDying;
-  private final Semaphore permits = new Semaphore(MOST_AT_ONCE);
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile boolean isBroken;

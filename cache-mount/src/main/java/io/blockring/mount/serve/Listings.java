@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -25,9 +26,9 @@ final class Listings {
   private static final int PAGE_ENTRIES = 1_000;
 
   /** About 300,000 names. */
-  private static final long MOST_BYTES = 24 << 20;
+  private static final long MAX_BYTES = 24 << 20;
 
-  private static final int MOST_AHEAD = 8;
+  private static final int MAX_AHEAD = 8;
 
   /** Without a lower bound, each open in a mount with {@code always} would list each folder. */
   private static final Duration SHORTEST_LIFETIME = Duration.ofSeconds(5);
@@ -41,7 +42,7 @@ final class Listings {
   private final @Nullable Duration freshness;
   private final LongSupplier nanoTime;
   private final ConcurrentMap<Page.Start, Request<Page>> running = new ConcurrentHashMap<>();
-  private final Runs walks = new Runs(MOST_AHEAD);
+  private final Runs walks = new Runs(MAX_AHEAD);
 
   // Guarded by this.
   private final NavigableMap<Page.Start, Page> pages = new TreeMap<>(Page.Start.ORDER);
@@ -59,19 +60,19 @@ final class Listings {
   }
 
   /** How long the names of a mount are valid. */
-  Duration lifetime(Namespace.Mount mount) {
+  Duration lifetime(VolumeInfo volume) {
     return freshness != null
         ? freshness
         : Duration.ofMillis(
             Math.clamp(
-                mount.freshness().toMillis(),
+                volume.freshness().toMillis(),
                 SHORTEST_LIFETIME.toMillis(),
                 LONGEST_LIFETIME.toMillis()));
   }
 
   /** How much longer the names of a page are valid; zero when the page has expired. */
-  Duration remaining(Namespace.Mount mount, Page page) {
-    long lifetime = lifetime(mount).toNanos();
+  Duration remaining(VolumeInfo volume, Page page) {
+    long lifetime = lifetime(volume).toNanos();
     long now = nanoTime.getAsLong();
     // In an outage an index of any age answers, and another request would bring the same page.
     long least = page.askedNanos() - now + Math.min(lifetime, OLD_INDEX_LIFETIME_NANOS);
@@ -81,30 +82,31 @@ final class Listings {
   /**
    * The last cached page that starts before a key or prefix. It may be expired, or end too soon.
    */
-  synchronized @Nullable Page before(Namespace.Mount mount, String key) {
+  synchronized @Nullable Page before(VolumeInfo volume, String key) {
     String prefix = key.substring(0, key.lastIndexOf('/', key.length() - 2) + 1);
-    Map.Entry<Page.Start, Page> found = pages.lowerEntry(new Page.Start(mount.id(), prefix, key));
+    Map.Entry<Page.Start, Page> found = pages.lowerEntry(new Page.Start(volume.id(), prefix, key));
     return found != null
             && found.getKey().prefix().equals(prefix)
-            && found.getKey().mount().equals(mount.id())
+            && found.getKey().volume().equals(volume.id())
         ? found.getValue()
         : null;
   }
 
   /** A valid page for a program that reads the directory. */
-  Page get(Namespace.Mount mount, Page.Start start, ReadScope scope) throws ErrnoException {
+  Page get(VolumeInfo volume, Page.Start start, ReadScope scope) throws ErrnoException {
     if (start.after().isEmpty()) {
-      listSiblingsAhead(mount, start.prefix(), scope);
+      listSiblingsAhead(volume, start.prefix(), scope);
     }
-    Page page = valid(mount, start);
-    if (page == null && lifetime(mount).isPositive()) {
+    Page page = valid(volume, start);
+    if (page == null && lifetime(volume).isPositive()) {
       page =
-          renew(mount, start, null, scope).resultWithin(Duration.ofMillis(scope.remainingMillis()));
+          renew(volume, start, null, scope)
+              .resultWithin(Duration.ofMillis(scope.remainingMillis()));
     }
     if (page == null) {
-      page = ErrnoException.retrying(scope, () -> list(mount, start, scope));
+      page = ErrnoException.retrying(scope, () -> list(volume, start, scope));
     }
-    listAhead(mount, page.next(), scope);
+    listAhead(volume, page.next(), scope);
     return page;
   }
 
@@ -113,25 +115,24 @@ final class Listings {
    *
    * @param old the cached page that is too old for the caller
    */
-  Request<Page> renew(
-      Namespace.Mount mount, Page.Start start, @Nullable Page old, ReadScope scope) {
+  Request<Page> renew(VolumeInfo volume, Page.Start start, @Nullable Page old, ReadScope scope) {
     return Request.joined(
         running,
         start,
-        "/" + mount.name() + "/" + start.prefix(),
+        "/" + volume.name() + "/" + start.prefix(),
         () -> {
-          Page cached = valid(mount, start);
-          return cached != null && !cached.equals(old) ? cached : list(mount, start, scope);
+          Page cached = valid(volume, start);
+          return cached != null && !cached.equals(old) ? cached : list(volume, start, scope);
         });
   }
 
   /** Requests a page that will be needed soon, unless many requests are running. */
-  void listAhead(Namespace.Mount mount, Page.@Nullable Start start, ReadScope scope) {
+  void listAhead(VolumeInfo volume, Page.@Nullable Start start, ReadScope scope) {
     if (start != null
-        && running.size() <= MOST_AHEAD
-        && lifetime(mount).isPositive()
-        && valid(mount, start) == null) {
-      renew(mount, start, null, scope);
+        && running.size() <= MAX_AHEAD
+        && lifetime(volume).isPositive()
+        && valid(volume, start) == null) {
+      renew(volume, start, null, scope);
     }
   }
 
@@ -142,29 +143,29 @@ final class Listings {
     }
   }
 
-  private void listSiblingsAhead(Namespace.Mount mount, String prefix, ReadScope scope) {
-    Page parent = before(mount, prefix);
+  private void listSiblingsAhead(VolumeInfo volume, String prefix, ReadScope scope) {
+    Page parent = before(volume, prefix);
     int index = parent == null ? -1 : parent.indexOf(prefix);
     if (parent != null && index >= 0) {
       for (ListPage.Entry sibling : walks.visit(parent, index)) {
         if (sibling.isPrefix()) {
-          listAhead(mount, new Page.Start(mount.id(), sibling.name(), ""), scope);
+          listAhead(volume, new Page.Start(volume.id(), sibling.name(), ""), scope);
         }
       }
     }
   }
 
-  private synchronized @Nullable Page valid(Namespace.Mount mount, Page.Start start) {
+  private synchronized @Nullable Page valid(VolumeInfo volume, Page.Start start) {
     Page page = pages.get(start);
-    return page != null && remaining(mount, page).isPositive() ? page : null;
+    return page != null && remaining(volume, page).isPositive() ? page : null;
   }
 
-  private Page list(Namespace.Mount mount, Page.Start start, ReadScope scope) throws ReadException {
+  private Page list(VolumeInfo volume, Page.Start start, ReadScope scope) throws ReadException {
     long askedNanos = nanoTime.getAsLong();
     Page page =
         new Page(
             start,
-            cluster.list(mount, start.prefix(), "/", start.after(), PAGE_ENTRIES, scope),
+            cluster.list(volume, start.prefix(), "/", start.after(), PAGE_ENTRIES, scope),
             askedNanos);
     add(page);
     return page;
@@ -184,7 +185,7 @@ final class Listings {
     pages.put(start, page);
     oldestFirst.add(page);
     bytes += page.bytes();
-    while (bytes > MOST_BYTES) {
+    while (bytes > MAX_BYTES) {
       remove(oldestFirst.getFirst());
     }
   }

@@ -38,7 +38,7 @@ public final class LocalFiles implements AutoCloseable {
   private static final int NO_BACKING = 0;
 
   /** How many of the newest ids a new daemon checks for leaks. */
-  private static final int MOST_LEAKED_IDS = 64;
+  private static final int MAX_LEAKED_IDS = 64;
 
   private record OpenInode(Digest version, int backingId, Set<Long> handles) {}
 
@@ -196,7 +196,7 @@ public final class LocalFiles implements AutoCloseable {
       int newest = kernel.openBacking(directory.probeFile());
       Set<Integer> used =
           inodes.values().stream().map(OpenInode::backingId).collect(Collectors.toSet());
-      for (int id = newest; id > Math.max(0, newest - MOST_LEAKED_IDS); id--) {
+      for (int id = newest; id > Math.max(0, newest - MAX_LEAKED_IDS); id--) {
         if (!used.contains(id)) {
           kernel.closeBacking(id);
         }

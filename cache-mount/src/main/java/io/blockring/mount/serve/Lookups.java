@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -63,12 +64,15 @@ final class Lookups {
     if (name == null || !Children.isPossible(name)) {
       return new Found(null, ABSENCE);
     }
-    if (parent.isListOfMounts()) {
-      return cluster.mount(name) == null ? new Found(null, ABSENCE) : directory(name, ABSENCE);
+    if (parent.isListOfVolumes()) {
+      return cluster.volume(name) == null ? new Found(null, ABSENCE) : directory(name, ABSENCE);
     }
-    Namespace.Mount mount = mount(parent.mount());
+    VolumeInfo volume = volume(parent.volume());
     return onPage(
-        mount, listings.before(mount, parent.prefix() + name), name, timing.nanoTime().getAsLong());
+        volume,
+        listings.before(volume, parent.prefix() + name),
+        name,
+        timing.nanoTime().getAsLong());
   }
 
   Found find(Inode.Directory parent, @Nullable String name, ReadScope scope) throws ErrnoException {
@@ -77,36 +81,36 @@ final class Lookups {
     if (found != null || name == null) {
       return Objects.requireNonNull(found);
     }
-    Namespace.Mount mount = mount(parent.mount());
-    Page old = listings.before(mount, parent.prefix() + name);
-    found = onPage(mount, old, name, startNanos); // The page may have arrived just now.
-    Page.Start start = found == null ? pageToList(mount, parent.prefix(), name, old) : null;
+    VolumeInfo volume = volume(parent.volume());
+    Page old = listings.before(volume, parent.prefix() + name);
+    found = onPage(volume, old, name, startNanos); // The page may have arrived just now.
+    Page.Start start = found == null ? pageToList(volume, parent.prefix(), name, old) : null;
     if (start != null && !isOverdue()) {
       found =
-          onPage(mount, soon(listings.renew(mount, start, old, scope), scope), name, startNanos);
+          onPage(volume, soon(listings.renew(volume, start, old, scope), scope), name, startNanos);
     }
-    return found != null ? found : findAlone(mount, parent, name, scope);
+    return found != null ? found : findAlone(volume, parent, name, scope);
   }
 
   /** The mount as it is now; a removed mount leaves stale directories behind. */
-  Namespace.Mount mount(String name) throws ErrnoException {
-    Namespace.Mount mount = cluster.mount(name);
-    if (mount == null) {
+  VolumeInfo volume(String name) throws ErrnoException {
+    VolumeInfo volume = cluster.volume(name);
+    if (volume == null) {
       throw new ErrnoException(Errno.ESTALE, "/" + name + " is no mount any more");
     }
-    return mount;
+    return volume;
   }
 
   /** A key hides the keys below it, as in {@link Children}. Null when the page cannot tell. */
   private @Nullable Found onPage(
-      Namespace.Mount mount, @Nullable Page page, String name, long startNanos) {
+      VolumeInfo volume, @Nullable Page page, String name, long startNanos) {
     if (page == null) {
       return null;
     }
     String key = page.start().prefix() + name;
-    Duration valid = listings.remaining(mount, page);
+    Duration valid = listings.remaining(volume, page);
     if (valid.isZero()
-        || versions.isReplaced(mount, key)
+        || versions.isReplaced(volume, key)
         || KeyOrder.UTF_8.compare(key, page.start().after()) <= 0) {
       return null;
     }
@@ -114,7 +118,7 @@ final class Lookups {
     if (stamp != null || page.indexOf(key + "/") >= 0) {
       return new Found(new Children.Child(name, stamp), valid);
     }
-    Duration absence = absence(mount).minusNanos(Math.max(0, startNanos - page.askedNanos()));
+    Duration absence = absence(volume).minusNanos(Math.max(0, startNanos - page.askedNanos()));
     return page.isFromBucket() && page.reaches(key + "/") && !absence.isNegative()
         ? new Found(null, absence)
         : null;
@@ -122,32 +126,31 @@ final class Lookups {
 
   /** Null when a page would not help, or is not worth its request yet. */
   private Page.@Nullable Start pageToList(
-      Namespace.Mount mount, String prefix, String name, @Nullable Page old) {
-    if (listings.lifetime(mount).isZero() || versions.isReplaced(mount, prefix + name)) {
+      VolumeInfo volume, String prefix, String name, @Nullable Page old) {
+    if (listings.lifetime(volume).isZero() || versions.isReplaced(volume, prefix + name)) {
       return null;
     }
     if (old == null) {
-      return new Page.Start(mount.id(), prefix, "");
+      return new Page.Start(volume.id(), prefix, "");
     }
     if (!old.reaches(prefix + name)) {
       return misses.incrementAndGet() % MISSES_PER_PAGE == 0 ? old.next() : null;
     }
-    return old.isFromBucket() || listings.remaining(mount, old).isZero() ? old.start() : null;
+    return old.isFromBucket() || listings.remaining(volume, old).isZero() ? old.start() : null;
   }
 
-  private Found findAlone(
-      Namespace.Mount mount, Inode.Directory parent, String name, ReadScope scope)
+  private Found findAlone(VolumeInfo volume, Inode.Directory parent, String name, ReadScope scope)
       throws ErrnoException {
     String key = parent.prefix() + name;
-    Page old = listings.before(mount, key);
+    Page old = listings.before(volume, key);
     // A known directory stays one until the cluster says otherwise. Its files are checked anyway.
     boolean isKnownDirectory =
-        inodes.hasDirectory(mount.name(), key + "/")
+        inodes.hasDirectory(volume.name(), key + "/")
             || (old != null && old.indexOf(key) < 0 && old.indexOf(key + "/") >= 0);
     if (isKnownDirectory && isOverdue()) {
       return directory(name, ABSENCE);
     }
-    String path = "/" + mount.name() + "/" + key;
+    String path = "/" + volume.name() + "/" + key;
     Request<Found> request =
         Request.joined(
             running,
@@ -155,23 +158,23 @@ final class Lookups {
             path,
             () ->
                 isKnownDirectory
-                    ? ask(mount, key, name, scope)
-                    : ErrnoException.retrying(scope, () -> ask(mount, key, name, scope)));
+                    ? ask(volume, key, name, scope)
+                    : ErrnoException.retrying(scope, () -> ask(volume, key, name, scope)));
     Found found = soon(request, scope);
     if (found != null || isKnownDirectory) {
       return found != null ? found : directory(name, ABSENCE);
     }
     if (!request.isDone()) {
-      Thread.ofVirtual().name("look-up").start(() -> hedge(request, mount, key, name, scope));
+      Thread.ofVirtual().name("look-up").start(() -> hedge(request, volume, key, name, scope));
     }
     return request.await(scope.deadlineNanos());
   }
 
   /** When a bucket begins to hang, the index answers 10 s before an unknown key is refused. */
   private void hedge(
-      Request<Found> slow, Namespace.Mount mount, String key, String name, ReadScope scope) {
+      Request<Found> slow, VolumeInfo volume, String key, String name, ReadScope scope) {
     try {
-      ListPage below = anyBelow(mount, key, scope);
+      ListPage below = anyBelow(volume, key, scope);
       if (!below.entries().isEmpty() && below.asOfEpochMillis() != 0) {
         slow.complete(directory(name, ABSENCE));
       }
@@ -180,36 +183,35 @@ final class Lookups {
     }
   }
 
-  private Found ask(Namespace.Mount mount, String key, String name, ReadScope scope)
+  private Found ask(VolumeInfo volume, String key, String name, ReadScope scope)
       throws ReadException {
     try {
-      Stamp stamp = Stamp.of(versions.resolve(mount, key, Namespace.Intent.STAT, scope));
-      return new Found(new Children.Child(name, stamp), listings.lifetime(mount));
+      Stamp stamp = Stamp.of(versions.resolve(volume, key, Namespace.Intent.STAT, scope));
+      return new Found(new Children.Child(name, stamp), listings.lifetime(volume));
     } catch (ReadException e) {
       boolean isMissing = e.kind() == ReadException.Kind.NOT_FOUND;
       // In an outage the listing index can show a directory, but not that a name is missing.
       boolean isOutage =
           e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED;
-      if ((isMissing || isOutage) && !anyBelow(mount, key, scope).entries().isEmpty()) {
-        return directory(name, listings.lifetime(mount));
+      if ((isMissing || isOutage) && !anyBelow(volume, key, scope).entries().isEmpty()) {
+        return directory(name, listings.lifetime(volume));
       }
       if (!isMissing) {
         throw e;
       }
-      return new Found(null, absence(mount));
+      return new Found(null, absence(volume));
     }
   }
 
-  private ListPage anyBelow(Namespace.Mount mount, String key, ReadScope scope)
-      throws ReadException {
-    return cluster.list(mount, key + "/", ListPage.ANY_NAME, "", 1, scope);
+  private ListPage anyBelow(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
+    return cluster.list(volume, key + "/", ListPage.ANY_NAME, "", 1, scope);
   }
 
   /** Null when the request fails or is late. */
   private <T> @Nullable T soon(Request<T> request, ReadScope scope) {
     T result =
         request.resultWithin(
-            Duration.ofMillis(Math.min(timing.patience().toMillis(), scope.remainingMillis() / 3)));
+            Duration.ofMillis(Math.min(timing.timeout().toMillis(), scope.remainingMillis() / 3)));
     if (!request.isDone()) {
       overdue = request;
     }
@@ -221,8 +223,8 @@ final class Lookups {
     return request != null && !request.isDone();
   }
 
-  private Duration absence(Namespace.Mount mount) {
-    return Duration.ofNanos(Math.min(ABSENCE.toNanos(), versions.freshnessNanos(mount)));
+  private Duration absence(VolumeInfo volume) {
+    return Duration.ofNanos(Math.min(ABSENCE.toNanos(), versions.freshnessNanos(volume)));
   }
 
   private static Found directory(String name, Duration valid) {

@@ -11,7 +11,7 @@ import java.util.List;
  * fetch ahead. The threads of one program may overtake each other a little. Safe for many threads.
  */
 final class Runs {
-  private static final int MOST_RUNS = 32;
+  private static final int MAX_RUNS = 32;
   private static final int LONGEST_STEP = 4;
   private static final int SHORTEST_RUN = 3;
 
@@ -27,12 +27,12 @@ final class Runs {
     }
   }
 
-  private final int mostAhead;
+  private final int maxAhead;
   // The run that grew last is first.
   private final Deque<Run> runs = new ArrayDeque<>();
 
-  Runs(int mostAhead) {
-    this.mostAhead = mostAhead;
+  Runs(int maxAhead) {
+    this.maxAhead = maxAhead;
   }
 
   /** Notes a visit. Returns the entries to fetch now; a run names each entry once. */
@@ -40,14 +40,14 @@ final class Runs {
     for (Run run : runs) {
       int step = index - run.last;
       boolean isNear =
-          step > -Math.min(run.length, mostAhead)
+          step > -Math.min(run.length, maxAhead)
               && (step <= LONGEST_STEP || index < run.fetchedUntil);
       if (isNear && run.page.equals(page.start())) {
         return step > 0 ? extend(run, page, index) : List.of();
       }
     }
     runs.addFirst(new Run(page.start(), index));
-    if (runs.size() > MOST_RUNS) {
+    if (runs.size() > MAX_RUNS) {
       runs.removeLast();
     }
     return List.of();
@@ -61,7 +61,7 @@ final class Runs {
       return List.of();
     }
     int from = Math.max(run.fetchedUntil, index + 1);
-    run.fetchedUntil = index + 1 + Math.min(mostAhead, 2 * run.length);
+    run.fetchedUntil = index + 1 + Math.min(maxAhead, 2 * run.length);
     return page.entries(from, run.fetchedUntil);
   }
 }

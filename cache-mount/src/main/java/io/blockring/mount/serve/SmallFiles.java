@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
@@ -30,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SmallFiles {
   private static final int LARGEST_BYTES = 128 << 10;
-  private static final int MOST_AHEAD = 32;
-  private static final int MOST_FETCHES_AHEAD = 64;
-  private static final long MOST_BYTES = 8 << 20;
+  private static final int MAX_AHEAD = 32;
+  private static final int MAX_FETCHES_AHEAD = 64;
+  private static final long MAX_BYTES = 8 << 20;
   private static final int OVERHEAD_BYTES = 1 << 10;
 
   private record Content(OpenObject object, ByteBuffer bytes, long listedNanos) {}
@@ -43,8 +44,8 @@ final class SmallFiles {
   private final Listings listings;
   private final Versions versions;
   private final InodeTable inodes;
-  private final Runs readers = new Runs(MOST_AHEAD);
-  private final Semaphore fetchesAhead = new Semaphore(MOST_FETCHES_AHEAD);
+  private final Runs readers = new Runs(MAX_AHEAD);
+  private final Semaphore fetchesAhead = new Semaphore(MAX_FETCHES_AHEAD);
 
   // Guarded by this. The oldest fetch is first.
   private final SequencedMap<ObjectName, Fetch> fetches = new LinkedHashMap<>();
@@ -58,21 +59,21 @@ final class SmallFiles {
   }
 
   /** The current version, if it is known and needs no fetch. Does not block. */
-  @Nullable OpenObject openCached(Namespace.Mount mount, Inode.File file, ReadScope scope) {
-    Page page = pageOf(mount, file);
+  @Nullable OpenObject openCached(VolumeInfo volume, Inode.File file, ReadScope scope) {
+    Page page = pageOf(volume, file);
     if (page == null) {
       return null;
     }
-    OpenObject bound = inodes.bound(file, mount);
+    OpenObject bound = inodes.bound(file, volume);
     if (bound != null) {
       // Size and time alone could hide an overwrite for ever.
-      return file.stamp().etagIdentity() != null && versions.isReadable(mount) ? bound : null;
+      return file.stamp().etagIdentity() != null && versions.isReadable(volume) ? bound : null;
     }
-    fetchAhead(mount, page, page.indexOf(file.key()), scope);
+    fetchAhead(volume, page, page.indexOf(file.key()), scope);
     if (file.stamp().size() == 0) {
-      return versions.listed(mount, file.key(), file.stamp());
+      return versions.listed(volume, file.key(), file.stamp());
     }
-    Content content = content(new ObjectName(mount.id(), file.key()));
+    Content content = content(new ObjectName(volume.id(), file.key()));
     return content == null ? null : current(content, file);
   }
 
@@ -82,18 +83,18 @@ final class SmallFiles {
    * @return null when the resolver must be asked
    * @throws ErrnoException ESTALE when the listed version is gone
    */
-  @Nullable OpenObject open(Namespace.Mount mount, Inode.File file, ReadScope scope)
+  @Nullable OpenObject open(VolumeInfo volume, Inode.File file, ReadScope scope)
       throws ErrnoException {
-    Page page = pageOf(mount, file);
-    if (page == null || file.stamp().size() == 0 || inodes.bound(file, mount) != null) {
+    Page page = pageOf(volume, file);
+    if (page == null || file.stamp().size() == 0 || inodes.bound(file, volume) != null) {
 
       return null;
     }
-    ObjectName name = new ObjectName(mount.id(), file.key());
+    ObjectName name = new ObjectName(volume.id(), file.key());
     Request<Content> own = new Request<>(file.key());
     Request<Content> request = join(name, new Fetch(file.stamp(), own));
     if (request.equals(own)) {
-      own.run(() -> fetch(mount, file.key(), file.stamp(), page, scope));
+      own.run(() -> fetch(volume, file.key(), file.stamp(), page, scope));
     }
     try {
       return current(request.await(scope.deadlineNanos()), file);
@@ -121,55 +122,55 @@ final class SmallFiles {
   }
 
   /** The fresh page that lists this version of a small file, else null. */
-  private @Nullable Page pageOf(Namespace.Mount mount, Inode.File file) {
-    Page page = file.stamp().size() > LARGEST_BYTES ? null : listings.before(mount, file.key());
-    return page != null && versions.isCurrent(mount, file, page) ? page : null;
+  private @Nullable Page pageOf(VolumeInfo volume, Inode.File file) {
+    Page page = file.stamp().size() > LARGEST_BYTES ? null : listings.before(volume, file.key());
+    return page != null && versions.isCurrent(volume, file, page) ? page : null;
   }
 
   private @Nullable OpenObject current(Content content, Inode.File file) {
     OpenObject object = content.object();
     return file.stamp().matches(Stamp.of(object))
-            && versions.isFresh(object.mount(), content.listedNanos())
+            && versions.isFresh(object.volume(), content.listedNanos())
         ? object
         : null;
   }
 
-  private void fetchAhead(Namespace.Mount mount, Page page, int index, ReadScope reader) {
+  private void fetchAhead(VolumeInfo volume, Page page, int index, ReadScope reader) {
     List<ListPage.Entry> ahead = readers.visit(page, index);
     ReadScope scope =
         new ReadScope(reader.traceId(), TrafficClass.READ_AHEAD, reader.deadlineNanos());
     if (!ahead.isEmpty()) {
-      listings.listAhead(mount, page.next(), scope);
+      listings.listAhead(volume, page.next(), scope);
     }
     for (ListPage.Entry entry : ahead) {
       if (entry.size() > 0 && entry.size() <= LARGEST_BYTES && fetchesAhead.tryAcquire()) {
-        start(mount, entry.name(), Stamp.of(entry), page, scope);
+        start(volume, entry.name(), Stamp.of(entry), page, scope);
       }
     }
   }
 
   /** Releases the caller's permit when the fetch has ended. */
-  private void start(Namespace.Mount mount, String key, Stamp stamp, Page page, ReadScope scope) {
+  private void start(VolumeInfo volume, String key, Stamp stamp, Page page, ReadScope scope) {
     Request<Content> own = new Request<>(key);
-    if (!join(new ObjectName(mount.id(), key), new Fetch(stamp, own)).equals(own)) {
+    if (!join(new ObjectName(volume.id(), key), new Fetch(stamp, own)).equals(own)) {
       fetchesAhead.release();
       return;
     }
     own.start(
         () -> {
           try {
-            return fetch(mount, key, stamp, page, scope);
+            return fetch(volume, key, stamp, page, scope);
           } finally {
             fetchesAhead.release();
           }
         });
   }
 
-  private Content fetch(Namespace.Mount mount, String key, Stamp stamp, Page page, ReadScope scope)
+  private Content fetch(VolumeInfo volume, String key, Stamp stamp, Page page, ReadScope scope)
       throws ReadException, IOException {
-    OpenObject object = versions.listed(mount, key, stamp);
+    OpenObject object = versions.listed(volume, key, stamp);
     if (object == null) {
-      object = versions.resolve(mount, key, Namespace.Intent.READ, scope);
+      object = versions.resolve(volume, key, Namespace.Intent.READ, scope);
     }
     if (!stamp.matches(Stamp.of(object))) {
       throw new ReadException(ReadException.Kind.CHANGED, key + " has changed since it was listed");
@@ -188,7 +189,7 @@ final class SmallFiles {
     remove(name);
     fetches.put(name, fetch);
     bytes += OVERHEAD_BYTES + fetch.stamp().size();
-    while (bytes > MOST_BYTES) {
+    while (bytes > MAX_BYTES) {
       remove(fetches.sequencedKeySet().getFirst());
     }
     return fetch.request();

@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
  * The times that tests replace.
  *
  * @param nanoTime the clock by which names expire
- * @param patience after this time the bucket may hang, and a look-up tries its next source
+ * @param timeout after this time the bucket may hang, and a look-up tries its next source
  */
-record Timing(LongSupplier nanoTime, Duration patience) {
+record Timing(LongSupplier nanoTime, Duration timeout) {
   static final Timing REAL = new Timing(System::nanoTime, Duration.ofSeconds(2));
 }

@@ -70,7 +70,7 @@ final class Window {
   }
 
   /** Releases one reference; the last one gives the buffer back. */
-  void letGo() {
+  void release() {
     if (references.decrementAndGet() == 0) {
       loan.close();
     }

@@ -28,7 +28,7 @@ final class Windows {
   /** Read-ahead evicts no younger window, or many streams would evict each other's next bytes. */
   private static final Duration ABANDONED_AFTER = Duration.ofMillis(500);
 
-  private static final int MOST_TAKEN = 1024;
+  private static final int MAX_TAKEN = 1024;
 
   private record Place(Digest version, long index) {}
 
@@ -122,7 +122,7 @@ final class Windows {
   /** Nobody needs the window's bytes here any more. */
   synchronized void drop(OpenObject object, Window window) {
     if (shared.remove(place(object, window.start()), window)) {
-      window.letGo();
+      window.release();
     }
   }
 
@@ -130,10 +130,10 @@ final class Windows {
   synchronized void dropTaken(OpenObject object, Window window) {
     Place place = place(object, window.start());
     if (shared.remove(place, window)) {
-      window.letGo();
+      window.release();
       taken.addLast(place);
     }
-    if (taken.size() > MOST_TAKEN) {
+    if (taken.size() > MAX_TAKEN) {
       taken.removeFirst();
     }
   }
@@ -151,7 +151,7 @@ final class Windows {
     Window window = new Window(object, offset, (int) (end - offset), loan);
     Window before = shared.put(place(object, offset), window);
     if (before != null) {
-      before.letGo();
+      before.release();
     }
     return window;
   }
@@ -168,7 +168,7 @@ final class Windows {
                 // Who waits for it hears of it, and asks once more by itself.
                 return;
               } finally {
-                window.letGo();
+                window.release();
               }
             });
   }
@@ -195,7 +195,7 @@ final class Windows {
       Window window = windows.next();
       if (window.isEnded() && window.isUnwantedFor(unwanted)) {
         windows.remove();
-        window.letGo();
+        window.release();
         return true;
       }
     }

@@ -17,44 +17,45 @@ public sealed interface Inode {
   /**
    * A prefix of a mount.
    *
-   * @param mount the mount's name; empty for the directory of all mounts
+   * @param volume the mount's name; empty for the directory of all mounts
    * @param prefix empty, or ending with a slash
    */
-  record Directory(long id, String mount, String prefix) implements Inode {
+  record Directory(long id, String volume, String prefix) implements Inode {
 
-    public boolean isListOfMounts() {
-      return mount.isEmpty();
+    public boolean isListOfVolumes() {
+      return volume.isEmpty();
     }
 
     @Override
     public Attributes attributes() {
-      return new Attributes(number(mount, prefix), true, 0, 0);
+      return new Attributes(number(volume, prefix), true, 0, 0);
     }
 
     /** What {@code stat} and listings show for a name in here. */
     public Attributes attributesOf(Children.Child child) {
       Stamp stamp = child.stamp();
       String path = prefix + child.name();
-      if (isListOfMounts()) {
+      if (isListOfVolumes()) {
         return new Attributes(number(child.name(), ""), true, 0, 0);
       }
       return stamp == null
-          ? new Attributes(number(mount, path + "/"), true, 0, 0)
-          : File.attributes(mount, path, stamp);
+          ? new Attributes(number(volume, path + "/"), true, 0, 0)
+          : File.attributes(volume, path, stamp);
     }
   }
 
   /** One version of one key. */
-  record File(long id, String mount, String key, Stamp stamp) implements Inode {
+  record File(long id, String volume, String key, Stamp stamp) implements Inode {
 
     @Override
     public Attributes attributes() {
-      return attributes(mount, key, stamp);
+      return attributes(volume, key, stamp);
     }
 
-    private static Attributes attributes(String mount, String key, Stamp stamp) {
+    private static Attributes attributes(String volume, String key, Stamp stamp) {
       long number =
-          Inode.number(mount, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
+          Inode.number(
+              volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
       return new Attributes(number, false, stamp.size(), stamp.modifiedEpochMillis());
     }
   }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public final class InodeTable {
   private static final int LOOKUPS = 8;
   private static final int MODIFIED_MILLIS = 16;
   private static final int IDENTITY = 24;
-  private static final int MOUNT_ID = 28;
+  private static final int VOLUME_ID = 28;
   private static final int IS_RETIRED = 36;
   // The rest is the inode's name: size (-1 for a directory), seconds, "mount/key\0etag".
   private static final int SIZE = 37;
@@ -54,8 +54,8 @@ public final class InodeTable {
    * @param file is loaded if it exists; null for a table that ends with this process
    * @throws java.io.UncheckedIOException when the file cannot be read or written
    */
-  public InodeTable(String mount, String prefix, @Nullable Path file) {
-    this.root = new Inode.Directory(ROOT, mount, prefix);
+  public InodeTable(String volume, String prefix, @Nullable Path file) {
+    this.root = new Inode.Directory(ROOT, volume, prefix);
     this.records = new RecordFile(file);
     if (!records.isUsed(COUNTER)) {
       records.add(new byte[2 * Integer.BYTES]);
@@ -85,16 +85,16 @@ public final class InodeTable {
   /** The inode of a name in a directory, with one look-up more. */
   public Inode lookUp(Inode.Directory parent, Children.Child child) {
     Stamp stamp = child.stamp();
-    if (parent.isListOfMounts()) {
+    if (parent.isListOfVolumes()) {
       return lookUp(child.name(), "", OF_DIRECTORY);
     }
     return stamp == null
-        ? lookUp(parent.mount(), parent.prefix() + child.name() + "/", OF_DIRECTORY)
-        : lookUp(parent.mount(), parent.prefix() + child.name(), stamp);
+        ? lookUp(parent.volume(), parent.prefix() + child.name() + "/", OF_DIRECTORY)
+        : lookUp(parent.volume(), parent.prefix() + child.name(), stamp);
   }
 
-  private synchronized Inode lookUp(String mount, String key, Stamp stamp) {
-    ByteBuffer wanted = newRecord(mount, key, stamp);
+  private synchronized Inode lookUp(String volume, String key, Stamp stamp) {
+    ByteBuffer wanted = newRecord(volume, key, stamp);
     int found = find(wanted);
     int address = found != 0 ? found : add(wanted);
     ByteBuffer record = records.get(address);
@@ -102,7 +102,7 @@ public final class InodeTable {
     // The first time stays: tar and git take another time for a change of the file.
     long millis = record.getLong(MODIFIED_MILLIS);
     Stamp first = new Stamp(stamp.etag(), stamp.size(), stamp.modifiedEpochSeconds(), millis);
-    return inode((long) record.getInt(SERIAL) << 32 | address, mount, key, first);
+    return inode((long) record.getInt(SERIAL) << 32 | address, volume, key, first);
   }
 
   /**
@@ -149,25 +149,25 @@ public final class InodeTable {
     }
     Identity identity = version.identity();
     if (record.getInt(IDENTITY) == UNBOUND) {
-      record.putLong(MOUNT_ID, object.mount().id().digest().low());
+      record.putLong(VOLUME_ID, object.volume().id().digest().low());
       record.putInt(
           IDENTITY,
           identity.equals(file.stamp().etagIdentity())
               ? BOUND_TO_ETAG
               : records.add(("\0".repeat(Integer.BYTES) + identity).getBytes(UTF_8)));
     }
-    return identity.equals(identity(file, object.mount()));
+    return identity.equals(identity(file, object.volume()));
   }
 
   /** The version that an inode is bound to; null before the inode's first open. */
-  public @Nullable OpenObject bound(Inode.File file, Namespace.Mount mount) {
-    Identity identity = identity(file, mount);
-    return identity == null ? null : file.stamp().object(mount, file.key(), identity);
+  public @Nullable OpenObject bound(Inode.File file, VolumeInfo volume) {
+    Identity identity = identity(file, volume);
+    return identity == null ? null : file.stamp().object(volume, file.key(), identity);
   }
 
   /** Whether the kernel knows a directory with this prefix. */
-  public synchronized boolean hasDirectory(String mount, String prefix) {
-    return find(newRecord(mount, prefix, OF_DIRECTORY)) != 0;
+  public synchronized boolean hasDirectory(String volume, String prefix) {
+    return find(newRecord(volume, prefix, OF_DIRECTORY)) != 0;
   }
 
   /** The number of inodes, with the root. */
@@ -176,10 +176,10 @@ public final class InodeTable {
   }
 
   /** An identity means nothing after the mount's name was given to another origin. */
-  private synchronized @Nullable Identity identity(Inode.File file, Namespace.Mount mount) {
+  private synchronized @Nullable Identity identity(Inode.File file, VolumeInfo volume) {
     ByteBuffer record = record(file.id());
     int identity =
-        record == null || record.getLong(MOUNT_ID) != mount.id().digest().low()
+        record == null || record.getLong(VOLUME_ID) != volume.id().digest().low()
             ? UNBOUND
             : record.getInt(IDENTITY);
     return switch (identity) {
@@ -189,8 +189,8 @@ public final class InodeTable {
     };
   }
 
-  private static ByteBuffer newRecord(String mount, String key, Stamp stamp) {
-    byte[] text = (mount + "/" + key + "\0" + stamp.etag()).getBytes(UTF_8);
+  private static ByteBuffer newRecord(String volume, String key, Stamp stamp) {
+    byte[] text = (volume + "/" + key + "\0" + stamp.etag()).getBytes(UTF_8);
     return ByteBuffer.allocate(TEXT + text.length)
         .putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis())
         .putLong(SIZE, stamp.size())
@@ -264,10 +264,10 @@ public final class InodeTable {
     return records.isUsed(address) && records.get(address).getInt(SERIAL) != 0;
   }
 
-  private static Inode inode(long id, String mount, String key, Stamp stamp) {
+  private static Inode inode(long id, String volume, String key, Stamp stamp) {
     return stamp.size() == OF_DIRECTORY.size()
-        ? new Inode.Directory(id, mount, key)
-        : new Inode.File(id, mount, key, stamp);
+        ? new Inode.Directory(id, volume, key)
+        : new Inode.File(id, volume, key, stamp);
   }
 
   private static String text(ByteBuffer record, int from) {

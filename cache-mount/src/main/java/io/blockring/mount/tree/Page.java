@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -30,16 +30,16 @@ public final class Page {
    * @param prefix the directory: empty, or ending with a slash
    * @param after the page has the keys after this one; empty for the first page
    */
-  public record Start(MountId mount, String prefix, String after) {
+  public record Start(VolumeId volume, String prefix, String after) {
     public static final Comparator<Start> ORDER =
         Comparator.comparing(Start::prefix)
             .thenComparing(
-                Start::mount, (a, b) -> a.equals(b) ? 0 : a.toString().compareTo(b.toString()))
+                Start::volume, (a, b) -> a.equals(b) ? 0 : a.toString().compareTo(b.toString()))
             .thenComparing(Start::after, KeyOrder.UTF_8);
 
     /** Another place in the same directory. */
     public Start at(String key) {
-      return new Start(mount, prefix, key);
+      return new Start(volume, prefix, key);
     }
   }
 

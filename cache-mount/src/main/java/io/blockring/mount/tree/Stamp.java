@@ -4,7 +4,7 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import org.jspecify.annotations.Nullable;
 
@@ -40,10 +40,10 @@ public record Stamp(String etag, long size, long modifiedEpochSeconds, long modi
   }
 
   /** This version of a key, ready to be read. */
-  public OpenObject object(Namespace.Mount mount, String key, Identity identity) {
+  public OpenObject object(VolumeInfo volume, String key, Identity identity) {
     return OpenObject.of(
-        mount,
-        new ObjectName(mount.id(), key),
+        volume,
+        new ObjectName(volume.id(), key),
         new ObjectMetadata(identity, size, modifiedEpochMillis, etag, ""));
   }
 

@@ -3,13 +3,13 @@ package io.blockring.mount.serve;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
-import io.blockring.client.read.Namespace.Mount;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /** One mount, {@code models}, whose objects have computed bytes; with a script of faults. */
 final class FakeCluster implements Namespace {
   static final int BLOCK = 1 << 20;
-  static final Mount MODELS =
-      new Mount("models", MountId.parse("00112233445566778899aabbccddeeff"), BLOCK);
+  static final VolumeInfo MODELS =
+      new VolumeInfo("models", VolumeId.parse("00112233445566778899aabbccddeeff"), BLOCK);
 
   record Stored(long size, String etag) {}
 
@@ -88,17 +88,17 @@ final class FakeCluster implements Namespace {
   }
 
   @Override
-  public List<Mount> mounts() {
+  public List<VolumeInfo> volumes() {
     return List.of(MODELS);
   }
 
   @Override
-  public @Nullable Mount mount(String name) {
-    return name.equals("models") ? new Mount(name, MODELS.id(), BLOCK, 1, freshness) : null;
+  public @Nullable VolumeInfo volume(String name) {
+    return name.equals("models") ? new VolumeInfo(name, MODELS.id(), BLOCK, 1, freshness) : null;
   }
 
   @Override
-  public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+  public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
     opens.incrementAndGet();
     await(opensHang, scope);
@@ -111,12 +111,12 @@ final class FakeCluster implements Namespace {
           isOutage ? ReadException.Kind.UNAVAILABLE : ReadException.Kind.NOT_FOUND,
           key + ": no such key");
     }
-    ObjectName name = new ObjectName(mount.id(), key);
+    ObjectName name = new ObjectName(volume.id(), key);
     Version version =
         stored.etag().startsWith("W/")
             ? null
             : new Version(name, new Identity(identities, stored.etag()), stored.size(), BLOCK);
-    return new OpenObject(mount, name, version, stored.size(), 1_000, stored.etag(), Map.of(), "");
+    return new OpenObject(volume, name, version, stored.size(), 1_000, stored.etag(), Map.of(), "");
   }
 
   @Override
@@ -162,7 +162,12 @@ final class FakeCluster implements Namespace {
 
   @Override
   public ListPage list(
-      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      VolumeInfo volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope)
       throws ReadException {
     lists.incrementAndGet();
     await(listsHang, scope);

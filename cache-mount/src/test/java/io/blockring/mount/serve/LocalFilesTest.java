@@ -323,9 +323,9 @@ class LocalFilesTest {
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {
-    ReadScope patience = ReadScope.forReader(120_000);
+    ReadScope timeout = ReadScope.forReader(120_000);
     while (!condition.getAsBoolean()) {
-      assertThat(patience.isExpired()).as("waited for two minutes").isFalse();
+      assertThat(timeout.isExpired()).as("waited for two minutes").isFalse();
       Thread.sleep(5);
     }
   }

@@ -28,9 +28,9 @@ class NamesTest {
   private final AtomicLong nanos = new AtomicLong();
   private ScriptedKernel kernel = start(Duration.ofMinutes(1));
 
-  private ScriptedKernel start(Duration patience) {
+  private ScriptedKernel start(Duration timeout) {
     cluster.freshness = Duration.ofSeconds(30);
-    return new ScriptedKernel(cluster, new Timing(nanos::get, patience));
+    return new ScriptedKernel(cluster, new Timing(nanos::get, timeout));
   }
 
   @AfterEach

@@ -24,7 +24,7 @@ final class ScriptedKernel implements KernelChannel {
 
   private static final FuseRequest END =
       new FuseRequest.Destroy(new FuseRequest.Header(0, 0, 0, 0));
-  private static final long PATIENCE_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
 
   /**
    * @param errno 0 when there are bytes
@@ -49,7 +49,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   ScriptedKernel(FakeCluster cluster, Timing timing) {
-    this(cluster, Duration.ofSeconds(3 * PATIENCE_SECONDS), process -> false, timing);
+    this(cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, timing);
   }
 
   private ScriptedKernel(
@@ -63,7 +63,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   ScriptedKernel(FakeCluster cluster) {
-    this(cluster, Duration.ofSeconds(PATIENCE_SECONDS), process -> false);
+    this(cluster, Duration.ofSeconds(TIMEOUT_SECONDS), process -> false);
   }
 
   FuseRequest.Header header(long inode) {
@@ -79,7 +79,7 @@ final class ScriptedKernel implements KernelChannel {
   Answer await(FuseRequest request) throws InterruptedException {
     Answer answer =
         Objects.requireNonNull(answers.get(request.header().unique()))
-            .poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            .poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     if (answer == null) {
       throw new IllegalStateException("no answer to " + request);
     }

@@ -3,8 +3,8 @@ package io.blockring.mount.tree;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.tree.Children.Child;
 import java.nio.file.Path;
@@ -60,16 +60,16 @@ class InodeTableTest {
     for (int i = 1; i < inodes.size(); i += 2) {
       assertThat(dead.forget(inodes.get(i).id(), 1)).isTrue();
     }
-    Namespace.Mount mount = new Namespace.Mount("models", MountId.parse("0".repeat(32)), 4096);
+    VolumeInfo volume = new VolumeInfo("models", VolumeId.parse("0".repeat(32)), 4096);
     Inode.File file = (Inode.File) inodes.getFirst();
-    OpenObject opened = FIRST.object(mount, file.key(), Identity.parse("v:7"));
+    OpenObject opened = FIRST.object(volume, file.key(), Identity.parse("v:7"));
     assertThat(dead.bind(file, opened)).isTrue();
 
     InodeTable next = new InodeTable("models", "", folder.resolve("inodes"));
-    assertThat(next.bound(file, mount)).isEqualTo(opened);
-    Namespace.Mount moved = new Namespace.Mount("models", MountId.parse("1".repeat(32)), 4096);
+    assertThat(next.bound(file, volume)).isEqualTo(opened);
+    VolumeInfo moved = new VolumeInfo("models", VolumeId.parse("1".repeat(32)), 4096);
     assertThat(next.bind(file, FIRST.object(moved, file.key(), Identity.parse("v:7")))).isFalse();
-    assertThat(next.bind(file, FIRST.object(mount, file.key(), Identity.parse("v:8")))).isFalse();
+    assertThat(next.bind(file, FIRST.object(volume, file.key(), Identity.parse("v:8")))).isFalse();
     for (int i = 0; i < inodes.size(); i++) {
       boolean isKept = i % 2 == 0;
       Inode again = next.lookUp(root, child(i));

@@ -7,14 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places that an operator's key can make a node read, by a declared mount or a probe. Only the
+ * The places that an operator's key can make a node read, by a declared volume or a probe. Only the
  * node's own settings widen them.
  *
- * @param own the settings without declared mounts
+ * @param own the settings without declared volumes
  */
 public record AllowedOrigins(NodeSettings own) {
   /** Returns why the node does not read this place, or null when it does. */
-  public @Nullable String refusal(MountOrigin place) {
+  public @Nullable String refusal(VolumeOrigin place) {
     List<String> origins = own.security().declaredOrigins();
     if (origins.stream().noneMatch(allowed -> isBelow(place.location(), allowed))) {
       return "%s is not below any of this node's security.declaredOrigins, which are %s"
@@ -26,18 +26,18 @@ public record AllowedOrigins(NodeSettings own) {
         endpoint.isEmpty()
             || endpoints.contains(endpoint)
             || endpoints.contains(endpoint + "/")
-            || isUsedByOwnMount(endpoint, place.credentials());
+            || isUsedByOwnVolume(endpoint, place.credentials());
     return isAllowed
         ? null
         : ("endpoint %s is not among this node's security.declaredEndpoints, which are %s,"
-                + " and no mount of its settings sends these credentials there")
+                + " and no volume of its settings sends these credentials there")
             .formatted(endpoint, endpoints);
   }
 
-  /** A mount of somebody's public store must not lead the node's session token there. */
-  private boolean isUsedByOwnMount(String endpoint, CredentialSettings credentials) {
-    return own.mounts().values().stream()
-        .flatMap(mount -> mount.places().stream())
+  /** A volume of somebody's public store must not lead the node's session token there. */
+  private boolean isUsedByOwnVolume(String endpoint, CredentialSettings credentials) {
+    return own.volumes().values().stream()
+        .flatMap(volume -> volume.places().stream())
         .filter(place -> place.canonicalEndpoint().equals(endpoint))
         .anyMatch(place -> credentials.anonymous() || credentials.equals(place.credentials()));
   }
@@ -57,7 +57,7 @@ public record AllowedOrigins(NodeSettings own) {
     try {
       return !path.toRealPath().startsWith(allowed.toRealPath());
     } catch (IOException e) {
-      return false; // Nothing is there to read. The node checks again when it opens the mount.
+      return false; // Nothing is there to read. The node checks again when it opens the volume.
     }
   }
 }

@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -69,16 +70,20 @@ final class GivenSettings {
           "linkCompression", "bytes cross the link as they are",
           "placement", "replicas lie in different zones: set replicas to the number of zones");
 
+  /** Parts of keys that version 0.2 called otherwise. The old names still work. */
+  private static final Map<String, String> RENAMED =
+      Map.of("mounts", "volumes", "ownPatience", "localTimeout", "sourcePatience", "sourceTimeout");
+
   /** Refused in settings files and flags, which end up in repositories and process lists. */
   private static final Set<String> SECRETS = Set.of("secretAccessKey", "sessionToken");
 
   /** In a problem of a file. */
   private static final Pattern LINE = Pattern.compile("^\\S+:(\\d{1,7}): ");
 
-  private static final int MOST_CHARACTERS = 1 << 20;
+  private static final int MAX_CHARACTERS = 1 << 20;
 
   /** What is declared under one name fits a record of the cluster state. */
-  private static final int MOST_DECLARED_BYTES = 50_000;
+  private static final int MAX_DECLARED_BYTES = 50_000;
 
   /** Stands in the defaults for any name of the user's own. */
   private static final String NAME = "NAME";
@@ -94,6 +99,7 @@ final class GivenSettings {
   private final Map<List<String>, Given> given = new LinkedHashMap<>();
   private final Set<List<String>> refused = new HashSet<>();
   private final List<String> problems = new ArrayList<>();
+  private final Set<String> oldNames = new TreeSet<>();
 
   /**
    * @param defaults sections of {@code settings.yaml}, which have every key
@@ -112,13 +118,23 @@ final class GivenSettings {
     return line.find() ? Integer.parseInt(line.group(1)) : Integer.MAX_VALUE;
   }
 
+  /** One sentence for each old name that was used, however often it was used. */
+  List<String> warnings() {
+    return oldNames.stream()
+        .map(
+            old ->
+                "the setting '%s' is called '%s' now; please rename it"
+                    .formatted(old, RENAMED.get(old)))
+        .toList();
+  }
+
   void problem(String problem) {
     problems.add(problem);
   }
 
   void readYaml(String file, String text) {
     LoaderOptions options = new LoaderOptions();
-    options.setCodePointLimit(MOST_CHARACTERS);
+    options.setCodePointLimit(MAX_CHARACTERS);
     try {
       Node root = new Yaml(new SafeConstructor(options)).compose(new StringReader(text));
       if (root != null) {
@@ -159,7 +175,7 @@ final class GivenSettings {
   private void readSection(String file, MappingNode section, List<String> key) {
     Set<String> names = new HashSet<>();
     for (NodeTuple entry : section.getValue()) {
-      List<String> below = append(key, text(entry.getKeyNode()));
+      List<String> below = appendCurrent(key, text(entry.getKeyNode()));
       String place = place(file, entry.getKeyNode());
       if (names.add(below.getLast())) {
         readYaml(file, entry.getValueNode(), below, place);
@@ -218,13 +234,15 @@ final class GivenSettings {
   void readDeclared(List<String> name, Map<String, String> texts) {
     given.put(name, new Given(null, "declared"));
     int bytes = texts.toString().getBytes(StandardCharsets.UTF_8).length;
-    if (bytes > MOST_DECLARED_BYTES) {
-      report(
-          name, "declared", " has " + bytes + " bytes, must have at most " + MOST_DECLARED_BYTES);
+    if (bytes > MAX_DECLARED_BYTES) {
+      report(name, "declared", " has " + bytes + " bytes, must have at most " + MAX_DECLARED_BYTES);
     }
     texts.forEach(
         (below, text) -> {
-          List<String> key = Stream.concat(name.stream(), Stream.of(below.split("\\."))).toList();
+          List<String> key = name;
+          for (String part : below.split("\\.")) {
+            key = appendCurrent(key, part);
+          }
           if (takesValue(at(key))) {
             put(key, text, "\n", "declared");
           } else {
@@ -268,16 +286,37 @@ final class GivenSettings {
   private @Nullable List<String> find(
       String written, String separator, UnaryOperator<String> form) {
     for (List<String> key : keys(List.of())) {
+      List<List<String>> names = key.stream().map(GivenSettings::namesOf).toList();
       String pattern =
-          key.stream()
-              .map(part -> part.equals(NAME) ? "(.+?)" : Pattern.quote(form.apply(part)))
-              .collect(joining(Pattern.quote(separator)));
+          names.stream().map(part -> group(part, form)).collect(joining(Pattern.quote(separator)));
       Matcher matcher = Pattern.compile(pattern).matcher(written);
       if (matcher.matches()) {
-        return key.stream().map(part -> part.equals(NAME) ? matcher.group(1) : part).toList();
+        List<String> found = new ArrayList<>();
+        for (int i = 0; i < key.size(); i++) {
+          String part = key.get(i);
+          String match = matcher.group(i + 1);
+          found.add(part.equals(NAME) ? match : part);
+          if (!part.equals(NAME) && !match.equals(form.apply(part))) {
+            oldNames.add(names.get(i).getLast());
+          }
+        }
+        return List.copyOf(found);
       }
     }
     return null;
+  }
+
+  /** The current name of a part of a key, followed by its old name if it has one. */
+  private static List<String> namesOf(String part) {
+    Stream<String> old = RENAMED.keySet().stream().filter(name -> part.equals(RENAMED.get(name)));
+    return Stream.concat(Stream.of(part), old).toList();
+  }
+
+  /** A regular expression with one group, which matches each of the names. */
+  private static String group(List<String> names, UnaryOperator<String> form) {
+    return names.contains(NAME)
+        ? "(.+?)"
+        : names.stream().map(form).map(Pattern::quote).collect(joining("|", "(", ")"));
   }
 
   /** All keys that take a value, also with {@link #NAME} for names that are not given yet. */
@@ -367,6 +406,16 @@ final class GivenSettings {
 
   private static List<String> append(List<String> key, String part) {
     return Stream.concat(key.stream(), Stream.of(part)).toList();
+  }
+
+  /** Appends a part by its current name. A name of the user's own is never an old name. */
+  private List<String> appendCurrent(List<String> key, String part) {
+    String current = RENAMED.get(part);
+    if (current == null || !at(key).has(current)) {
+      return append(key, part);
+    }
+    oldNames.add(part);
+    return append(key, current);
   }
 
   private static String dotted(List<String> key) {

@@ -30,7 +30,7 @@ public record KeysFileSettings(Map<String, Key> keys) {
       checkSecret("secretAccessKey", secretAccessKey, MIN_SECRET);
       checkSecret("token", token, MIN_TOKEN);
       for (String path : paths) {
-        check(path.matches("/[^/]+(/.*)?"), "paths", "'" + path + "'", "/MOUNT or /MOUNT/FOLDER");
+        check(path.matches("/[^/]+(/.*)?"), "paths", "'" + path + "'", "/VOLUME or /VOLUME/FOLDER");
       }
       if (role == RoleName.OPERATOR && !paths.isEmpty()) {
         throw new IllegalArgumentException(

@@ -15,10 +15,10 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
   static final long JVM_BYTES = 160L << 20;
 
   private static final long MIB = 1L << 20;
-  private static final long MOST_SHARE = 256 * MIB;
+  private static final long MAX_SHARE = 256 * MIB;
 
   /** Four of the largest blocks. */
-  private static final long LEAST_IN_FLIGHT = 16 * MIB;
+  private static final long MIN_IN_FLIGHT = 16 * MIB;
 
   /**
    * Divides.
@@ -31,18 +31,17 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
       LimitSettings limits, NodeSettings.Memory memory, long hostBytes, long heapBytes)
       throws StartException {
     // A quarter is left to the page cache, where a node's blocks are served from.
-    long most = Math.min(hostBytes / 4 * 3, heapBytes + JVM_BYTES + 2 * MOST_SHARE);
+    long most = Math.min(hostBytes / 4 * 3, heapBytes + JVM_BYTES + 2 * MAX_SHARE);
     long limit = limits.memory().bytes(hostBytes, most);
     long left = limit - heapBytes - JVM_BYTES;
     // Half of what is left each, or all that the other leaves when that one is given.
     long half = left - memory.size().bytes(limit, left / 2);
-    long inFlight =
-        limits.bytesInFlight().bytes(limit, Math.clamp(half, LEAST_IN_FLIGHT, MOST_SHARE));
-    long kept = memory.size().bytes(limit, Math.clamp(left - inFlight, 0, MOST_SHARE));
-    if (inFlight < LEAST_IN_FLIGHT) {
+    long inFlight = limits.bytesInFlight().bytes(limit, Math.clamp(half, MIN_IN_FLIGHT, MAX_SHARE));
+    long kept = memory.size().bytes(limit, Math.clamp(left - inFlight, 0, MAX_SHARE));
+    if (inFlight < MIN_IN_FLIGHT) {
       throw new StartException(
           "limits.bytesInFlight %s is below %s"
-              .formatted(new ByteSize(inFlight), new ByteSize(LEAST_IN_FLIGHT)));
+              .formatted(new ByteSize(inFlight), new ByteSize(MIN_IN_FLIGHT)));
     }
     if (inFlight + kept > left) {
       throw new StartException(

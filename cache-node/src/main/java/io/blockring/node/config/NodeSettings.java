@@ -4,7 +4,7 @@ import static io.blockring.node.config.Settings.check;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.serve.http.ConnectionLimit;
 import java.lang.management.ManagementFactory;
@@ -28,10 +28,10 @@ public record NodeSettings(
     Timeouts timeouts,
     Handoff handoff,
     Map<String, CredentialSettings> credentials,
-    Map<String, MountSettings> mounts) {
+    Map<String, VolumeSettings> volumes) {
 
   /** The ring's own limit: 2^20. */
-  private static final int MOST_WEIGHT = 1 << 20;
+  private static final int MAX_WEIGHT = 1 << 20;
 
   /** Files a node has open besides connections, requests and disks: jars, logs, event loops. */
   private static final int OWN_FILES = 512;
@@ -41,8 +41,8 @@ public record NodeSettings(
   /** Of a disk's space, in files that stay open; each has two descriptors. */
   private static final long SEGMENT_BYTES = 2L << 30;
 
-  /** The rest is for mounts without a floor. */
-  private static final double MOST_FLOORS = 0.9;
+  /** The rest is for volumes without a floor. */
+  private static final double MAX_FLOORS = 0.9;
 
   /** Section {@code node}: who this node is. */
   public record Member(Path stateDir, String id, String host, String zone, String weight) {
@@ -55,8 +55,8 @@ public record NodeSettings(
           "a host name or an IP address");
       boolean isWeight =
           weight.equals("auto")
-              || (weight.matches("\\d{1,7}") && Integer.parseInt(weight) <= MOST_WEIGHT);
-      check(isWeight, "weight", "'" + weight + "'", "auto or between 0 and " + MOST_WEIGHT);
+              || (weight.matches("\\d{1,7}") && Integer.parseInt(weight) <= MAX_WEIGHT);
+      check(isWeight, "weight", "'" + weight + "'", "auto or between 0 and " + MAX_WEIGHT);
     }
   }
 
@@ -110,36 +110,37 @@ public record NodeSettings(
                 "credentials." + name + ".entry",
                 "'" + entry.entry() + "'",
                 "allowed: name that entry where you name '" + name + "'"));
-    checkMounts(mounts, store.budgetBytes(node));
+    checkVolumes(volumes, store.budgetBytes(node));
   }
 
-  private static void checkMounts(Map<String, MountSettings> mounts, long budget) {
-    Map<MountId, String> names = new HashMap<>();
+  private static void checkVolumes(Map<String, VolumeSettings> volumes, long budget) {
+    Map<VolumeId, String> names = new HashMap<>();
     double floors = 0;
-    for (String name : new TreeSet<>(mounts.keySet())) {
-      MountSettings mount = Objects.requireNonNull(mounts.get(name));
-      MountSettings.checkName(name);
-      double floor = mount.store().floor().fractionOf(budget);
+    for (String name : new TreeSet<>(volumes.keySet())) {
+      VolumeSettings volume = Objects.requireNonNull(volumes.get(name));
+      VolumeSettings.checkName(name);
+      double floor = volume.store().floor().fractionOf(budget);
       check(
-          floor <= mount.store().ceiling().fractionOf(budget),
-          "mounts." + name + ".store.floor",
-          mount.store().floor(),
-          "at most its ceiling, %s of %s".formatted(mount.store().ceiling(), new ByteSize(budget)));
-      String other = names.putIfAbsent(mount.id(), name);
+          floor <= volume.store().ceiling().fractionOf(budget),
+          "volumes." + name + ".store.floor",
+          volume.store().floor(),
+          "at most its ceiling, %s of %s"
+              .formatted(volume.store().ceiling(), new ByteSize(budget)));
+      String other = names.putIfAbsent(volume.id(), name);
       floors += other == null ? floor : 0;
       // Only one freshness and one credential can hold for a version.
-      if (other != null && !mount.equals(mounts.get(other))) {
+      if (other != null && !volume.equals(volumes.get(other))) {
         throw new IllegalArgumentException(
-            ("mounts.%s: '%s' and '%s' are one origin with one blockBytes and identity, so they"
+            ("volumes.%s: '%s' and '%s' are one origin with one blockBytes and identity, so they"
                     + " share blocks and versions: make their other settings equal too, or give one"
                     + " another blockBytes")
                 .formatted(name, other, name));
       }
     }
-    if (floors > MOST_FLOORS) {
+    if (floors > MAX_FLOORS) {
       throw new IllegalArgumentException(
-          "mounts: their store.floor are %.0f %% of the budget of %s together, must be at most %.0f %%"
-              .formatted(100 * floors, new ByteSize(budget), 100 * MOST_FLOORS));
+          "volumes: their store.floor are %.0f %% of the budget of %s together, must be at most %.0f %%"
+              .formatted(100 * floors, new ByteSize(budget), 100 * MAX_FLOORS));
     }
   }
 
@@ -151,16 +152,16 @@ public record NodeSettings(
   /** The share of the ring that this node asks for. */
   public int weightUnits() {
     return node.weight().equals("auto")
-        ? (int) Math.clamp(store.budgetBytes(node) >> 30, 1, MOST_WEIGHT)
+        ? (int) Math.clamp(store.budgetBytes(node) >> 30, 1, MAX_WEIGHT)
         : Integer.parseInt(node.weight());
   }
 
   /** How many files may be open at the same time. */
   public long openFilesNeeded() {
     long requests =
-        mounts.values().stream()
-            .flatMap(mount -> mount.places().stream())
-            .mapToLong(MountOrigin::maxConcurrentRequests)
+        volumes.values().stream()
+            .flatMap(volume -> volume.places().stream())
+            .mapToLong(VolumeOrigin::maxConcurrentRequests)
             .sum();
     long disks = store.disksOr(node).size();
     long segments = store.budgetBytes(node) / SEGMENT_BYTES;
@@ -186,8 +187,8 @@ public record NodeSettings(
     }
   }
 
-  /** These settings with other mounts. */
-  public NodeSettings withMounts(Map<String, MountSettings> other) {
+  /** These settings with other volumes. */
+  public NodeSettings withVolumes(Map<String, VolumeSettings> other) {
     return new NodeSettings(
         node,
         cluster,

@@ -17,7 +17,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
-import io.blockring.node.config.MountSettings.Freshness;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.origin.IdentityMode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,6 +31,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -104,6 +105,17 @@ public final class Settings {
    */
   public static NodeSettings read(List<String> arguments, Map<String, String> environment)
       throws SettingsException {
+    return read(arguments, environment, _ -> {});
+  }
+
+  /**
+   * Reads the settings of a node, as {@link #read(List, Map)} does.
+   *
+   * @param warnings gets one sentence for each old name that still works
+   */
+  public static NodeSettings read(
+      List<String> arguments, Map<String, String> environment, Consumer<String> warnings)
+      throws SettingsException {
     GivenSettings given = nothing(NodeSettings.class);
     List<String> flags = new ArrayList<>(arguments);
     if (!flags.isEmpty() && !flags.getFirst().startsWith("-") && !flags.getFirst().contains("=")) {
@@ -129,6 +141,7 @@ public final class Settings {
     }
     given.readEnvironment(environment);
     given.readFlags(flags);
+    given.warnings().forEach(warnings);
     return bind(given, NodeSettings.class);
   }
 
@@ -144,7 +157,7 @@ public final class Settings {
     return bind(given, KeysFileSettings.class);
   }
 
-  /** The flag of each setting, such as {@code --mounts.NAME.replicas=VALUE}, for completion. */
+  /** The flag of each setting, such as {@code --volumes.NAME.replicas=VALUE}, for completion. */
   public static List<String> flags() {
     return Arrays.stream(NodeSettings.class.getRecordComponents())
         .flatMap(section -> flags("--" + section.getName(), DEFAULTS.path(section.getName())))
@@ -166,9 +179,9 @@ public final class Settings {
     return Stream.of(flag + (isFile ? "=FILE" : "=VALUE"));
   }
 
-  /** The default of a key of every mount, such as {@code origin.url}. */
-  static String defaultOfMount(String key) {
-    return DEFAULTS.path("mounts").path("NAME").at("/" + key.replace('.', '/')).asText();
+  /** The default of a key of every volume, such as {@code origin.url}. */
+  static String defaultOfVolume(String key) {
+    return DEFAULTS.path("volumes").path("NAME").at("/" + key.replace('.', '/')).asText();
   }
 
   /** No settings yet, for a record whose components are sections. */

@@ -71,7 +71,7 @@ public final class StateDirectory implements AutoCloseable {
     }
   }
 
-  /** The state has the names of all mounts' objects. A directory such as /tmp is left as it is. */
+  /** The state has the names of all volumes' objects. A directory such as /tmp is left as it is. */
   private static void restrict(Path path, String permissions) {
     try {
       if (((int) Files.getAttribute(path, "unix:mode") & STICKY) == 0) {

@@ -4,11 +4,11 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.ring.Ring;
 import io.blockring.wire.v1.KnownVersion;
@@ -46,16 +46,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Changes take this object's lock. Readers of a fresh version take no lock.
  */
 public final class KnownVersions {
-  static final int MOST_REPLACED = 50_000;
-  private static final int MOST_KEYS = 200_000;
+  static final int MAX_REPLACED = 50_000;
+  private static final int MAX_KEYS = 200_000;
   private static final int MAX_OFFER_BYTES = 16 << 20;
 
-  private static final int MOST_REUSED = 10_000;
+  private static final int MAX_REUSED = 10_000;
 
   /** A replacement may reach the key's resolver this much later than it reached this node. */
   private static final long REPLACEMENT_TRAVEL_MILLIS = 5_000;
 
-  /** In an {@link Entry}: any key of the mount may have been replaced. */
+  /** In an {@link Entry}: any key of the volume may have been replaced. */
   private static final String EVERY_KEY = "\0";
 
   /**
@@ -77,7 +77,7 @@ public final class KnownVersions {
       long asOfEpochMillis,
       boolean isFirstHand,
       long askedNanos,
-      @Nullable OwnOpen own) {
+      @Nullable LocalOpen own) {
     static Known secondHand(@Nullable ObjectMetadata metadata, long asOfEpochMillis) {
       return new Known(metadata, asOfEpochMillis, false, 0, null);
     }
@@ -87,13 +87,13 @@ public final class KnownVersions {
    * @param untilNanos when the answer stops being fresh
    * @param ring by which the key's resolver was chosen
    */
-  record OwnOpen(OpenObject object, long untilNanos, Ring ring) {}
+  record LocalOpen(OpenObject object, long untilNanos, Ring ring) {}
 
-  private record Reused(OwnOpen own, int weight) {}
+  private record Reused(LocalOpen own, int weight) {}
 
   private final Cache<ObjectName, Known> known =
       Caffeine.newBuilder()
-          .maximumWeight(MOST_KEYS)
+          .maximumWeight(MAX_KEYS)
           .weigher(
               (ObjectName name, Known one) ->
                   Math.max(weight(name), one.metadata() == null ? 1 : one.metadata().weight()))
@@ -102,13 +102,13 @@ public final class KnownVersions {
   /** Answers of other resolvers. They are never saved or sent, and do not serve in an outage. */
   private final Cache<ObjectName, Reused> reused =
       Caffeine.newBuilder()
-          .maximumWeight(MOST_REUSED)
+          .maximumWeight(MAX_REUSED)
           .weigher((ObjectName _, Reused one) -> one.weight())
           .executor(Runnable::run)
           .build();
 
   private final List<Consumer<Entry>> listeners = new CopyOnWriteArrayList<>();
-  private final Consumer<MountId> onReplaced;
+  private final Consumer<VolumeId> onReplaced;
   private final LongSupplier nanoTime;
   private final MarkedKeys marked;
   private volatile @Nullable Ring ring;
@@ -119,14 +119,14 @@ public final class KnownVersions {
 
   private int replacedWeight;
 
-  /** The latest time that fell out of {@link #replaced}: it counts for every key of its mount. */
-  private final Map<MountId, Long> overflowed = new HashMap<>();
+  /** The latest time that fell out of {@link #replaced}: it counts for every key of its volume. */
+  private final Map<VolumeId, Long> overflowed = new HashMap<>();
 
   /**
-   * @param onReplaced receives the mount of each replaced key; must not block
+   * @param onReplaced receives the volume of each replaced key; must not block
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
-  public KnownVersions(Consumer<MountId> onReplaced, LongSupplier nanoTime) {
+  public KnownVersions(Consumer<VolumeId> onReplaced, LongSupplier nanoTime) {
     this.onReplaced = onReplaced;
     this.nanoTime = nanoTime;
     this.marked = new MarkedKeys(nanoTime, this::forget);
@@ -148,20 +148,20 @@ public final class KnownVersions {
    *
    * @return null when the key has to be resolved
    */
-  public @Nullable OpenObject current(Namespace.Mount mount, ObjectName name) {
+  public @Nullable OpenObject current(VolumeInfo volume, ObjectName name) {
     Known entry = known.getIfPresent(name);
-    OpenObject own = entry == null ? null : ifCurrent(entry.own(), mount);
+    OpenObject own = entry == null ? null : ifCurrent(entry.own(), volume);
     if (own != null) {
       return own;
     }
     Reused answer = reused.getIfPresent(name);
-    return answer == null ? null : ifCurrent(answer.own(), mount);
+    return answer == null ? null : ifCurrent(answer.own(), volume);
   }
 
-  private @Nullable OpenObject ifCurrent(@Nullable OwnOpen own, Namespace.Mount mount) {
+  private @Nullable OpenObject ifCurrent(@Nullable LocalOpen own, VolumeInfo volume) {
     return own != null
             && own.ring() == ring
-            && own.object().mount() == mount
+            && own.object().volume() == volume
             && own.untilNanos() - nanoTime.getAsLong() > 0
         ? own.object()
         : null;
@@ -171,13 +171,12 @@ public final class KnownVersions {
    * Keeps another resolver's answer for as long as that resolver allows: see {@link #current}. A
    * key that is being written or was just replaced is left out, because the answer may be older.
    */
-  public synchronized void reuse(
-      Namespace.Mount mount, ObjectName name, LastAnswer answer, Ring ring) {
+  public synchronized void reuse(VolumeInfo volume, ObjectName name, LastAnswer answer, Ring ring) {
     if (answer.reuse().isPositive()
         && !isReplacedSince(name, System.currentTimeMillis() - REPLACEMENT_TRAVEL_MILLIS)) {
-      OwnOpen own =
-          new OwnOpen(
-              OpenObject.of(mount, name, answer.metadata()),
+      LocalOpen own =
+          new LocalOpen(
+              OpenObject.of(volume, name, answer.metadata()),
               answer.askedNanos() + answer.reuse().toNanos(),
               ring);
       reused.put(name, new Reused(own, Math.max(weight(name), answer.metadata().weight())));
@@ -198,8 +197,8 @@ public final class KnownVersions {
         && object.version() != null
         && entry.isFirstHand()
         && entry.metadata() != null
-        && object.equals(OpenObject.of(object.mount(), object.name(), entry.metadata()))) {
-      OwnOpen own = new OwnOpen(object, entry.askedNanos() + freshness.toNanos(), ring);
+        && object.equals(OpenObject.of(object.volume(), object.name(), entry.metadata()))) {
+      LocalOpen own = new LocalOpen(object, entry.askedNanos() + freshness.toNanos(), ring);
       Known opened =
           new Known(entry.metadata(), entry.asOfEpochMillis(), true, entry.askedNanos(), own);
       known.asMap().replace(object.name(), entry, opened);
@@ -218,7 +217,7 @@ public final class KnownVersions {
   /** Whether a version that was current at this time may have been seen replaced since. */
   synchronized boolean isReplacedSince(ObjectName name, long epochMillis) {
     return isMarked(name)
-        || epochMillis < Math.max(replacedAt(name), overflowed.getOrDefault(name.mount(), 0L));
+        || epochMillis < Math.max(replacedAt(name), overflowed.getOrDefault(name.volume(), 0L));
   }
 
   /**
@@ -284,11 +283,11 @@ public final class KnownVersions {
   }
 
   /** Whether a listing of this prefix from that time may lack a change that a member saw. */
-  public synchronized boolean isAnyReplacedSince(MountId mount, String prefix, long epochMillis) {
+  public synchronized boolean isAnyReplacedSince(VolumeId volume, String prefix, long epochMillis) {
     Predicate<ObjectName> isBelow =
-        name -> name.mount().equals(mount) && name.key().startsWith(prefix);
+        name -> name.volume().equals(volume) && name.key().startsWith(prefix);
     return marked.current().stream().anyMatch(isBelow)
-        || epochMillis < overflowed.getOrDefault(mount, 0L)
+        || epochMillis < overflowed.getOrDefault(volume, 0L)
         || replaced.entrySet().stream()
             .anyMatch(one -> epochMillis < one.getValue() && isBelow.test(one.getKey()));
   }
@@ -309,7 +308,7 @@ public final class KnownVersions {
   }
 
   /**
-   * {@link #forget}s at most {@code most} keys of one mount, and returns their versions.
+   * {@link #forget}s at most {@code most} keys of one volume, and returns their versions.
    *
    * @param age an answer of the bucket that is younger stays
    */
@@ -344,10 +343,10 @@ public final class KnownVersions {
     if (replaced.putLast(name, epochMillis) == null) {
       replacedWeight += weight(name);
     }
-    while (replacedWeight > MOST_REPLACED) {
+    while (replacedWeight > MAX_REPLACED) {
       Map.Entry<ObjectName, Long> oldest = replaced.pollFirstEntry();
       replacedWeight -= weight(oldest.getKey());
-      overflowed.merge(oldest.getKey().mount(), oldest.getValue(), Math::max);
+      overflowed.merge(oldest.getKey().volume(), oldest.getValue(), Math::max);
     }
     expire(name, epochMillis);
   }
@@ -363,7 +362,7 @@ public final class KnownVersions {
                 old.asOfEpochMillis() < epochMillis
                     ? null
                     : Known.secondHand(old.metadata(), old.asOfEpochMillis()));
-    onReplaced.accept(name.mount());
+    onReplaced.accept(name.volume());
     isSaved = false;
   }
 
@@ -383,11 +382,11 @@ public final class KnownVersions {
       if (asOf > replacedAt(name)) {
         markReplaced(name, asOf);
       }
-    } else if (asOf > overflowed.getOrDefault(name.mount(), 0L)) {
+    } else if (asOf > overflowed.getOrDefault(name.volume(), 0L)) {
       // This node missed more replacements than the sender could remember.
-      overflowed.put(name.mount(), asOf);
+      overflowed.put(name.volume(), asOf);
       known.asMap().keySet().stream()
-          .filter(other -> other.mount().equals(name.mount()))
+          .filter(other -> other.volume().equals(name.volume()))
           .forEach(other -> expire(other, asOf));
     }
   }
@@ -410,12 +409,12 @@ public final class KnownVersions {
         throw new IOException("they inflate to more than " + MAX_OFFER_BYTES + " bytes");
       }
       check.transferTo(OutputStream.nullOutputStream()); // The checksum stands at the end.
-      Map<String, MountId> mounts = new HashMap<>();
+      Map<String, VolumeId> volumes = new HashMap<>();
       for (KnownVersion one; (one = KnownVersion.parseDelimitedFrom(in)) != null; ) {
-        MountId mount = mounts.computeIfAbsent(one.getMountId(), MountId::parse);
+        VolumeId volume = volumes.computeIfAbsent(one.getVolumeId(), VolumeId::parse);
         ObjectMetadata metadata = one.hasVersion() ? ControlWire.metadata(one.getVersion()) : null;
         learn(
-            new Entry(new ObjectName(mount, one.getKey()), metadata, one.getAsOfEpochMillis()),
+            new Entry(new ObjectName(volume, one.getKey()), metadata, one.getAsOfEpochMillis()),
             isOwn);
       }
     } catch (IOException | IllegalArgumentException e) {
@@ -432,7 +431,7 @@ public final class KnownVersions {
         Entry entry = entries.next();
         KnownVersion.Builder one =
             KnownVersion.newBuilder()
-                .setMountId(entry.name().mount().toString())
+                .setVolumeId(entry.name().volume().toString())
                 .setKey(entry.name().key())
                 .setAsOfEpochMillis(entry.asOfEpochMillis());
         if (entry.metadata() != null) {
@@ -448,7 +447,7 @@ public final class KnownVersions {
   public synchronized Stream<Entry> entries() {
     List<Entry> replacements = new ArrayList<>();
     overflowed.forEach(
-        (mount, at) -> replacements.add(new Entry(new ObjectName(mount, EVERY_KEY), null, at)));
+        (volume, at) -> replacements.add(new Entry(new ObjectName(volume, EVERY_KEY), null, at)));
     replaced.forEach((name, at) -> replacements.add(new Entry(name, null, at)));
     Stream<Entry> versions =
         known.asMap().entrySet().stream()

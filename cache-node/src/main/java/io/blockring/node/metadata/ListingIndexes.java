@@ -5,8 +5,8 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
@@ -15,7 +15,7 @@ import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.node.config.StartException;
 import io.blockring.node.volumes.BucketHealth.LastKnown;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.listing.ListingIndex;
 import io.blockring.wire.v1.IndexRecord;
 import java.io.IOException;
@@ -49,16 +49,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listing indexes of this node's mounts, and who answers a listing: the index while it is
- * younger than the mount's freshness, else the bucket, and in an outage a complete index of any
- * age. The cluster state names the index file of each mount by its SHA-256; a node that lacks it
+ * The listing indexes of this node's volumes, and who answers a listing: the index while it is
+ * younger than the volume's freshness, else the bucket, and in an outage a complete index of any
+ * age. The cluster state names the index file of each volume by its SHA-256; a node that lacks it
  * copies it from another member. Safe for many threads.
  */
 public final class ListingIndexes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListingIndexes.class);
   private static final String KIND = "listing-index";
 
-  /** Versions of an immutable mount never change, but new names come. */
+  /** Versions of an immutable volume never change, but new names come. */
   private static final Duration LONGEST_FRESHNESS_OF_IMMUTABLE = Duration.ofMinutes(1);
 
   private static final Duration PART_DEADLINE = Duration.ofSeconds(10);
@@ -67,15 +67,15 @@ public final class ListingIndexes implements AutoCloseable {
   private static final Duration NOT_NAMED_YET = Duration.ofMinutes(10);
 
   private final Path folder;
-  private final long mostBytes;
+  private final long maxBytes;
   private final ClusterState clusterState;
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final Cluster cluster;
   private final ControlClient client;
-  private final Map<MountId, Open> open = new ConcurrentHashMap<>();
-  // When events named a key of a mount last, by this node's clock. What came before the start is
+  private final Map<VolumeId, Open> open = new ConcurrentHashMap<>();
+  // When events named a key of a volume last, by this node's clock. What came before the start is
   // forgotten: an index of that time may lack it.
-  private final Map<MountId, Long> changedEpochMillis = new ConcurrentHashMap<>();
+  private final Map<VolumeId, Long> changedEpochMillis = new ConcurrentHashMap<>();
   private final long startedEpochMillis = System.currentTimeMillis();
   private volatile int missing;
 
@@ -89,14 +89,14 @@ public final class ListingIndexes implements AutoCloseable {
 
   /**
    * @param folder of the files; made if it is not there
-   * @param mostBytes that all files together may have
+   * @param maxBytes that all files together may have
    * @throws StartException when the folder cannot be used
    */
   public ListingIndexes(
       Path folder,
-      long mostBytes,
+      long maxBytes,
       ClusterState clusterState,
-      MountTable mounts,
+      VolumeTable volumes,
       Cluster cluster,
       ControlClient control)
       throws StartException {
@@ -105,37 +105,37 @@ public final class ListingIndexes implements AutoCloseable {
     } catch (IOException e) {
       throw new StartException("node.stateDir: " + folder + " cannot be used: " + e, e);
     }
-    this.mostBytes = mostBytes;
+    this.maxBytes = maxBytes;
     this.clusterState = clusterState;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.cluster = cluster;
     this.client = control;
   }
 
   /**
    * One page of names for a reader, see {@link io.blockring.origin.Origin#list}: as new as the
-   * mount's freshness demands.
+   * volume's freshness demands.
    */
   public ListPage list(
-      MountTable.Bound mount,
+      VolumeTable.Bound volume,
       String prefix,
       String delimiter,
       String startAfter,
       int maxKeys,
       long deadlineNanos)
       throws OriginException {
-    if (isFresh(mount)) {
-      ListPage known = known(mount.mount().id(), prefix, delimiter, startAfter, maxKeys);
+    if (isFresh(volume)) {
+      ListPage known = known(volume.volume().id(), prefix, delimiter, startAfter, maxKeys);
       if (known != null) {
         return known;
       }
     }
-    return listAnew(mount, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+    return listAnew(volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
   }
 
   /** The same from the bucket. The index answers only during an outage. */
   public ListPage listAnew(
-      MountTable.Bound mount,
+      VolumeTable.Bound volume,
       String prefix,
       String delimiter,
       String startAfter,
@@ -143,7 +143,7 @@ public final class ListingIndexes implements AutoCloseable {
       long deadlineNanos)
       throws OriginException {
     FutureTask<ListPage> request =
-        new FutureTask<>(() -> mount.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
+        new FutureTask<>(() -> volume.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
     Supplier<Future<ListPage>> start =
         () -> {
           Thread.ofVirtual().name("list").start(request);
@@ -151,14 +151,14 @@ public final class ListingIndexes implements AutoCloseable {
         };
     Supplier<@Nullable LastKnown<ListPage>> lastKnown =
         () -> {
-          MountId id = mount.mount().id();
+          VolumeId id = volume.volume().id();
           Open index = open.get(id);
           boolean isComplete = index != null && index.record().getIsComplete();
           ListPage page = isComplete ? known(id, prefix, delimiter, startAfter, maxKeys) : null;
           return page == null ? null : new LastKnown<>(page, 0);
         };
     try {
-      return mount.health().ask(start, lastKnown, deadlineNanos);
+      return volume.health().ask(start, lastKnown, deadlineNanos);
     } finally {
       request.cancel(true);
     }
@@ -169,28 +169,28 @@ public final class ListingIndexes implements AutoCloseable {
    * reader.
    */
   public void openStored() {
-    for (Namespace.Mount mount : mounts.mounts()) {
-      IndexRecord record = record(mount.id());
+    for (VolumeInfo volume : volumes.volumes()) {
+      IndexRecord record = record(volume.id());
       try {
         if (Files.isRegularFile(folder.resolve(record.getSha256()))) {
-          use(mount.id(), record);
+          use(volume.id(), record);
         }
       } catch (IOException e) {
-        log.info("the index of /{} will be copied again: {}", mount.name(), e.getMessage());
+        log.info("the index of /{} will be copied again: {}", volume.name(), e.getMessage());
       }
     }
   }
 
-  private boolean isFresh(MountTable.Bound mount) {
-    MountId id = mount.mount().id();
+  private boolean isFresh(VolumeTable.Bound volume) {
+    VolumeId id = volume.volume().id();
     Open index = open.get(id);
     if (index == null || !index.record().getIsComplete()) {
       return false;
     }
     Duration freshness =
-        mount.freshness().equals(Resolver.IMMUTABLE)
+        volume.freshness().equals(Resolver.IMMUTABLE)
             ? LONGEST_FRESHNESS_OF_IMMUTABLE
-            : mount.freshness();
+            : volume.freshness();
     long asOf = index.record().getAsOfEpochMillis();
     return asOf >= changedEpochMillis.getOrDefault(id, startedEpochMillis)
         && System.currentTimeMillis() - asOf < freshness.toMillis();
@@ -199,11 +199,11 @@ public final class ListingIndexes implements AutoCloseable {
   /**
    * One page of the last import, however old.
    *
-   * @return null when this node has no index of the mount
+   * @return null when this node has no index of the volume
    */
   public @Nullable ListPage known(
-      MountId mount, String prefix, String delimiter, String startAfter, int maxKeys) {
-    Open index = open.get(mount);
+      VolumeId volume, String prefix, String delimiter, String startAfter, int maxKeys) {
+    Open index = open.get(volume);
     if (index == null) {
       return null;
     }
@@ -213,22 +213,22 @@ public final class ListingIndexes implements AutoCloseable {
           page.entries(), page.nextStartAfter(), index.record().getAsOfEpochMillis());
     } catch (IOException e) {
       // Another index took its place meanwhile, or the file is damaged: then it is copied again.
-      log.info("the index of mount {} is closed: {}", mount, e.getMessage());
-      if (open.remove(mount, index)) {
+      log.info("the index of volume {} is closed: {}", volume, e.getMessage());
+      if (open.remove(volume, index)) {
         index.index().close();
       }
       return null;
     }
   }
 
-  /** A key changed: until the next import the bucket answers for its mount. */
-  public void changed(MountId mount) {
-    changedEpochMillis.merge(mount, System.currentTimeMillis(), Math::max);
+  /** A key changed: until the next import the bucket answers for its volume. */
+  public void changed(VolumeId volume) {
+    changedEpochMillis.merge(volume, System.currentTimeMillis(), Math::max);
   }
 
-  /** What the cluster state says of a mount; the default when nothing was imported. */
-  public IndexRecord record(MountId mount) {
-    return parsed(clusterState.get(new RecordKey(KIND, mount.toString())));
+  /** What the cluster state says of a volume; the default when nothing was imported. */
+  public IndexRecord record(VolumeId volume) {
+    return parsed(clusterState.get(new RecordKey(KIND, volume.toString())));
   }
 
   private static IndexRecord parsed(@Nullable StateRecord record) {
@@ -242,13 +242,13 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   /**
-   * Changes what the cluster state says of a mount.
+   * Changes what the cluster state says of a volume.
    *
    * @param edit returns what it got to change nothing
    */
-  public void edit(MountId mount, UnaryOperator<IndexRecord> edit) {
+  public void edit(VolumeId volume, UnaryOperator<IndexRecord> edit) {
     clusterState.edit(
-        new RecordKey(KIND, mount.toString()),
+        new RecordKey(KIND, volume.toString()),
         before -> {
           IndexRecord old = parsed(before);
           IndexRecord now = edit.apply(old);
@@ -256,9 +256,9 @@ public final class ListingIndexes implements AutoCloseable {
         });
   }
 
-  /** The file of a mount's index; null when it is not here. */
-  public @Nullable Path file(MountId mount) {
-    Open index = open.get(mount);
+  /** The file of a volume's index; null when it is not here. */
+  public @Nullable Path file(VolumeId volume) {
+    Open index = open.get(volume);
     return index == null ? null : folder.resolve(index.record().getSha256());
   }
 
@@ -267,15 +267,15 @@ public final class ListingIndexes implements AutoCloseable {
     return folder.resolve(importId + ".new");
   }
 
-  /** What a new index of a mount may take of the disk. */
-  public long bytesFor(MountId mount) {
+  /** What a new index of a volume may take of the disk. */
+  public long bytesFor(VolumeId volume) {
     long others =
-        mounts.all().stream()
-            .map(bound -> bound.mount().id())
-            .filter(other -> !other.equals(mount))
+        volumes.all().stream()
+            .map(bound -> bound.volume().id())
+            .filter(other -> !other.equals(volume))
             .mapToLong(other -> record(other).getFileBytes())
             .sum();
-    return Math.max(0, mostBytes - others);
+    return Math.max(0, maxBytes - others);
   }
 
   /**
@@ -317,7 +317,7 @@ public final class ListingIndexes implements AutoCloseable {
     return open.values().stream().mapToLong(index -> index.record().getFileBytes()).sum();
   }
 
-  /** Mounts whose index this node lacks. */
+  /** Volumes whose index this node lacks. */
   public int missing() {
     return missing;
   }
@@ -326,26 +326,26 @@ public final class ListingIndexes implements AutoCloseable {
   public void copyMissing() throws IOException {
     Set<String> named = new HashSet<>();
     int lacking = 0;
-    for (MountTable.Bound bound : mounts.all()) {
-      MountId mount = bound.mount().id();
-      IndexRecord record = record(mount);
+    for (VolumeTable.Bound bound : volumes.all()) {
+      VolumeId volume = bound.volume().id();
+      IndexRecord record = record(volume);
       if (!record.getSha256().isEmpty()) {
         named.add(record.getSha256());
         try {
-          use(mount, record);
+          use(volume, record);
         } catch (IOException e) {
           lacking++;
           if (missing == 0) { // Else it was logged, and is tried every few seconds.
-            log.info("the index of /{} is not here yet: {}", bound.mount().name(), e.toString());
+            log.info("the index of /{} is not here yet: {}", bound.volume().name(), e.toString());
           }
         }
       }
     }
     missing = lacking;
     open.forEach(
-        (mount, index) -> {
+        (volume, index) -> {
           named.add(index.record().getSha256());
-          if (mounts.byId(mount) == null && open.remove(mount, index)) {
+          if (volumes.byId(volume) == null && open.remove(volume, index)) {
             index.index().close();
           }
         });
@@ -363,34 +363,34 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   /** Answers from an index from now on; copies its file first where it is not here. */
-  public void use(MountId mount, IndexRecord record) throws IOException {
+  public void use(VolumeId volume, IndexRecord record) throws IOException {
     if (record.getAsOfEpochMillis() > System.currentTimeMillis()) {
       // The importer's clock is ahead, so the age of this index is unknown: it is never fresh.
-      changedEpochMillis.merge(mount, record.getAsOfEpochMillis() + 1, Math::max);
+      changedEpochMillis.merge(volume, record.getAsOfEpochMillis() + 1, Math::max);
     }
-    Open now = open.get(mount);
+    Open now = open.get(volume);
     String sha256 = record.getSha256();
     Path file = folder.resolve(sha256);
     boolean isOpen = now != null && now.record().getSha256().equals(sha256);
     boolean isHashed = justHashed.remove(sha256);
     if (!isOpen && !(Files.exists(file) && (isHashed || sha256(file).equals(sha256)))) {
-      copy(mount, record, file);
+      copy(volume, record, file);
     }
     synchronized (this) {
-      Open before = open.get(mount);
+      Open before = open.get(volume);
       if (before != null && before.record().getSha256().equals(sha256)) {
-        open.put(mount, new Open(record, before.index()));
+        open.put(volume, new Open(record, before.index()));
         return;
       }
-      open.put(mount, new Open(record, ListingIndex.open(file)));
+      open.put(volume, new Open(record, ListingIndex.open(file)));
       if (before != null) {
         before.index().close();
       }
     }
   }
 
-  private void copy(MountId mount, IndexRecord record, Path file) throws IOException {
-    long most = Math.min(bytesFor(mount), Files.getFileStore(folder).getUsableSpace());
+  private void copy(VolumeId volume, IndexRecord record, Path file) throws IOException {
+    long most = Math.min(bytesFor(volume), Files.getFileStore(folder).getUsableSpace());
     if (record.getFileBytes() > most) {
       throw new IOException(
           "the index has %d bytes, the disk and limits.listingIndex leave %d for it"

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 
 /** The keys that are being written. Guarded by the lock of {@link KnownVersions}. */
 final class MarkedKeys {
-  static final int MOST_KEYS = 50_000;
+  static final int MAX_KEYS = 50_000;
 
   /** Longer than a node waits for the bucket's answer. */
   static final Duration LIFETIME = S3Relay.ANSWER_DEADLINE.plusMinutes(5);
@@ -36,10 +36,10 @@ final class MarkedKeys {
   void add(String id, List<ObjectName> names) {
     expire();
     remove(id);
-    if (names.isEmpty() || count + weight(names) > MOST_KEYS) {
+    if (names.isEmpty() || count + weight(names) > MAX_KEYS) {
       throw new IllegalArgumentException(
           "cannot mark %d keys: %d are marked, the limit is %d"
-              .formatted(weight(names), count, MOST_KEYS));
+              .formatted(weight(names), count, MAX_KEYS));
     }
     marks.put(id, new Mark(names, nanoTime.getAsLong()));
     names.forEach(name -> writes.merge(name, 1, Integer::sum));

@@ -10,8 +10,8 @@ import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.mirror.OwnBucket;
-import io.blockring.node.config.MountSettings.Freshness;
+import io.blockring.mirror.LocalBucket;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.metadata.KnownVersions.Known;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.volumes.BucketHealth;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the current versions of the keys whose block 0 this node owns. An answer counts for the
- * mount's freshness. Concurrent opens of one key share one request to the bucket.
+ * volume's freshness. Concurrent opens of one key share one request to the bucket.
  *
  * <p>An unknown key costs one request: a GET of its first block. The header names the version, and
  * the body is filled while the answer already travels. A known key is asked again with HEAD. In an
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class Resolver {
 
   /**
-   * One mount, as far as resolving needs it.
+   * One volume, as far as resolving needs it.
    *
    * @param origin whose versions count: of a mirror the source region
    * @param freshness how long an answer of the bucket counts; zero: every open asks
@@ -50,16 +50,16 @@ public final class Resolver {
       int blockBytes,
       Duration freshness,
       TierName tier,
-      @Nullable OwnBucket copies,
+      @Nullable LocalBucket copies,
       BucketHealth health) {
 
-    /** A mount without a source region and without a probe. */
+    /** A volume without a source region and without a probe. */
     public Mounted(Origin origin, int blockBytes, Duration freshness) {
       this(origin, blockBytes, freshness, TierName.ORIGIN, null, BucketHealth.unwatched());
     }
   }
 
-  /** The freshness of a mount whose keys are never overwritten: an answer is right for ever. */
+  /** The freshness of a volume whose keys are never overwritten: an answer is right for ever. */
   public static final Duration IMMUTABLE = Freshness.FOREVER;
 
   /** "There is no such key" counts for a second at most: people create what they miss. */
@@ -119,22 +119,22 @@ public final class Resolver {
    */
   public ObjectMetadata resolve(
       ObjectName name,
-      Mounted mount,
+      Mounted volume,
       Intent intent,
       boolean isFresh,
       @Nullable LastAnswer last,
       ReadScope scope)
       throws OriginException {
-    Known known = isFresh ? null : fresh(name, mount);
+    Known known = isFresh ? null : fresh(name, volume);
     if (known != null) {
       return found(known.metadata());
     }
     try {
-      return mount
+      return volume
           .health()
           .ask(
-              () -> startRequest(name, mount, intent, isFresh, last, scope),
-              () -> isFresh ? null : lastKnown(name, mount, last, scope),
+              () -> startRequest(name, volume, intent, isFresh, last, scope),
+              () -> isFresh ? null : lastKnown(name, volume, last, scope),
               scope.deadlineNanos());
     } catch (OriginException e) {
       if (isFresh && e.kind() != OriginException.Kind.NOT_FOUND && !knowsNewer(name, last)) {
@@ -148,12 +148,12 @@ public final class Resolver {
    * How long another member may give an answer of {@link #resolve} to its readers: at most a
    * second, and never beyond the answer's freshness. See ADR 0047.
    */
-  public Duration reuseOf(ObjectName name, Mounted mount, ObjectMetadata answer) {
-    Known known = fresh(name, mount);
+  public Duration reuseOf(ObjectName name, Mounted volume, ObjectMetadata answer) {
+    Known known = fresh(name, volume);
     if (known == null || !answer.equals(known.metadata())) {
       return Duration.ZERO;
     }
-    long left = mount.freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
+    long left = volume.freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
     return Duration.ofNanos(Math.clamp(left, 0, LONGEST_REUSE.toNanos()));
   }
 
@@ -167,7 +167,7 @@ public final class Resolver {
             > replaced.metadata().lastModifiedEpochMillis();
   }
 
-  private @Nullable Known fresh(ObjectName name, Mounted mount) {
+  private @Nullable Known fresh(ObjectName name, Mounted volume) {
     Known known = versions.get(name);
     // An object without an identity may get one when it is older.
     if (known == null
@@ -177,7 +177,7 @@ public final class Resolver {
     }
     long age = nanoTime.getAsLong() - known.askedNanos();
     boolean isOldAbsence = known.metadata() == null && age >= LONGEST_ABSENCE_NANOS;
-    return age < mount.freshness().toNanos() && !isOldAbsence ? known : null;
+    return age < volume.freshness().toNanos() && !isOldAbsence ? known : null;
   }
 
   private static ObjectMetadata found(@Nullable ObjectMetadata metadata) throws OriginException {
@@ -190,21 +190,21 @@ public final class Resolver {
   /** The request has its own thread, so that a reader that leaves does not break it. */
   private Future<ObjectMetadata> startRequest(
       ObjectName name,
-      Mounted mount,
+      Mounted volume,
       Intent intent,
       boolean isFresh,
       @Nullable LastAnswer last,
       ReadScope scope) {
 
     // An earlier request could answer with what was true before this caller asked.
-    boolean mayJoin = !isFresh && !mount.freshness().isZero() && !versions.isMarked(name);
+    boolean mayJoin = !isFresh && !volume.freshness().isZero() && !versions.isMarked(name);
     FutureTask<ObjectMetadata> request =
         new FutureTask<>(
             () -> {
               // Another request may have ended since the caller looked.
-              Known known = mayJoin ? fresh(name, mount) : null;
+              Known known = mayJoin ? fresh(name, volume) : null;
               return found(
-                  known != null ? known.metadata() : askBucket(name, mount, intent, last, scope));
+                  known != null ? known.metadata() : askBucket(name, volume, intent, last, scope));
             });
     SharedOpen key = new SharedOpen(name, versions.replacedAt(name));
     Future<ObjectMetadata> running =
@@ -222,7 +222,7 @@ public final class Resolver {
 
   /** Returns null when there is no such key. */
   private @Nullable ObjectMetadata askBucket(
-      ObjectName name, Mounted mount, Intent intent, @Nullable LastAnswer last, ReadScope scope)
+      ObjectName name, Mounted volume, Intent intent, @Nullable LastAnswer last, ReadScope scope)
       throws OriginException {
     // Counted from before the request: the answer may have been true only then.
     long askedNanos = nanoTime.getAsLong();
@@ -230,13 +230,13 @@ public final class Resolver {
     Known before = versions.get(name);
     boolean isCold = before == null ? replacedAt == 0 : before.metadata() == null;
     Duration headTimeout =
-        mount.tier() == TierName.SOURCE_REGION ? mount.health().timeout() : originDeadline;
+        volume.tier() == TierName.SOURCE_REGION ? volume.health().timeout() : originDeadline;
     ObjectMetadata metadata = null;
     try {
       metadata =
-          intent == Intent.READ && isCold && mount.copies() == null && !mayBeHeld.test(name)
-              ? getFirst(name, mount, System.nanoTime() + originDeadline.toNanos(), scope)
-              : mount.origin().head(name.key(), System.nanoTime() + headTimeout.toNanos());
+          intent == Intent.READ && isCold && volume.copies() == null && !mayBeHeld.test(name)
+              ? getFirst(name, volume, System.nanoTime() + originDeadline.toNanos(), scope)
+              : volume.origin().head(name.key(), System.nanoTime() + headTimeout.toNanos());
     } catch (OriginException e) {
       if (e.kind() != OriginException.Kind.NOT_FOUND) {
         throw e;
@@ -255,10 +255,10 @@ public final class Resolver {
    * Only the bucket can say that a key does not exist, so a known absence gives null.
    */
   private @Nullable LastKnown<ObjectMetadata> lastKnown(
-      ObjectName name, Mounted mount, @Nullable LastAnswer last, ReadScope scope) {
+      ObjectName name, Mounted volume, @Nullable LastAnswer last, ReadScope scope) {
     Known known = latest(name, last);
-    if (known == null && mount.copies() != null && !versions.isReplacedSince(name, 0)) {
-      known = Known.secondHand(mount.copies().recorded(name.key(), scope.deadlineNanos()), 0);
+    if (known == null && volume.copies() != null && !versions.isReplacedSince(name, 0)) {
+      known = Known.secondHand(volume.copies().recorded(name.key(), scope.deadlineNanos()), 0);
     }
     return known == null || known.metadata() == null || known.metadata().identity() == null
         ? null
@@ -315,11 +315,11 @@ public final class Resolver {
   }
 
   private ObjectMetadata getFirst(
-      ObjectName name, Mounted mount, long deadlineNanos, ReadScope scope) throws OriginException {
-    Origin origin = mount.origin().askedFor(scope.forWhom());
+      ObjectName name, Mounted volume, long deadlineNanos, ReadScope scope) throws OriginException {
+    Origin origin = volume.origin().askedFor(scope.forWhom());
     Origin.Body body;
     try {
-      body = origin.getFirst(name.key(), mount.blockBytes(), deadlineNanos);
+      body = origin.getFirst(name.key(), volume.blockBytes(), deadlineNanos);
     } catch (OriginException e) {
       if (e.kind() == OriginException.Kind.THROTTLED && !e.isOfOrigin()) {
         // There are no bytes to be had now, but the version is known by its metadata too.
@@ -331,8 +331,9 @@ public final class Resolver {
     if (metadata.identity() == null || metadata.size() == 0) {
       body.close();
     } else {
-      Version version = new Version(name, metadata.identity(), metadata.size(), mount.blockBytes());
-      fills.adopt(version, body, mount.tier(), scope);
+      Version version =
+          new Version(name, metadata.identity(), metadata.size(), volume.blockBytes());
+      fills.adopt(version, body, volume.tier(), scope);
     }
     return metadata;
   }

@@ -5,7 +5,7 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.KnownVersions.Entry;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends {@link KnownVersions} to other members. A replacement goes to every member. A version goes
- * to the key's first candidates, as many as its mount has replicas, so that it outlives its
+ * to the key's first candidates, as many as its volume has replicas, so that it outlives its
  * resolver. A member that was away, or missed a message, catches up from every other member: an
  * event reaches it even if the node that took the event is gone.
  */
@@ -41,14 +41,14 @@ public final class VersionHandover implements AutoCloseable {
   /** Between two rounds; changes collect into batches meanwhile. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
-  private static final int MOST_WAITING = 50_000;
+  private static final int MAX_WAITING = 50_000;
   private static final int BATCH = 1_000;
 
   private final KnownVersions versions;
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final ControlClient control;
   private final Supplier<ClusterView> view;
-  private final BlockingQueue<Entry> waiting = new LinkedBlockingQueue<>(MOST_WAITING);
+  private final BlockingQueue<Entry> waiting = new LinkedBlockingQueue<>(MAX_WAITING);
   private final LongAdder sent = new LongAdder();
 
   /** Members that have to catch up. They get no single changes until then. */
@@ -62,11 +62,11 @@ public final class VersionHandover implements AutoCloseable {
 
   public VersionHandover(
       KnownVersions versions,
-      MountTable mounts,
+      VolumeTable volumes,
       ControlClient control,
       Supplier<ClusterView> view) {
     this.versions = versions;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.control = control;
     this.view = view;
   }
@@ -151,10 +151,10 @@ public final class VersionHandover implements AutoCloseable {
   }
 
   private List<Member> resolvers(ClusterView now, ObjectName name) {
-    MountTable.Bound bound = mounts.byId(name.mount());
+    VolumeTable.Bound bound = volumes.byId(name.volume());
     List<Member> candidates = now.candidates(name.placement().hash(0));
     return candidates.subList(
-        0, Math.min(candidates.size(), bound == null ? 1 : bound.mount().replicas()));
+        0, Math.min(candidates.size(), bound == null ? 1 : bound.volume().replicas()));
   }
 
   /** Makes at least one call to a live member. A member that does not take all has to catch up. */

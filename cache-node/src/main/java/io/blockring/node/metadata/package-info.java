@@ -1,6 +1,6 @@
 /**
  * Which version of a key is current: asked of the bucket by one member per key, the owner of its
- * block 0, and counted against the mount's freshness. In an outage of the bucket: the last known
+ * block 0, and counted against the volume's freshness. In an outage of the bucket: the last known
  * version.
  */
 @NullMarked

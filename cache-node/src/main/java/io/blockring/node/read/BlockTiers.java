@@ -12,7 +12,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
 import io.blockring.node.read.fill.FillTiers;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BlockTiers implements FillTiers {
   /** How many members are asked to fill a block before this node does. */
-  private static final int MOST_FILLERS = 3;
+  private static final int MAX_FILLERS = 3;
 
   private final Routes routes;
   private final PeerClient peers;
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final BlockStore store;
   private final StoreSource ownDisks;
   private final Map<BlockKey, String> asked =
@@ -45,10 +45,10 @@ public final class BlockTiers implements FillTiers {
           .<BlockKey, String>build()
           .asMap();
 
-  public BlockTiers(Routes routes, PeerClient peers, MountTable mounts, BlockStore store) {
+  public BlockTiers(Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store) {
     this.routes = routes;
     this.peers = peers;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.store = store;
     this.ownDisks = new StoreSource(store);
   }
@@ -60,7 +60,7 @@ public final class BlockTiers implements FillTiers {
    */
   @Override
   public List<Tier> fillers(BlockRange block) {
-    if (mounts.isBypassed(block.version())) {
+    if (volumes.isBypassed(block.version())) {
       return List.of();
     }
     int replicas = replicas(block);
@@ -88,7 +88,7 @@ public final class BlockTiers implements FillTiers {
       }
     }
     List<Routes.Member> fillers = peers.inOrder(ahead, 1, block);
-    int most = Math.min(Math.max(MOST_FILLERS, replicas + 1), fillers.size());
+    int most = Math.min(Math.max(MAX_FILLERS, replicas + 1), fillers.size());
     tiers.addAll(members(fillers.subList(0, most), Kind.FILL));
     return tiers;
   }
@@ -100,9 +100,9 @@ public final class BlockTiers implements FillTiers {
   @Override
   public List<Tier> own(BlockRange block) {
     asked.remove(block.key());
-    MountTable.Bound mount = mounts.of(block.version());
-    if (mounts.isBypassed(block.version())) {
-      return mount.buckets();
+    VolumeTable.Bound volume = volumes.of(block.version());
+    if (volumes.isBypassed(block.version())) {
+      return volume.buckets();
     }
     List<Tier> tiers = new ArrayList<>();
     tiers.add(new Tier("own SSD", ownDisks::readIfWorthWaiting));
@@ -111,10 +111,10 @@ public final class BlockTiers implements FillTiers {
         Stream.concat(owners(block).stream(), routes.previousOwners(block.placementHash()).stream())
             .filter(member -> !member.isSelf() && seen.add(member.id()))
             // In an outage even a slow member is better than the bucket.
-            .filter(member -> mount.health().outage() != null || peers.isWorthAPeek(member, block))
+            .filter(member -> volume.health().outage() != null || peers.isWorthAPeek(member, block))
             .toList();
     tiers.addAll(members(others, Kind.PEEK));
-    tiers.addAll(mount.buckets());
+    tiers.addAll(volume.buckets());
     return tiers;
   }
 
@@ -162,7 +162,7 @@ public final class BlockTiers implements FillTiers {
     return owners(block).stream().anyMatch(Routes.Member::isSelf);
   }
 
-  /** As many as the mount wants, or all there are; the first one fills. */
+  /** As many as the volume wants, or all there are; the first one fills. */
   private List<Routes.Member> owners(BlockRange block) {
     int replicas = replicas(block);
     List<Routes.Member> order = routes.candidates(block.placementHash(), replicas);
@@ -170,8 +170,8 @@ public final class BlockTiers implements FillTiers {
   }
 
   private int replicas(BlockRange block) {
-    // A fill or a copy may outlive its mount.
-    MountTable.Bound bound = mounts.byId(block.version().name().mount());
-    return bound == null ? 1 : bound.mount().replicas();
+    // A fill or a copy may outlive its volume.
+    VolumeTable.Bound bound = volumes.byId(block.version().name().volume());
+    return bound == null ? 1 : bound.volume().replicas();
   }
 }

@@ -20,7 +20,7 @@ public interface LeaseSink extends ByteSink {
   int transfer(BlockLease lease, BlockRange range, TierName tier) throws IOException;
 
   /** On the event loop: sends one block after the other, as long as their bytes are in memory. */
-  void sendAtOnce(Leases leases);
+  void sendNonBlocking(Leases leases);
 
   /** The blocks of one reply in their order. No method waits. */
   interface Leases {

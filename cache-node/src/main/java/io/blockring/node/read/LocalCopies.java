@@ -3,7 +3,7 @@ package io.blockring.node.read;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteBudget;
@@ -37,8 +37,8 @@ public final class LocalCopies implements AutoCloseable {
   /** Heap for the ranges of partly read blocks: enough for several thousand blocks. */
   private static final long RANGES_BYTES = 8 << 20;
 
-  private static final int AT_ONCE = 4;
-  private static final int MOST_WAITING = 4_096;
+  private static final int MAX_CONCURRENT = 4;
+  private static final int MAX_WAITING = 4_096;
   private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Pauses between attempts double up to this one: 10 s in all. */
@@ -63,11 +63,11 @@ public final class LocalCopies implements AutoCloseable {
   private final Set<BlockKey> pending = ConcurrentHashMap.newKeySet();
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
-          AT_ONCE,
-          AT_ONCE,
+          MAX_CONCURRENT,
+          MAX_CONCURRENT,
           0,
           TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(MOST_WAITING),
+          new LinkedBlockingQueue<>(MAX_WAITING),
           Thread.ofVirtual().name("local-copy").factory());
   private final ConcurrentMap<BlockKey, RoaringBitmap> readBytes =
       Caffeine.newBuilder()
@@ -154,12 +154,12 @@ public final class LocalCopies implements AutoCloseable {
   }
 
   private Attempt tryCopy(BlockRange block) {
-    MountId mount = block.version().name().mount();
+    VolumeId volume = block.version().name().volume();
     try (ByteBudget.Loan loan = budget.borrowIfQuiet();
         BlockStore.Reservation room =
             loan == null
                 ? null
-                : store.reserveCopy(block.key(), mount, block.placementHash(), block.length())) {
+                : store.reserveCopy(block.key(), volume, block.placementHash(), block.length())) {
       if (loan == null || room == null) {
         return Attempt.BUSY;
       }

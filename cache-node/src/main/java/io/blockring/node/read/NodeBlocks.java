@@ -2,15 +2,15 @@ package io.blockring.node.read;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.read.fill.Fills;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
@@ -21,23 +21,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** This node as the block port sees it. */
-public final class NodeBlocks implements BlockService {
+public final class NodeBlocks implements ServedBlocks {
   private static final Logger log = LoggerFactory.getLogger(NodeBlocks.class);
   private static final int STEP_BYTES = 256 * 1024;
 
   private final BlockStore store;
   private final Fills fills;
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final ReadCounters counters;
   // More suspicions than this at once are dropped: readers that meet a bad block again will say so
   // again.
   private final Semaphore checks = new Semaphore(8);
 
-  public NodeBlocks(BlockStore store, Fills fills, MountTable mounts, ReadCounters counters) {
+  public NodeBlocks(BlockStore store, Fills fills, VolumeTable volumes, ReadCounters counters) {
     this.counters = counters;
     this.store = store;
     this.fills = fills;
-    this.mounts = mounts;
+    this.volumes = volumes;
   }
 
   ReadCounters counters() {
@@ -45,14 +45,14 @@ public final class NodeBlocks implements BlockService {
   }
 
   @Override
-  public int blockBytes(MountId mount) {
-    MountTable.Bound bound = mounts.byId(mount);
-    return bound == null ? -1 : bound.mount().blockBytes();
+  public int blockBytes(VolumeId volume) {
+    VolumeTable.Bound bound = volumes.byId(volume);
+    return bound == null ? -1 : bound.volume().blockBytes();
   }
 
   @Override
   public @Nullable BlockLease lease(Version version, int blockIndex) {
-    return mounts.isBypassed(version) ? null : store.lease(version.block(blockIndex));
+    return volumes.isBypassed(version) ? null : store.lease(version.block(blockIndex));
   }
 
   @Override

@@ -6,12 +6,12 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
-import io.blockring.client.read.Namespace.Mount;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
@@ -22,7 +22,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,21 +32,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mounts of this cluster as its S3 endpoint and admin API read them: through this node's read
+ * The volumes of this cluster as its S3 endpoint and admin API read them: through this node's read
  * path.
  */
 public final class NodeNamespace implements Namespace {
   private static final int STEP_BYTES = 64 * 1024;
 
   private final ReadLog log = new ReadLog();
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final Opens opens;
   private final ObjectReads reads;
   private final NodeBlocks blocks;
   private final ReadCounters counters;
   private final KnownVersions versions;
   private final Supplier<ClusterView> cluster;
-  private final MountTable.Listings listings;
+  private final VolumeTable.Listings listings;
 
   /**
    * @param versions of this node, asked first
@@ -54,16 +54,16 @@ public final class NodeNamespace implements Namespace {
    * @param listings says which names there are
    */
   public NodeNamespace(
-      MountTable mounts,
+      VolumeTable volumes,
       Opens opens,
       ObjectReads reads,
       NodeBlocks blocks,
       KnownVersions versions,
       Supplier<ClusterView> cluster,
-      MountTable.Listings listings) {
+      VolumeTable.Listings listings) {
     this.versions = versions;
     this.cluster = cluster;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.opens = opens;
     this.reads = reads;
     this.blocks = blocks;
@@ -72,25 +72,25 @@ public final class NodeNamespace implements Namespace {
   }
 
   /** The same namespace with other listings. */
-  public NodeNamespace with(MountTable.Listings others) {
-    return new NodeNamespace(mounts, opens, reads, blocks, versions, cluster, others);
+  public NodeNamespace with(VolumeTable.Listings others) {
+    return new NodeNamespace(volumes, opens, reads, blocks, versions, cluster, others);
   }
 
   @Override
-  public List<Mount> mounts() {
-    return mounts.mounts();
+  public List<VolumeInfo> volumes() {
+    return volumes.volumes();
   }
 
   @Override
-  public @Nullable Mount mount(String name) {
-    MountTable.Bound bound = mounts.byName(name);
-    return bound == null ? null : bound.mount();
+  public @Nullable VolumeInfo volume(String name) {
+    VolumeTable.Bound bound = volumes.byName(name);
+    return bound == null ? null : bound.volume();
   }
 
   @Override
-  public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+  public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
-    OpenObject current = openAtOnce(mount, key);
+    OpenObject current = openNonBlocking(volume, key);
     if (current != null) {
       return current;
     }
@@ -98,14 +98,14 @@ public final class NodeNamespace implements Namespace {
     String failure = null;
     try {
       ClusterView now = cluster.get();
-      OpenObject open = opens.open(mount, key, intent, false, scope);
+      OpenObject open = opens.open(volume, key, intent, false, scope);
       long home = open.name().placement().hash(0);
       if (now.isOwner(home) && !now.belongsToAnother(home)) {
-        versions.opened(open, bound(mount).freshness(), now.ring());
+        versions.opened(open, bound(volume).freshness(), now.ring());
       } else if (scope.trafficClass() == TrafficClass.READ) {
         LastAnswer answer = opens.lastAnswer(open.name());
         if (answer != null) {
-          versions.reuse(mount, open.name(), answer, now.ring());
+          versions.reuse(volume, open.name(), answer, now.ring());
         }
       }
       return open;
@@ -117,33 +117,33 @@ public final class NodeNamespace implements Namespace {
       failure = e.kind() == ReadException.Kind.NOT_FOUND ? null : e.getMessage();
       throw e;
     } finally {
-      log.ended(scope, begun, "open of /" + mount.name() + "/" + key, failure);
+      log.ended(scope, begun, "open of /" + volume.name() + "/" + key, failure);
     }
   }
 
   @Override
-  public @Nullable OpenObject openAtOnce(Mount mount, String key) {
-    return key.isEmpty() ? null : versions.current(mount, new ObjectName(mount.id(), key));
+  public @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
+    return key.isEmpty() ? null : versions.current(volume, new ObjectName(volume.id(), key));
   }
 
   /** Delivers resident blocks to a {@link LeaseSink}, unless read-ahead should start at once. */
   @Override
-  public void readAtOnce(
+  public void readNonBlocking(
       OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {
     Version version = object.version();
     if (version != null
         && sink instanceof LeaseSink reply
         && !reads.needsReadAhead(version, offset, length)) {
-      reply.sendAtOnce(new ResidentRead(blocks, reads, version, offset, length, scope));
+      reply.sendNonBlocking(new ResidentRead(blocks, reads, version, offset, length, scope));
     }
   }
 
   @Override
-  public OpenObject openAnew(Mount mount, String key, ReadScope scope) throws ReadException {
+  public OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
     try {
-      return opens.open(mount, key, Intent.STAT, true, scope);
+      return opens.open(volume, key, Intent.STAT, true, scope);
     } finally {
-      versions.stopReusing(new ObjectName(mount.id(), key));
+      versions.stopReusing(new ObjectName(volume.id(), key));
     }
   }
 
@@ -156,7 +156,8 @@ public final class NodeNamespace implements Namespace {
       Version version = object.version();
       TierName tier =
           version == null
-              ? readThrough(bound(object.mount()), object, offset, length, counted, scope, counters)
+              ? readThrough(
+                  bound(object.volume()), object, offset, length, counted, scope, counters)
               : reads.stream(version, offset, length, counted, scope);
       counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
       return tier;
@@ -165,7 +166,7 @@ public final class NodeNamespace implements Namespace {
       log.ended(
           scope,
           begun,
-          "read of /" + object.mount().name() + "/" + object.name().key(),
+          "read of /" + object.volume().name() + "/" + object.name().key(),
           e.getMessage());
       opens.readFailed(object, e, scope);
       versions.stopReusing(object.name());
@@ -177,23 +178,28 @@ public final class NodeNamespace implements Namespace {
 
   @Override
   public ListPage list(
-      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      VolumeInfo volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope)
       throws ReadException {
     try {
       return listings.list(
-          bound(mount), prefix, delimiter, startAfter, maxKeys, scope.deadlineNanos());
+          bound(volume), prefix, delimiter, startAfter, maxKeys, scope.deadlineNanos());
     } catch (OriginException e) {
-      throw Opens.refusal(mount, prefix, e);
+      throw Opens.refusal(volume, prefix, e);
     }
   }
 
   @Override
-  public @Nullable BucketDetails details(Mount mount) throws ReadException {
-    MountTable.Bound bound = bound(mount);
+  public @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
+    VolumeTable.Bound bound = bound(volume);
     BucketDetails details = bound.origin().details();
     OriginException outage = details == null ? null : bound.health().totalOutage();
     if (outage != null) {
-      throw Opens.refusal(mount, "", outage);
+      throw Opens.refusal(volume, "", outage);
     }
     return details;
   }
@@ -203,7 +209,7 @@ public final class NodeNamespace implements Namespace {
    * requests could answer from two versions.
    */
   static TierName readThrough(
-      MountTable.Bound mount,
+      VolumeTable.Bound volume,
       OpenObject object,
       long offset,
       long length,
@@ -221,11 +227,11 @@ public final class NodeNamespace implements Namespace {
               + (offset + length)
               + " lies beyond");
     }
-    TierName tier = mount.tier();
+    TierName tier = volume.tier();
     // The request cannot be resumed, so it gets one more second for each MiB.
     long deadlineNanos = scope.deadlineNanos() + TimeUnit.SECONDS.toNanos((offset + length) >> 20);
     try (Origin.Body body =
-        mount.origin().getFirst(object.name().key(), (int) (offset + length), deadlineNanos)) {
+        volume.origin().getFirst(object.name().key(), (int) (offset + length), deadlineNanos)) {
       ObjectMetadata now = body.metadata();
       if (now.identity() != null
           || now.size() != object.size()
@@ -249,7 +255,7 @@ public final class NodeNamespace implements Namespace {
       }
       return tier;
     } catch (OriginException e) {
-      throw Opens.refusal(object.mount(), object.name().key(), e);
+      throw Opens.refusal(object.volume(), object.name().key(), e);
     }
   }
 
@@ -265,11 +271,11 @@ public final class NodeNamespace implements Namespace {
     }
   }
 
-  private MountTable.Bound bound(Mount mount) throws ReadException {
-    MountTable.Bound bound = mounts.byId(mount.id());
+  private VolumeTable.Bound bound(VolumeInfo volume) throws ReadException {
+    VolumeTable.Bound bound = volumes.byId(volume.id());
     if (bound == null) {
       throw new ReadException(
-          ReadException.Kind.NOT_FOUND, "this node has no mount " + mount.name());
+          ReadException.Kind.NOT_FOUND, "this node has no volume " + volume.name());
     }
     return bound;
   }

@@ -14,7 +14,7 @@ import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.node.read.fill.Fills;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * copy.
  */
 public final class NodeReads implements BlockSource {
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final BlockStore store;
   private final BlockTiers tiers;
   private final Fills fills;
@@ -45,7 +45,7 @@ public final class NodeReads implements BlockSource {
   private final Tier fillAlone;
 
   public NodeReads(
-      MountTable mounts,
+      VolumeTable volumes,
       BlockStore store,
       MemoryTier memory,
       BlockTiers tiers,
@@ -53,7 +53,7 @@ public final class NodeReads implements BlockSource {
       LocalCopies copies) {
     this.fills = fills;
     this.copies = copies;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.store = store;
     this.tiers = tiers;
     StoreSource ownDisks = new StoreSource(store, fills::tierOfResident);
@@ -70,7 +70,7 @@ public final class NodeReads implements BlockSource {
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     Version version = range.version();
-    List<Tier> tiers = mounts.isBypassed(version) ? mounts.of(version).buckets() : path;
+    List<Tier> tiers = volumes.isBypassed(version) ? volumes.of(version).buckets() : path;
     return ReadPath.read(tiers, range, sink, scope);
   }
 
@@ -82,7 +82,7 @@ public final class NodeReads implements BlockSource {
   /** A block that will be stored here arrives in its fill's buffer, and needs no second one. */
   @Override
   public @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
-    if (mounts.isBypassed(range.version())) {
+    if (volumes.isBypassed(range.version())) {
       return null;
     }
     try (BlockLease lease = store.lease(range.key())) {

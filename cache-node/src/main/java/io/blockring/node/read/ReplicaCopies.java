@@ -4,11 +4,11 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;
@@ -32,12 +32,12 @@ public final class ReplicaCopies implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCopies.class);
 
   /** Blocks that wait for one member: 4 GiB of 4 MiB. */
-  private static final int MOST_WAITING = 1024;
+  private static final int MAX_WAITING = 1024;
 
   /** Of one member. */
-  private static final int AT_ONCE = 4;
+  private static final int MAX_CONCURRENT = 4;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * Asks a member to bring a block in, as {@link io.blockring.client.cluster.ControlClient#fill}.
@@ -53,7 +53,7 @@ public final class ReplicaCopies implements AutoCloseable {
         throws ControlException;
   }
 
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final Routes routes;
   private final Asking asking;
 
@@ -64,8 +64,8 @@ public final class ReplicaCopies implements AutoCloseable {
   private final LongAdder dropped = new LongAdder();
   private volatile boolean isClosed;
 
-  public ReplicaCopies(MountTable mounts, Routes routes, Asking asking) {
-    this.mounts = mounts;
+  public ReplicaCopies(VolumeTable volumes, Routes routes, Asking asking) {
+    this.volumes = volumes;
     this.routes = routes;
     this.asking = asking;
   }
@@ -82,11 +82,11 @@ public final class ReplicaCopies implements AutoCloseable {
   }
 
   private List<Routes.Member> owners(BlockRange block) {
-    Namespace.Mount mount = mounts.of(block.version()).mount();
-    return mount.replicas() == 1
+    VolumeInfo volume = volumes.of(block.version()).volume();
+    return volume.replicas() == 1
         ? List.of()
-        : routes.candidates(block.placementHash(), mount.replicas()).stream()
-            .limit(mount.replicas())
+        : routes.candidates(block.placementHash(), volume.replicas()).stream()
+            .limit(volume.replicas())
             .toList();
   }
 
@@ -104,11 +104,11 @@ public final class ReplicaCopies implements AutoCloseable {
   private Executor executorFor(String member) {
     ThreadPoolExecutor executor =
         new ThreadPoolExecutor(
-            AT_ONCE,
-            AT_ONCE,
+            MAX_CONCURRENT,
+            MAX_CONCURRENT,
             1,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MOST_WAITING),
+            new LinkedBlockingQueue<>(MAX_WAITING),
             Thread.ofVirtual().name("replicate-" + member).factory(),
             (_, _) -> dropped.increment());
     executor.allowCoreThreadTimeOut(true);
@@ -123,7 +123,7 @@ public final class ReplicaCopies implements AutoCloseable {
     }
     ReadScope scope =
         new ReadScope(
-            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + PATIENCE.toNanos());
+            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + TIMEOUT.toNanos());
     asked.increment();
     try {
       asking.fill(

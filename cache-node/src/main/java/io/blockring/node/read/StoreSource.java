@@ -77,7 +77,7 @@ public final class StoreSource implements BlockSource {
       ByteBuffer room = sink.claim(Math.min(end - at, STEP_BYTES));
       int count = Math.min(room.remaining(), end - at);
       try {
-        if (!lease.readAtOnce(at, room.slice(room.position(), count), true)) {
+        if (!lease.readNonBlocking(at, room.slice(room.position(), count), true)) {
           // The kernel does not read ahead, so the whole rest is asked for in one load.
           lease.awaitLoad(at, end - at);
           lease.readVerified(at, room.slice(room.position(), count));

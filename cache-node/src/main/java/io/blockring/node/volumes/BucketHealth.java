@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows whether this node can use a mount's bucket, and decides when the last known answer replaces
- * the bucket's answer (ADR 0025). Only a probe begins or ends an outage: a reader's request can
- * fail because of its key or its deadline. Safe for many threads.
+ * Knows whether this node can use a volume's bucket, and decides when the last known answer
+ * replaces the bucket's answer (ADR 0025). Only a probe begins or ends an outage: a reader's
+ * request can fail because of its key or its deadline. Safe for many threads.
  */
 public final class BucketHealth {
   /** The probe reads this key. The expected answer is 404. */
@@ -84,7 +84,7 @@ public final class BucketHealth {
     void send(long deadlineNanos) throws OriginException;
   }
 
-  private final String mount;
+  private final String volume;
   private final Probe probe;
   private final LongSupplier successes;
   private final Duration timeout;
@@ -105,13 +105,13 @@ public final class BucketHealth {
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public BucketHealth(
-      String mount,
+      String volume,
       Probe probe,
       LongSupplier successes,
       Duration timeout,
       Duration staleIfError,
       LongSupplier nanoTime) {
-    this.mount = mount;
+    this.volume = volume;
     this.probe = probe;
     this.successes = successes;
     this.timeout = timeout;
@@ -173,7 +173,7 @@ public final class BucketHealth {
     probeStartNanos = nanoTime.getAsLong();
     lastProbe =
         CompletableFuture.runAsync(
-            () -> runProbe(limit), Thread.ofVirtual().name("probe-" + mount)::start);
+            () -> runProbe(limit), Thread.ofVirtual().name("probe-" + volume)::start);
     return lastProbe;
   }
 
@@ -193,15 +193,15 @@ public final class BucketHealth {
                 cause, String.valueOf(e.getMessage()), sinceNanos, before != null && isStalled);
       }
     } catch (RuntimeException e) {
-      log.error("mount /{}: the probe of the bucket broke", mount, e);
+      log.error("volume /{}: the probe of the bucket broke", volume, e);
     }
     if (now == null && before != null) {
       recoveredNanos = nanoTime.getAsLong();
-      log.info("mount /{}: the bucket answers again", mount);
+      log.info("volume /{}: the bucket answers again", volume);
     }
     outage = now;
     if (now != null && (before == null || before.cause() != now.cause())) {
-      log.warn("mount /{}: {}", mount, describe(now));
+      log.warn("volume /{}: {}", volume, describe(now));
     }
   }
 

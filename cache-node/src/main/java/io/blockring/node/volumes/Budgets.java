@@ -1,6 +1,6 @@
 package io.blockring.node.volumes;
 
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.node.config.PeriodicSave;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
@@ -16,16 +16,16 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The budgets of all mounts: this node's share of the cluster's, and the days' counts over
+ * The budgets of all volumes: this node's share of the cluster's, and the days' counts over
  * restarts. Counts are written every few seconds while they change; a node that is killed forgets
  * what it took since.
  */
 public final class Budgets implements AutoCloseable {
-  /** A mount's budget. */
-  record Budgeted(MountId id, int blockBytes, OriginBudget budget) {}
+  /** A volume's budget. */
+  record Budgeted(VolumeId id, int blockBytes, OriginBudget budget) {}
 
-  // Both guarded by this. Of a mount that is removed the count goes on: it may come back today.
-  private final Map<String, Budgeted> byMount = new TreeMap<>();
+  // Both guarded by this. Of a volume that is removed the count goes on: it may come back today.
+  private final Map<String, Budgeted> byVolume = new TreeMap<>();
   private final Map<String, OriginBudget.Day> restored = new HashMap<>();
   private final DoubleSupplier share;
   private final PeriodicSave save;
@@ -43,30 +43,30 @@ public final class Budgets implements AutoCloseable {
   }
 
   /**
-   * The budget of one mount, with these limits from now on. One that was opened before goes on,
+   * The budget of one volume, with these limits from now on. One that was opened before goes on,
    * whatever is behind the name now.
    */
   synchronized OriginBudget open(
-      String mount,
-      MountId id,
+      String volume,
+      VolumeId id,
       int blockBytes,
       OriginBudget.Limits limits,
       OriginCounters counters) {
-    Budgeted before = byMount.get(mount);
+    Budgeted before = byVolume.get(volume);
     if (before != null) {
       before.budget().limit(limits);
-      byMount.put(mount, new Budgeted(id, blockBytes, before.budget()));
+      byVolume.put(volume, new Budgeted(id, blockBytes, before.budget()));
       return before.budget();
     }
     OriginBudget budget =
         new OriginBudget(
-            mount,
+            volume,
             limits,
             share,
             counters.concurrencyLimit::get,
             System::currentTimeMillis,
             System::nanoTime);
-    byMount.put(mount, new Budgeted(id, blockBytes, budget));
+    byVolume.put(volume, new Budgeted(id, blockBytes, budget));
     OriginBudget.Day day = restored.get(id.toString());
     if (day != null) {
       budget.restore(day);
@@ -75,7 +75,7 @@ public final class Budgets implements AutoCloseable {
   }
 
   synchronized List<Budgeted> all() {
-    return List.copyOf(byMount.values());
+    return List.copyOf(byVolume.values());
   }
 
   /** Budgets without room for another block today, one line each. */
@@ -93,7 +93,7 @@ public final class Budgets implements AutoCloseable {
     for (String line : Files.readAllLines(file, StandardCharsets.US_ASCII)) {
       String[] words = line.split(" ", -1);
       if (words.length != 3) {
-        throw new IOException(file + ": '" + line + "' is not a mount, a day and bytes");
+        throw new IOException(file + ": '" + line + "' is not a volume, a day and bytes");
       }
       try {
         restored.put(

@@ -5,16 +5,16 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.flow.Breaker;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
-import io.blockring.mirror.OwnBucket;
+import io.blockring.mirror.LocalBucket;
 import io.blockring.mirror.Replicator;
 import io.blockring.mirror.SourceReads;
-import io.blockring.node.admin.api.StatusApi;
+import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
-import io.blockring.node.config.MountSettings;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.origin.Copies;
 import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.Problem;
@@ -27,9 +27,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mounts with a source region behind them: which node replicates each, how far that is, and how
- * the buckets answer. Reports travel in the cluster state, so every node knows them, and a restart
- * too.
+ * The volumes with a source region behind them: which node replicates each, how far that is, and
+ * how the buckets answer. Reports travel in the cluster state, so every node knows them, and a
+ * restart too.
  */
 public final class Mirrors implements AutoCloseable {
   static final String KIND = "mirror";
@@ -42,11 +42,11 @@ public final class Mirrors implements AutoCloseable {
   private static final Duration SETTLING = Duration.ofSeconds(5);
 
   private record One(
-      MountTable.Bound mount, MountSettings settings, @Nullable Replicator replicator) {}
+      VolumeTable.Bound volume, VolumeSettings settings, @Nullable Replicator replicator) {}
 
   private final Cluster cluster;
   private final ClusterState clusterState;
-  private final Map<String, One> byMount = new ConcurrentSkipListMap<>();
+  private final Map<String, One> byVolume = new ConcurrentSkipListMap<>();
   // Guarded by this.
   private boolean isStarted;
 
@@ -58,57 +58,57 @@ public final class Mirrors implements AutoCloseable {
 
   /** A replicator, here or elsewhere, is further than it was. */
   private void changed(Set<RecordKey> records) {
-    for (One one : byMount.values()) {
-      if (!records.contains(key(one.mount()))) {
+    for (One one : byVolume.values()) {
+      if (!records.contains(key(one.volume()))) {
         continue;
       }
-      OwnBucket own = one.mount().copies();
+      LocalBucket own = one.volume().copies();
       if (own != null) {
         own.forgetMissing();
       }
     }
   }
 
-  /** Adds a mount with a source of which nothing is copied. */
-  public void add(MountTable.Bound mount, MountSettings settings) {
-    add(new One(mount, settings, null));
+  /** Adds a volume with a source of which nothing is copied. */
+  public void add(VolumeTable.Bound volume, VolumeSettings settings) {
+    add(new One(volume, settings, null));
   }
 
   private synchronized void add(One one) {
-    remove(one.mount().mount().name());
-    byMount.put(one.mount().mount().name(), one);
+    remove(one.volume().volume().name());
+    byVolume.put(one.volume().volume().name(), one);
     if (isStarted && one.replicator() != null) {
       one.replicator().start();
     }
   }
 
-  /** Ends what is done for a mount; one without a source is none of ours. */
-  public synchronized void remove(String mount) {
-    One before = byMount.remove(mount);
+  /** Ends what is done for a volume; one without a source is none of ours. */
+  public synchronized void remove(String volume) {
+    One before = byVolume.remove(volume);
     if (before != null && before.replicator() != null) {
       before.replicator().close();
     }
   }
 
   /**
-   * Adds a mount with a source that is copied.
+   * Adds a volume with a source that is copied.
    *
    * @param writer of its own bucket; belongs to this from now on
    */
   public void add(
-      MountTable.Bound mount, MountSettings settings, Copies writer, Namespace namespace) {
+      VolumeTable.Bound volume, VolumeSettings settings, Copies writer, Namespace namespace) {
 
-    Replicator replicator = replicator(mount, settings, writer, namespace);
-    add(new One(mount, settings, replicator));
+    Replicator replicator = replicator(volume, settings, writer, namespace);
+    add(new One(volume, settings, replicator));
   }
 
   private Replicator replicator(
-      MountTable.Bound mount, MountSettings settings, Copies writer, Namespace namespace) {
-    RecordKey key = key(mount);
+      VolumeTable.Bound volume, VolumeSettings settings, Copies writer, Namespace namespace) {
+    RecordKey key = key(volume);
     return new Replicator(
-        mount.mount().name(),
+        volume.volume().name(),
         cluster.view().selfId(),
-        new SourceReads(mount.origin(), namespace, mount.mount()),
+        new SourceReads(volume.origin(), namespace, volume.volume()),
         writer,
         new Replicator.Limits(
             settings.mirror().rate().bytes(),
@@ -119,8 +119,8 @@ public final class Mirrors implements AutoCloseable {
         report -> publish(key, report));
   }
 
-  private static RecordKey key(MountTable.Bound mount) {
-    return new RecordKey(KIND, mount.mount().id().toString());
+  private static RecordKey key(VolumeTable.Bound volume) {
+    return new RecordKey(KIND, volume.volume().id().toString());
   }
 
   private void publish(RecordKey key, MirrorStatus report) {
@@ -135,20 +135,20 @@ public final class Mirrors implements AutoCloseable {
 
   public synchronized void start() {
     isStarted = true;
-    byMount.values().stream()
+    byVolume.values().stream()
         .map(One::replicator)
         .filter(replicator -> replicator != null)
         .forEach(Replicator::start);
   }
 
-  /** What the cluster knows of a mount's replication; of one that is gone that it is starting. */
-  public MirrorStatus report(String mount) {
-    One one = byMount.get(mount);
+  /** What the cluster knows of a volume's replication; of one that is gone that it is starting. */
+  public MirrorStatus report(String volume) {
+    One one = byVolume.get(volume);
     return one == null ? STARTING : report(one);
   }
 
   private MirrorStatus report(One one) {
-    StateRecord record = clusterState.get(key(one.mount()));
+    StateRecord record = clusterState.get(key(one.volume()));
     try {
       return record == null || record.isTombstone()
           ? STARTING
@@ -159,20 +159,20 @@ public final class Mirrors implements AutoCloseable {
   }
 
   /** What this node's own replicator did; null when it has none. */
-  public @Nullable MirrorStatus ownReport(String mount) {
-    One one = byMount.get(mount);
+  public @Nullable MirrorStatus ownReport(String volume) {
+    One one = byVolume.get(volume);
     return one == null || one.replicator() == null ? null : one.replicator().report();
   }
 
-  /** Whether this node's questions are kept away from a mount's own bucket. */
-  public boolean isOwnLeftAlone(String mount) {
-    One one = byMount.get(mount);
+  /** Whether this node's questions are kept away from a volume's own bucket. */
+  public boolean isOwnLeftAlone(String volume) {
+    One one = byVolume.get(volume);
     Breaker own = one == null ? null : ownBreaker(one);
     return own != null && own.isOpen();
   }
 
   private static @Nullable Breaker ownBreaker(One one) {
-    OwnBucket own = one.mount().copies();
+    LocalBucket own = one.volume().copies();
     return own == null ? null : own.breaker();
   }
 
@@ -182,24 +182,24 @@ public final class Mirrors implements AutoCloseable {
   }
 
   private List<MirrorStatus> all() {
-    return byMount.values().stream().map(this::status).toList();
+    return byVolume.values().stream().map(this::status).toList();
   }
 
   private MirrorStatus status(One one) {
     MirrorStatus report =
         one.replicator() == null ? MirrorStatus.getDefaultInstance() : report(one);
     return report.toBuilder()
-        .setMount(one.mount().mount().name())
+        .setVolume(one.volume().volume().name())
         .setSource(one.settings().source().url())
         .setOrigin(one.settings().origin().url())
         .setCopied(report.getCopied()) // Nothing yet is 0, not null.
         .setRateBytesPerSecond(one.settings().mirror().rate().bytes())
         .setOriginState(bucket(ownBreaker(one)))
         .setSourceState(
-            one.mount().health().outage() == null
+            one.volume().health().outage() == null
                 ? MirrorStatus.Bucket.ANSWERS
                 : MirrorStatus.Bucket.LEFT_ALONE)
-        .setStaleAnswers(one.mount().health().staleAnswers())
+        .setStaleAnswers(one.volume().health().staleAnswers())
         .build();
   }
 
@@ -213,21 +213,21 @@ public final class Mirrors implements AutoCloseable {
   /** What is not as it should be. */
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
-    for (One one : byMount.values()) {
-      String mount = one.mount().mount().name();
+    for (One one : byVolume.values()) {
+      String volume = one.volume().volume().name();
       Breaker own = ownBreaker(one);
       if (own != null && own.isOpen()) {
         problems.add(
-            StatusApi.degraded(
+            StatusHandler.degraded(
                 "own_bucket_down",
-                mount,
+                volume,
                 "its own bucket is left alone, misses come from the source region: "
                     + own.reason()));
       }
 
       MirrorStatus report = report(one);
       if (!report.getTrouble().isEmpty() && one.replicator() != null) {
-        problems.add(StatusApi.degraded("mirror_failing", mount, report.getTrouble()));
+        problems.add(StatusHandler.degraded("mirror_failing", volume, report.getTrouble()));
       }
     }
     return problems;
@@ -235,7 +235,7 @@ public final class Mirrors implements AutoCloseable {
 
   @Override
   public void close() {
-    for (One one : byMount.values()) {
+    for (One one : byVolume.values()) {
       if (one.replicator() != null) {
         one.replicator().close();
       }

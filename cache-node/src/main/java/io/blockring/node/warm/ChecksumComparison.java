@@ -9,8 +9,8 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.admin.http.MountPath;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.admin.http.VolumePath;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.warmup.WarmupCluster.Comparison;
 import java.io.IOException;
@@ -28,17 +28,17 @@ public final class ChecksumComparison {
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
 
   private final Namespace namespace;
-  private final MountTable mounts;
+  private final VolumeTable volumes;
 
-  public ChecksumComparison(Namespace namespace, MountTable mounts) {
+  public ChecksumComparison(Namespace namespace, VolumeTable volumes) {
     this.namespace = namespace;
-    this.mounts = mounts;
+    this.volumes = volumes;
   }
 
   Comparison of(String path, String traceId) throws ReadException {
-    MountPath mounted = MountPath.of(namespace, path);
+    VolumePath mounted = VolumePath.of(namespace, path);
     OpenObject object =
-        namespace.open(mounted.mount(), mounted.key(), Namespace.Intent.STAT, scope(traceId));
+        namespace.open(mounted.volume(), mounted.key(), Namespace.Intent.STAT, scope(traceId));
     Version version = object.version();
     ObjectChecksum expected = version == null ? null : checksum(version);
     if (expected == null) {
@@ -65,13 +65,13 @@ public final class ChecksumComparison {
   }
 
   private @Nullable ObjectChecksum checksum(Version version) throws ReadException {
-    MountTable.Bound mount = mounts.byId(version.name().mount());
-    if (mount == null) {
+    VolumeTable.Bound volume = volumes.byId(version.name().volume());
+    if (volume == null) {
       return null;
     }
     long deadlineNanos = System.nanoTime() + READ_TIMEOUT.toNanos();
     try {
-      return mount.origin().checksum(version.name().key(), version.identity(), deadlineNanos);
+      return volume.origin().checksum(version.name().key(), version.identity(), deadlineNanos);
     } catch (OriginException e) {
       throw new ReadException(
           ReadException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), Duration.ZERO, e);

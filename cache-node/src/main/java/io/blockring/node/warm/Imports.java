@@ -1,15 +1,15 @@
 package io.blockring.node.warm;
 
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.MountId;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
-import io.blockring.node.config.MountSettings;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.ListingIndexes;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.CronSchedule;
 import io.blockring.warmup.listing.ListingImport;
 import io.blockring.wire.v1.Import;
@@ -35,22 +35,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Imports of mounts: one at a time for each mount, on the node that took the order. The cluster
- * state has the last one of each mount, so every node can show and cancel it, and an import whose
+ * Imports of volumes: one at a time for each volume, on the node that took the order. The cluster
+ * state has the last one of each volume, so every node can show and cancel it, and an import whose
  * node was killed is started again. Safe for many threads.
  */
 public final class Imports implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
-  private static final int MOST_RUNNING = 4;
+  private static final int MAX_RUNNING = 4;
   private static final Duration LOOKS_APART = Duration.ofSeconds(2);
   private static final Duration UNTIL_OTHERS_KNOW = Duration.ofMillis(200);
-  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final ListingIndexes indexes;
-  private final MountTable mounts;
+  private final VolumeTable volumes;
   private final Cluster cluster;
-  private final Function<String, @Nullable MountSettings> settingsOf;
-  private final Map<MountId, Job> running = new ConcurrentHashMap<>();
+  private final Function<String, @Nullable VolumeSettings> settingsOf;
+  private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
   private final Map<Import.State, LongAdder> ended = new ConcurrentHashMap<>();
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
@@ -58,34 +58,34 @@ public final class Imports implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param settingsOf a mount, for its schedule; null when it has none
+   * @param settingsOf a volume, for its schedule; null when it has none
    */
   public Imports(
       ListingIndexes indexes,
-      MountTable mounts,
+      VolumeTable volumes,
       Cluster cluster,
-      Function<String, @Nullable MountSettings> settingsOf) {
+      Function<String, @Nullable VolumeSettings> settingsOf) {
     this.indexes = indexes;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.cluster = cluster;
     this.settingsOf = settingsOf;
   }
 
   /** An import that runs here. */
   private final class Job {
-    private final MountId mount;
+    private final VolumeId volume;
     private final Import order;
     private final Path file;
     private final @Nullable Path indexHere;
     private final ListingImport listing;
     private final Thread thread;
 
-    Job(MountTable.Bound bound, Import order) {
-      this.mount = bound.mount().id();
+    Job(VolumeTable.Bound bound, Import order) {
+      this.volume = bound.volume().id();
       this.order = order;
       this.file = indexes.newFile(order.getId());
-      this.indexHere = indexes.file(mount);
-      this.listing = new ListingImport(bound.origin(), file, indexes.bytesFor(mount), indexHere);
+      this.indexHere = indexes.file(volume);
+      this.listing = new ListingImport(bound.origin(), file, indexes.bytesFor(volume), indexHere);
       this.thread = Thread.ofVirtual().name(order.getId()).unstarted(this::run);
     }
 
@@ -115,7 +115,7 @@ public final class Imports implements AutoCloseable {
           return; // The import starts again with the node.
         }
         boolean isCancelled =
-            indexes.record(mount).getLastImport().getState() == Import.State.CANCELLED;
+            indexes.record(volume).getLastImport().getState() == Import.State.CANCELLED;
         if (!isCancelled) {
           log.warn("import {} of {} failed: {}", order.getId(), order.getPath(), e.toString());
         }
@@ -125,7 +125,7 @@ public final class Imports implements AutoCloseable {
                 : now(Import.State.FAILED, String.valueOf(e.getMessage()));
       }
       report(end);
-      running.remove(mount);
+      running.remove(volume);
       ended.computeIfAbsent(end.getState(), _ -> new LongAdder()).increment();
     }
 
@@ -144,7 +144,7 @@ public final class Imports implements AutoCloseable {
 
     private void publish(Import end, long asOf, boolean isNew) throws IOException {
       IndexRecord record =
-          indexes.record(mount).toBuilder()
+          indexes.record(volume).toBuilder()
               .setAsOfEpochMillis(asOf)
               .setIsComplete(end.getRefused() == 0)
               .setLastImport(end)
@@ -152,13 +152,13 @@ public final class Imports implements AutoCloseable {
       // This node may not have had the last index yet: then it compared with an older one.
       boolean isLast = indexHere != null && indexHere.endsWith(record.getSha256());
       IndexRecord now = isNew || !isLast ? indexes.keep(file, record) : record;
-      indexes.edit(mount, before -> isIn(before) ? now : before);
-      indexes.use(mount, indexes.record(mount));
+      indexes.edit(volume, before -> isIn(before) ? now : before);
+      indexes.use(volume, indexes.record(volume));
     }
 
     /** Says how far the import is; stops it when it was cancelled, or another node runs it. */
     private void reportOrStop() {
-      IndexRecord record = indexes.record(mount);
+      IndexRecord record = indexes.record(volume);
       if (!isIn(record) || record.getLastImport().getState() == Import.State.CANCELLED) {
         thread.interrupt();
       } else {
@@ -168,7 +168,7 @@ public final class Imports implements AutoCloseable {
 
     private void report(Import now) {
       indexes.edit(
-          mount,
+          volume,
           record ->
               isIn(record) && (isRunning(record.getLastImport()) || !isRunning(now))
                   ? record.toBuilder().setLastImport(now).build()
@@ -194,24 +194,24 @@ public final class Imports implements AutoCloseable {
 
   /** Starts what is due or was broken off, and reports how far the others are. */
   synchronized void look(long nowEpochMillis) {
-    for (MountTable.Bound bound : mounts.all()) {
-      MountId mount = bound.mount().id();
-      Job job = running.get(mount);
-      Import last = indexes.record(mount).getLastImport();
+    for (VolumeTable.Bound bound : volumes.all()) {
+      VolumeId volume = bound.volume().id();
+      Job job = running.get(volume);
+      Import last = indexes.record(volume).getLastImport();
       if (job != null) {
         job.reportOrStop();
-      } else if (isBrokenOff(mount, last)) {
+      } else if (isBrokenOff(volume, last)) {
         begin(bound, last.getId(), last.getStartedEpochMillis());
-      } else if (isDue(bound.mount(), last, nowEpochMillis)) {
+      } else if (isDue(bound.volume(), last, nowEpochMillis)) {
         begin(bound, newId(), nowEpochMillis);
       }
     }
   }
 
-  private boolean isBrokenOff(MountId mount, Import last) {
+  private boolean isBrokenOff(VolumeId volume, Import last) {
     return isRunning(last)
         && (last.getNode().equals(cluster.view().selfId())
-            || (!isAlive(last.getNode()) && isMine(mount)));
+            || (!isAlive(last.getNode()) && isMine(volume)));
   }
 
   private static boolean isRunning(Import last) {
@@ -223,17 +223,17 @@ public final class Imports implements AutoCloseable {
   }
 
   /** One node looks after the imports that nobody has asked for. */
-  private boolean isMine(MountId mount) {
-    return cluster.view().isOwner(Digest.of("import", mount.toString()).high());
+  private boolean isMine(VolumeId volume) {
+    return cluster.view().isOwner(Digest.of("import", volume.toString()).high());
   }
 
   /** What was missed is made up for at once; what failed is tried again at the next time. */
-  private boolean isDue(Namespace.Mount mount, Import last, long nowEpochMillis) {
-    MountSettings settings = settingsOf.apply(mount.name());
+  private boolean isDue(VolumeInfo volume, Import last, long nowEpochMillis) {
+    VolumeSettings settings = settingsOf.apply(volume.name());
     if (settings == null
         || settings.importSchedule().isEmpty()
         || isRunning(last)
-        || !isMine(mount.id())) {
+        || !isMine(volume.id())) {
       return false;
     }
     Instant started = Instant.ofEpochMilli(last.getStartedEpochMillis());
@@ -247,55 +247,55 @@ public final class Imports implements AutoCloseable {
 
   /** Returns null when too many run already. */
   private synchronized @Nullable Job begin(
-      MountTable.Bound bound, String id, long startedEpochMillis) {
-    if (running.size() >= MOST_RUNNING) {
+      VolumeTable.Bound bound, String id, long startedEpochMillis) {
+    if (running.size() >= MAX_RUNNING) {
       return null;
     }
     Import order =
         Import.newBuilder()
             .setId(id)
             .setNode(cluster.view().selfId())
-            .setPath("/" + bound.mount().name() + "/")
+            .setPath("/" + bound.volume().name() + "/")
             .setStartedEpochMillis(startedEpochMillis)
-            .setExpected(indexes.record(bound.mount().id()).getLastImport().getListed())
+            .setExpected(indexes.record(bound.volume().id()).getLastImport().getListed())
             .build();
     Job job = new Job(bound, order);
-    indexes.edit(job.mount, record -> record.toBuilder().setLastImport(order).build());
-    running.put(job.mount, job);
+    indexes.edit(job.volume, record -> record.toBuilder().setLastImport(order).build());
+    running.put(job.volume, job);
     job.thread.start();
     return job;
   }
 
   /**
-   * Starts to list a mount; returns at once.
+   * Starts to list a volume; returns at once.
    *
    * @return the import that runs already, where one does
    */
-  public synchronized Import start(Namespace.Mount mount) throws OperationException {
-    Import last = now(mount.id());
-    if (isRunning(last) && (running.containsKey(mount.id()) || isAlive(last.getNode()))) {
+  public synchronized Import start(VolumeInfo volume) throws OperationException {
+    Import last = now(volume.id());
+    if (isRunning(last) && (running.containsKey(volume.id()) || isAlive(last.getNode()))) {
       return last;
     }
-    MountTable.Bound bound = Objects.requireNonNull(mounts.byId(mount.id()));
+    VolumeTable.Bound bound = Objects.requireNonNull(volumes.byId(volume.id()));
     Job job = begin(bound, newId(), System.currentTimeMillis());
     if (job == null) {
       throw new OperationException(
           OperationException.Kind.BUSY,
-          running.size() + " imports run on this node, limit " + MOST_RUNNING);
+          running.size() + " imports run on this node, limit " + MAX_RUNNING);
     }
     return job.order;
   }
 
-  private Import now(MountId mount) {
-    Job job = running.get(mount);
-    return job == null ? indexes.record(mount).getLastImport() : job.now(Import.State.LISTING, "");
+  private Import now(VolumeId volume) {
+    Job job = running.get(volume);
+    return job == null ? indexes.record(volume).getLastImport() : job.now(Import.State.LISTING, "");
   }
 
-  /** The last import of each mount, newest first. */
+  /** The last import of each volume, newest first. */
   public List<Import> all() {
     List<Import> all = new ArrayList<>();
-    for (MountTable.Bound bound : mounts.all()) {
-      Import last = now(bound.mount().id());
+    for (VolumeTable.Bound bound : volumes.all()) {
+      Import last = now(bound.volume().id());
       if (!last.getId().isEmpty()) {
         all.add(last);
       }
@@ -307,24 +307,24 @@ public final class Imports implements AutoCloseable {
   /**
    * Stops an import, wherever it runs; one that has ended stays as it is.
    *
-   * @throws OperationException of kind NOT_FOUND when it is no mount's last import
+   * @throws OperationException of kind NOT_FOUND when it is no volume's last import
    */
   public Import cancel(String id) throws OperationException {
-    for (MountTable.Bound bound : mounts.all()) {
-      MountId mount = bound.mount().id();
-      if (indexes.record(mount).getLastImport().getId().equals(id)) {
-        return cancel(mount, id);
+    for (VolumeTable.Bound bound : volumes.all()) {
+      VolumeId volume = bound.volume().id();
+      if (indexes.record(volume).getLastImport().getId().equals(id)) {
+        return cancel(volume, id);
       }
     }
     throw new OperationException(
-        OperationException.Kind.NOT_FOUND, "no mount's last import is '" + id + "'");
+        OperationException.Kind.NOT_FOUND, "no volume's last import is '" + id + "'");
   }
 
-  private Import cancel(MountId mount, String id) throws OperationException {
+  private Import cancel(VolumeId volume, String id) throws OperationException {
     Import now;
     do {
       indexes.edit(
-          mount,
+          volume,
           record -> {
             Import last = record.getLastImport();
             return last.getId().equals(id) && isRunning(last)
@@ -333,7 +333,7 @@ public final class Imports implements AutoCloseable {
                     .build()
                 : record;
           });
-      Job job = running.get(mount);
+      Job job = running.get(volume);
       if (job != null) {
         job.reportOrStop(); // So that the next order does not get this import.
       }
@@ -346,7 +346,7 @@ public final class Imports implements AutoCloseable {
         throw new OperationException(
             OperationException.Kind.UNAVAILABLE, "interrupted while import " + id + " was stopped");
       }
-      now = indexes.record(mount).getLastImport();
+      now = indexes.record(volume).getLastImport();
     } while (isRunning(now) && now.getId().equals(id));
     return now;
   }
@@ -365,7 +365,7 @@ public final class Imports implements AutoCloseable {
     running.values().forEach(job -> job.thread.interrupt());
     try {
       for (Job job : running.values()) {
-        job.thread.join(CLOSE_PATIENCE); // It writes to the state directory until it has ended.
+        job.thread.join(CLOSE_TIMEOUT); // It writes to the state directory until it has ended.
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -40,7 +40,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   private static final String STATE = "warm-up-state";
 
   /** Warm-ups that run once, of each node that takes them. */
-  private static final int MOST_SINGLE = 20;
+  private static final int MAX_SINGLE = 20;
 
   private final Cluster cluster;
   private final ClusterState clusterState;
@@ -168,7 +168,7 @@ public final class StoredWarmSets implements WarmSetRecords {
     String node = cluster.view().selfId();
     Map<String, Entry> taken =
         all().stream().collect(Collectors.toMap(Entry::id, Function.identity()));
-    return IntStream.range(0, MOST_SINGLE)
+    return IntStream.range(0, MAX_SINGLE)
         .mapToObj(number -> node + "/" + number)
         .filter(id -> !taken.containsKey(id) || isOver(taken.get(id)))
         .min(
@@ -178,7 +178,7 @@ public final class StoredWarmSets implements WarmSetRecords {
             () ->
                 new OperationException(
                     OperationException.Kind.BUSY,
-                    MOST_SINGLE + " warm-ups that " + node + " took are not over: the limit"));
+                    MAX_SINGLE + " warm-ups that " + node + " took are not over: the limit"));
   }
 
   private static boolean isOver(Entry entry) {

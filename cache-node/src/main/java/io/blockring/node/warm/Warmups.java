@@ -5,14 +5,14 @@ import io.blockring.client.cluster.ControlException;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.units.ByteSize;
-import io.blockring.node.admin.api.GateApi;
-import io.blockring.node.admin.api.StatusApi;
+import io.blockring.node.admin.api.GateHandler;
+import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.MountPath;
 import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.http.VolumePath;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.warmup.GateChecks;
@@ -21,9 +21,9 @@ import io.blockring.warmup.WarmSetRecords.Entry;
 import io.blockring.warmup.WarmSetRunner;
 import io.blockring.warmup.WarmSets;
 import io.blockring.warmup.WarmupCluster;
-import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.GateRequest;
 import io.blockring.wire.v1.Problem;
+import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.Warmup;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Warmups implements AutoCloseable {
   /** How long the member that runs a set may take to say how far it is. */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   /** A kept set that cannot be listed is taken to be as it was found, for this long. */
   private static final Duration TRUSTED_FOR = Duration.ofHours(1);
@@ -98,7 +98,7 @@ public final class Warmups implements AutoCloseable {
   /** A warm set is sent and shown as the message that nodes keep of it. */
   public List<Route> routes(Namespace namespace) {
     return List.of(
-        new GateApi(cluster, control, namespace, gates).route(),
+        new GateHandler(cluster, control, namespace, gates).route(),
         Route.of("GET", "warmups", call -> Map.of("warmups", all())),
         Route.of("POST", "warmups", call -> post(call, namespace)),
         Route.of("GET", "warmups/{id}", call -> one(call.variable("id"))),
@@ -114,7 +114,7 @@ public final class Warmups implements AutoCloseable {
     WarmSet.Builder sent = WarmSet.newBuilder();
     call.read(sent);
     for (String path : sent.getPathsList()) {
-      MountPath.of(namespace, call.asker(), "paths", path);
+      VolumePath.of(namespace, call.asker(), "paths", path);
     }
     if (sent.getDryRun() || sent.getVerify()) {
       // It looks once, and must not take the place of a set that is kept under this name.
@@ -221,7 +221,7 @@ public final class Warmups implements AutoCloseable {
                     + " are missing");
     String more = end.getFailures() < 2 ? "" : "; and " + (end.getFailures() - 1) + " more";
     long seconds = Math.max(0, System.currentTimeMillis() - end.getCheckedEpochMillis()) / 1_000;
-    return StatusApi.degraded(
+    return StatusHandler.degraded(
         end.getState() == State.DOES_NOT_FIT ? "warm_set_does_not_fit" : "warm_set_incomplete",
         set,
         first + more + "; checked " + seconds + " s ago");
@@ -319,7 +319,7 @@ public final class Warmups implements AutoCloseable {
     }
     try {
       return control
-          .figures(member.address().control(), FiguresRequest.getDefaultInstance(), PATIENCE)
+          .stats(member.address().control(), StatsRequest.getDefaultInstance(), TIMEOUT)
           .getWarmupsList();
     } catch (ControlException e) {
       return List.of();

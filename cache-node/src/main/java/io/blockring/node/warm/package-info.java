@@ -1,5 +1,5 @@
 /**
- * Listing indexes in the cluster: which file is the index of which mount, imports that write them,
+ * Listing indexes in the cluster: which file is the index of which volume, imports that write them,
  * copies on every node, who answers a listing, and what events of buckets change. The files
  * themselves are {@code io.blockring.warmup.listing}'s.
  */

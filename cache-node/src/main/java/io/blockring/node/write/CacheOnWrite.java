@@ -4,6 +4,7 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
@@ -43,8 +44,8 @@ public final class CacheOnWrite implements AutoCloseable {
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
 
   private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
-  private static final int OBJECTS_AT_ONCE = 8;
-  private static final int MOST_WAITING = 1_000;
+  private static final int CONCURRENT_OBJECTS = 8;
+  private static final int MAX_WAITING = 1_000;
   private static final int PAUSE_MILLIS = 20;
 
   /**
@@ -55,11 +56,7 @@ public final class CacheOnWrite implements AutoCloseable {
    * @param bodies what was spooled of the object, in order
    */
   public record Written(
-      Namespace.Mount mount,
-      String key,
-      String etag,
-      String versionId,
-      List<UploadSpool.Body> bodies) {
+      VolumeInfo volume, String key, String etag, String versionId, List<UploadSpool.Body> bodies) {
 
     boolean hasBytesOf(OpenObject current) {
       return !etag.isEmpty()
@@ -78,11 +75,11 @@ public final class CacheOnWrite implements AutoCloseable {
   private final LongAdder failures = new LongAdder();
   private final ExecutorService threads =
       new ThreadPoolExecutor(
-          OBJECTS_AT_ONCE,
-          OBJECTS_AT_ONCE,
+          CONCURRENT_OBJECTS,
+          CONCURRENT_OBJECTS,
           0,
           TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(MOST_WAITING),
+          new LinkedBlockingQueue<>(MAX_WAITING),
           Thread.ofVirtual().name("cache-on-write").factory());
 
   public CacheOnWrite(
@@ -120,7 +117,7 @@ public final class CacheOnWrite implements AutoCloseable {
   private void run(Written written) {
     try {
       OpenObject current =
-          namespace.open(written.mount, written.key, Namespace.Intent.STAT, step());
+          namespace.open(written.volume, written.key, Namespace.Intent.STAT, step());
       Version version = current.version();
       if (version == null) {
         throw new IOException("the object has no identity yet");
@@ -130,14 +127,14 @@ public final class CacheOnWrite implements AutoCloseable {
       for (int index = 0; index < version.blockCount(); index++) {
         BlockRange block = BlockRange.whole(version, index);
         boolean isNew = !spooled.isEmpty() && storeNext(block, spooled);
-        bringToOwners(block, written.mount.replicas(), isNew);
+        bringToOwners(block, written.volume.replicas(), isNew);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) { // Whatever goes wrong here is only a miss.
       failures.increment();
       LOG.info(
-          "/{}/{} is written but not cached: {}", written.mount.name(), written.key, e.toString());
+          "/{}/{} is written but not cached: {}", written.volume.name(), written.key, e.toString());
     } finally {
       written.bodies.forEach(UploadSpool.Body::discard);
     }
@@ -162,7 +159,10 @@ public final class CacheOnWrite implements AutoCloseable {
       }
       try (BlockStore.Reservation room =
           store.reserve(
-              block.key(), block.version().name().mount(), block.placementHash(), block.length())) {
+              block.key(),
+              block.version().name().volume(),
+              block.placementHash(),
+              block.length())) {
         return room != null && room.commit(bytes.flip()).join();
       }
     } catch (IOException e) {
@@ -202,7 +202,7 @@ public final class CacheOnWrite implements AutoCloseable {
             .setIndex(block.blockIndex())
             .setLength(block.length())
             .setPlacementHash(block.placementHash())
-            .setMount(version.name().mount().digest().high())
+            .setVolume(version.name().volume().digest().high())
             .build();
     var outcome =
         control

@@ -45,7 +45,7 @@ public final class UploadSpool implements AutoCloseable {
   /** Left free on the disk, which also has the node's state. */
   private static final long SPARE_BYTES = 1L << 30;
 
-  private static final int MOST_PARTS = 20_000;
+  private static final int MAX_PARTS = 20_000;
   private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
   private static final Duration DISK_DEADLINE = Duration.ofSeconds(10);
 
@@ -56,7 +56,7 @@ public final class UploadSpool implements AutoCloseable {
   public record Part(Upload upload, String number, String etag) {}
 
   private final Path folder;
-  private final long mostBytes;
+  private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
   private final ExecutorService disk =
       new ThreadPoolExecutor(
@@ -64,11 +64,11 @@ public final class UploadSpool implements AutoCloseable {
           2,
           0,
           TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(2 * MOST_PARTS),
+          new LinkedBlockingQueue<>(2 * MAX_PARTS),
           Thread.ofPlatform().daemon().name("upload-spool-", 0).factory());
   private final Cache<Part, Body> parts =
       Caffeine.newBuilder()
-          .maximumSize(MOST_PARTS)
+          .maximumSize(MAX_PARTS)
           .expireAfterWrite(ABANDONED_AFTER)
           .scheduler(Scheduler.systemScheduler())
           .<Part, Body>evictionListener((_, body, _) -> Objects.requireNonNull(body).discard())
@@ -77,11 +77,11 @@ public final class UploadSpool implements AutoCloseable {
   /**
    * Deletes what an earlier process left in the folder.
    *
-   * @param mostBytes of all bodies together
+   * @param maxBytes of all bodies together
    */
-  public UploadSpool(Path folder, long mostBytes) throws StartException {
+  public UploadSpool(Path folder, long maxBytes) throws StartException {
     this.folder = folder;
-    this.mostBytes = mostBytes;
+    this.maxBytes = maxBytes;
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(SecretFile.createDirectories(folder))) {
       for (Path file : files) {
@@ -97,7 +97,7 @@ public final class UploadSpool implements AutoCloseable {
     Body body = new Body(length);
     long all = bytes.addAndGet(length);
     try {
-      if (all > mostBytes
+      if (all > maxBytes
           || onDisk(() -> Files.getFileStore(folder).getUsableSpace()) < all + SPARE_BYTES) {
         body.discard();
       }

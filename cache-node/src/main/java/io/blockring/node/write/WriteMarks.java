@@ -51,7 +51,8 @@ public record WriteMarks(
     private Mark(List<ObjectName> names) {
       this.names = names;
       names.forEach(
-          name -> message.addKeysBuilder().setMountId(name.mount().toString()).setKey(name.key()));
+          name ->
+              message.addKeysBuilder().setVolumeId(name.volume().toString()).setKey(name.key()));
     }
 
     /**

@@ -4,8 +4,8 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.volumes.BucketMount;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.BucketVolume;
+import io.blockring.node.volumes.VolumeTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,21 +15,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the S3 endpoint needs for writes.
  *
- * @param mounts gives all mounts of this node that show a bucket, as they are now
+ * @param volumes gives all volumes of this node that show a bucket, as they are now
  */
 public record Writes(
-    Supplier<List<BucketMount>> mounts, WriteMarks marks, UploadSpool spool, CacheOnWrite cache) {
+    Supplier<List<BucketVolume>> volumes, WriteMarks marks, UploadSpool spool, CacheOnWrite cache) {
 
-  /** Null when no mount of a bucket has this name. */
-  public @Nullable BucketMount mount(String name) {
-    return mounts.get().stream().filter(mount -> mount.name().equals(name)).findAny().orElse(null);
+  /** Null when no volume of a bucket has this name. */
+  public @Nullable BucketVolume volume(String name) {
+    return volumes.get().stream()
+        .filter(volume -> volume.name().equals(name))
+        .findAny()
+        .orElse(null);
   }
 
-  /** The names of these keys in every mount that shows them: mounts may overlap. */
-  public List<ObjectName> names(BucketMount written, List<String> keys) {
+  /** The names of these keys in every volume that shows them: volumes may overlap. */
+  public List<ObjectName> names(BucketVolume written, List<String> keys) {
     List<ObjectName> names = new ArrayList<>();
-    for (BucketMount mount : mounts.get().stream().filter(written::sharesBucket).toList()) {
-      String prefix = mount.location().prefix();
+    for (BucketVolume volume : volumes.get().stream().filter(written::sharesBucket).toList()) {
+      String prefix = volume.location().prefix();
       keys.stream()
           .map(written::inBucket)
           // Stores on file systems write a//b and /a/b to a/b.
@@ -38,33 +41,34 @@ public record Writes(
           .forEach(
               key ->
                   names.add(
-                      new ObjectName(mount.bound().mount().id(), key.substring(prefix.length()))));
+                      new ObjectName(
+                          volume.bound().volume().id(), key.substring(prefix.length()))));
     }
     return names;
   }
 
   /** Listings that never come from an index that may lack a write, not even in an outage. */
-  public MountTable.Listings listings(MountTable.Listings indexed, KnownVersions versions) {
-    return (mount, prefix, delimiter, startAfter, maxKeys, deadlineNanos) -> {
-      ListPage page = indexed.list(mount, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+  public VolumeTable.Listings listings(VolumeTable.Listings indexed, KnownVersions versions) {
+    return (volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos) -> {
+      ListPage page = indexed.list(volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
       long asOf = page.asOfEpochMillis();
       if (asOf == 0
-          || !showsWrites(mount.mount().name())
-          || !versions.isAnyReplacedSince(mount.mount().id(), prefix, asOf)) {
+          || !showsWrites(volume.volume().name())
+          || !versions.isAnyReplacedSince(volume.volume().id(), prefix, asOf)) {
         return page;
       }
-      OriginException outage = mount.health().totalOutage();
+      OriginException outage = volume.health().totalOutage();
       if (outage != null) {
         throw outage;
       }
-      return mount.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+      return volume.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos);
     };
   }
 
   private boolean showsWrites(String name) {
-    BucketMount listed = mount(name);
+    BucketVolume listed = volume(name);
     return listed != null
-        && mounts.get().stream()
-            .anyMatch(mount -> mount.settings().writable() && mount.sharesBucket(listed));
+        && volumes.get().stream()
+            .anyMatch(volume -> volume.settings().writable() && volume.sharesBucket(listed));
   }
 }

@@ -63,7 +63,7 @@ ports:
 
 # How the S3 port presents itself to clients.
 s3:
-  # MOUNT.DOMAIN is a virtual-host address of a mount; your DNS must lead *.DOMAIN to the nodes. A host name without
+  # VOLUME.DOMAIN is a virtual-host address of a volume; your DNS must lead *.DOMAIN to the nodes. A host name without
   # a port. Path-style addresses always work. Empty: path style only.
   domain: ""
 
@@ -124,12 +124,12 @@ security:
   # insecure implies it. The flag --trusted-network is short for it.
   trustedNetwork: false
 
-  # Places that mounts may read on this node when they are declared for the whole cluster: URLs that theirs must be
-  # or lie below. Without a file:///DIR here, no such mount reads files of this host.
+  # Places that volumes may read on this node when they are declared for the whole cluster: URLs that theirs must be
+  # or lie below. Without a file:///DIR here, no such volume reads files of this host.
   declaredOrigins: ["s3://"]
 
-  # Endpoints that such mounts and cachectl origin probe may name: https://minio:9000. Any credentials of this node may
-  # go there. Always allowed: Amazon S3, and the endpoint of a mount in these settings with that mount's credentials or none.
+  # Endpoints that such volumes and cachectl origin probe may name: https://minio:9000. Any credentials of this node may
+  # go there. Always allowed: Amazon S3, and the endpoint of a volume in these settings with that volume's credentials or none.
   declaredEndpoints: []
 
 # Blocks on the node's disks.
@@ -175,11 +175,11 @@ limits:
   # Connections of the block port, and again of the control port. A full port shares them equally among addresses.
   connections: 4096             # at least 1
 
-  # What the listing indexes of all mounts may take of the disk with node.stateDir, at most 120 bytes an object.
+  # What the listing indexes of all volumes may take of the disk with node.stateDir, at most 120 bytes an object.
   # An import that needs more fails. A new index takes its part beside the old one until the import has ended.
   listingIndex: 4GiB
 
-  # What uploads to mounts with cacheOnWrite may take of the same disk until they are complete. An object that does not
+  # What uploads to volumes with cacheOnWrite may take of the same disk until they are complete. An object that does not
   # fit is read back from the bucket.
   uploadSpool: 32GiB
 
@@ -207,11 +207,11 @@ handoff:
   # cachectl node drain --rate overrides it.
   rate: 512MiB                  # at least 1MiB
 
-# Ways to sign requests to buckets, by names that mounts refer to with credentials.entry. Mounts that are declared for
+# Ways to sign requests to buckets, by names that volumes refer to with credentials.entry. Volumes that are declared for
 # the whole cluster carry no credentials: each node has its own here. Without any key: the AWS SDK's default chain.
 credentials:
   NAME: &credentials
-    # Name of an entry of this node's section credentials, used instead of the other keys. Only mounts have it. A mount
+    # Name of an entry of this node's section credentials, used instead of the other keys. Only volumes have it. A volume
     # that is declared for the whole cluster may say nothing else besides anonymous.
     entry: ""
 
@@ -236,10 +236,10 @@ credentials:
     sessionToken: ""
 
 # Names bound to origins. NAME is the first part of every path and the bucket of the S3 endpoint: 1 to 63 of a-z, 0-9,
-# dot and dash. `cachectl apply` declares mounts with the same keys for the whole cluster.
-mounts:
+# dot and dash. `cachectl apply` declares volumes with the same keys for the whole cluster.
+volumes:
   NAME:
-    # The mount's own bucket or directory. May be left out when source is there: a mirror without a bucket of its own.
+    # The volume's own bucket or directory. May be left out when source is there: a mirror without a bucket of its own.
     origin: &place
       # Where the bytes are: s3://BUCKET, s3://BUCKET/PREFIX or file:///DIR.
       url: ""
@@ -260,8 +260,8 @@ mounts:
       # to sort when it sees names out of order. Directory buckets of S3 Express need no key.
       unorderedListing: false
 
-      # For directories: also follow symbolic links that leave their own folder but stay in the mount, as those of a
-      # Hugging Face cache do. Anyone who may write in a folder can then lead that folder's keys to all files of the mount.
+      # For directories: also follow symbolic links that leave their own folder but stay in the volume, as those of a
+      # Hugging Face cache do. Anyone who may write in a folder can then lead that folder's keys to all files of the volume.
       upwardLinks: false
 
       # How to sign requests: the keys of section credentials.
@@ -280,13 +280,13 @@ mounts:
       # counts. A body that stalls this long is resumed. Raise it for cold storage; requestTimeout or more turns it off.
       hedgeAfter: 2s            # 1ms to 10m
 
-    # The bucket of another region that this mount mirrors, with the keys of origin. Versions come from there, bytes from
-    # the mount's own bucket where it has a copy of that version.
+    # The bucket of another region that this volume mirrors, with the keys of origin. Versions come from there, bytes from
+    # the volume's own bucket where it has a copy of that version.
     source: *place
 
-    # How a mount with a source mirrors it.
+    # How a volume with a source mirrors it.
     mirror:
-      # Copy what the mount's own bucket lacks from the source region. One node does it.
+      # Copy what the volume's own bucket lacks from the source region. One node does it.
       replicate: true
 
       # Bytes a second that are copied at most.
@@ -295,12 +295,12 @@ mounts:
       # Pause between the end of one comparison of both buckets and the next.
       interval: 5m              # at least 100ms
 
-      # Longest silence of the mount's own bucket, before its first byte and between two, until the source region is
+      # Longest silence of the volume's own bucket, before its first byte and between two, until the source region is
       # asked instead.
-      ownPatience: 1s           # at least 100ms
+      localTimeout: 1s           # at least 100ms
 
       # Longest wait for the source region to name a version.
-      sourcePatience: 5s        # at least 100ms
+      sourceTimeout: 5s        # at least 100ms
 
     # What distinguishes two contents of a key: version-id, etag, or auto. Auto takes the version id, else the strong
     # ETag, else weak ETag, size and modification time once the object is 10 s old.
@@ -338,25 +338,25 @@ mounts:
     # With fewer nodes than this each node has every block. Equal on all nodes.
     replicas: 1                 # 1 to 3
 
-    # When one node of the cluster imports the mount into its listing index: minute, hour, day of the month, month,
+    # When one node of the cluster imports the volume into its listing index: minute, hour, day of the month, month,
     # weekday, in UTC, such as 0 3 * * *. Empty: only when cachectl import asks for it.
     importSchedule: ""
 
-    # Whether the S3 port passes writes on to the bucket, with the mount's credentials. Not for mirrors and directories.
+    # Whether the S3 port passes writes on to the bucket, with the volume's credentials. Not for mirrors and directories.
     # Equal on all nodes.
     writable: false
 
     # Whether a written object is brought to the disks of its owners at once. Needs writable.
     cacheOnWrite: false
 
-    # What the mount's blocks may have of the node's disks.
+    # What the volume's blocks may have of the node's disks.
     store:
-      # Part of the node's budget (a size, or as 20%) that other mounts' blocks do not take from this mount's. It holds
+      # Part of the node's budget (a size, or as 20%) that other volumes' blocks do not take from this volume's. It holds
       # on each disk in proportion, so leave a twentieth above what must always fit.
       floor: 0%
 
-      # Largest part of the node's budget that the mount may use. Beyond it, new blocks evict the mount's older ones.
-      # The mount always gets at least 8 MiB of each disk.
+      # Largest part of the node's budget that the volume may use. Beyond it, new blocks evict the volume's older ones.
+      # The volume always gets at least 8 MiB of each disk.
       ceiling: 100%
 
       # Blocks are dropped this long after they were filled, or up to a sixteenth of it later. At least 1m; 0s: never.
@@ -378,7 +378,7 @@ warmSets:
     # Patterns of the files to leave out.
     exclude: []
 
-    # How many nodes keep each block; never fewer than the mount says.
+    # How many nodes keep each block; never fewer than the volume says.
     replicas: 1                 # 1 to 3
 
     # Never evict its blocks while the set exists.
@@ -406,7 +406,7 @@ warmSets:
 # security.keysFile names.
 keys:
   NAME:
-    # reader (looks), writer (also writes to writable mounts) or operator (also changes the cluster).
+    # reader (looks), writer (also writes to writable volumes) or operator (also changes the cluster).
     role: reader
 
     # Access key id for the S3 port, at most 128 characters and no slash.
@@ -418,5 +418,5 @@ keys:
     # Bearer token for the admin port, at least 20 characters.
     token: ""
 
-    # Folders that this key may read, and write if it is a writer's, as /MOUNT or /MOUNT/FOLDER. Empty: everything.
+    # Folders that this key may read, and write if it is a writer's, as /VOLUME or /VOLUME/FOLDER. Empty: everything.
     paths: []

@@ -29,7 +29,7 @@ final class SettingsReference {
       | in the file | as a flag | in the environment |
       |---|---|---|
       | `limits:` `{bytesInFlight: 64MiB}` | `--limits.bytesInFlight=64MiB` | `BLOCKRING_LIMITS_BYTES_IN_FLIGHT=64MiB` |
-      | `mounts:` `{models: {replicas: 2}}` | `--mounts.models.replicas=2` | `BLOCKRING_MOUNTS_MODELS_REPLICAS=2` |
+      | `volumes:` `{models: {replicas: 2}}` | `--volumes.models.replicas=2` | `BLOCKRING_VOLUMES_MODELS_REPLICAS=2` |
       | `security:` `{hostNames: [a, b]}` | `--security.hostNames=a,b` | `BLOCKRING_SECURITY_HOST_NAMES=a,b` |
       | `store:` `{disks: [{path: /ssd}]}` | `--store.disks.0.path=/ssd` | `BLOCKRING_STORE_DISKS_0_PATH=/ssd` |
 
@@ -50,7 +50,7 @@ final class SettingsReference {
       disk.
 
       Other threads mostly sleep: about twenty of Hazelcast; three of each disk (flush, scrub, pages); one each for the
-      admin port, membership, the cluster state, alarms of buckets and peers, and files of the state directory. A mount on a
+      admin port, membership, the cluster state, alarms of buckets and peers, and files of the state directory. A volume on a
       directory has as many threads as `origin.maxConcurrentRequests`, which wait for its file system.
       """;
 

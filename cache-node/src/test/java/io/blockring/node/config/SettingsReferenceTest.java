@@ -61,7 +61,7 @@ class SettingsReferenceTest {
   }
 
   private static void read(String key, String value) throws SettingsException {
-    Settings.read(List.of("--mounts.any.origin.url=s3://bb", "--" + key + "=" + value), Map.of());
+    Settings.read(List.of("--volumes.any.origin.url=s3://bb", "--" + key + "=" + value), Map.of());
   }
 
   private static String moved(String limit, int by) {

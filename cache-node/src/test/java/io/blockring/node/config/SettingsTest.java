@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.config.BlockStoreSettings.Disk;
-import io.blockring.node.config.MountSettings.Freshness;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.origin.IdentityMode;
 import java.io.IOException;
 import java.net.BindException;
@@ -33,7 +33,7 @@ class SettingsTest {
     assertThat(settings.node().weight()).isEqualTo("auto");
     assertThat(settings.weightUnits()).isEqualTo(10);
     assertThat(settings.advertisedHost()).isEqualTo("127.0.0.1");
-    assertThat(settings.mounts()).isEmpty();
+    assertThat(settings.volumes()).isEmpty();
   }
 
   @Test
@@ -51,7 +51,7 @@ class SettingsTest {
                 - path: /disk1
                   budget: 80%
                   freeSpaceFloor: 2GiB
-            mounts:
+            volumes:
               models:
                 origin:
                   url: s3://acme-models/prod
@@ -74,8 +74,8 @@ class SettingsTest {
         .containsExactly(
             new Disk(Path.of("/disk0"), Amount.parse("100GiB"), new ByteSize(1L << 30)),
             new Disk(Path.of("/disk1"), Amount.parse("80%"), new ByteSize(2L << 30)));
-    assertThat(settings.mounts()).containsOnlyKeys("models", "data.sets", "mirrored");
-    MountSettings models = mount(settings, "models");
+    assertThat(settings.volumes()).containsOnlyKeys("models", "data.sets", "mirrored");
+    VolumeSettings models = volume(settings, "models");
     assertThat(models.freshness()).isEqualTo(new Freshness(Duration.ofMinutes(5)));
     assertThat(models.identity()).isEqualTo(IdentityMode.VERSION_ID);
     assertThat(models.origin().pathStyle()).isTrue();
@@ -83,31 +83,31 @@ class SettingsTest {
     assertThat(models.source().region()).isEqualTo("eu-west-1");
     assertThat(models.source().pathStyle()).isFalse();
     assertThat(models.source().requestTimeout()).hasMinutes(2);
-    assertThat(mount(settings, "mirrored").origin().isGiven()).isFalse();
-    assertThat(mount(settings, "data.sets").isMirror()).isFalse();
+    assertThat(volume(settings, "mirrored").origin().isGiven()).isFalse();
+    assertThat(volume(settings, "data.sets").isMirror()).isFalse();
     assertThat(models.blockBytes().bytes()).isEqualTo(4 << 20);
   }
 
   @Test
   void flags_win_over_environment_and_environment_over_yaml() throws Exception {
     Path file =
-        yaml("ports: {s3: 1, blocks: 2, control: 3}\nmounts: {a.b: {origin: {url: s3://aa}}}");
+        yaml("ports: {s3: 1, blocks: 2, control: 3}\nvolumes: {a.b: {origin: {url: s3://aa}}}");
     NodeSettings settings =
         Settings.read(
             List.of(
                 "--ports.control=33",
                 "--config",
                 file.toString(),
-                "--mounts.a.b.origin.region=there"),
+                "--volumes.a.b.origin.region=there"),
             Map.of(
                 "BLOCKRING_PORTS_CONTROL", "31",
                 "BLOCKRING_PORTS_BLOCKS", "22",
-                "BLOCKRING_MOUNTS_A_B_BLOCK_BYTES", "1MiB",
+                "BLOCKRING_VOLUMES_A_B_BLOCK_BYTES", "1MiB",
                 "BLOCKRING_CLUSTER_JOIN", "one:1, two:2"));
 
     assertThat(settings.ports()).isEqualTo(new PortSettings("127.0.0.1", 1, 22, 33, 7073));
-    assertThat(mount(settings, "a.b").blockBytes()).isEqualTo(new ByteSize(1 << 20));
-    assertThat(mount(settings, "a.b").origin().region()).isEqualTo("there");
+    assertThat(volume(settings, "a.b").blockBytes()).isEqualTo(new ByteSize(1 << 20));
+    assertThat(volume(settings, "a.b").origin().region()).isEqualTo("there");
     assertThat(settings.cluster().join().stream().map(JoinEntry::toString))
         .containsExactly("one:1", "two:2");
   }
@@ -136,7 +136,7 @@ class SettingsTest {
   void says_what_takes_the_place_of_a_key_of_the_version_before() throws Exception {
     Path file =
         yaml(
-            "limits: {nic: 1Gbit}\nmounts:\n  sd:\n    placement: zone\n"
+            "limits: {nic: 1Gbit}\nvolumes:\n  sd:\n    placement: zone\n"
                 + "    origin: {url: s3://bb, linkCompression: auto}\n");
     assertThat(refused(List.of("--config=" + file), Map.of()).problems())
         .anyMatch(problem -> problem.contains("limits.nic is not a setting; it was removed in 0.2"))
@@ -150,20 +150,20 @@ class SettingsTest {
         yaml(
             "node:\n"
                 + "  statedir: /x\n"
-                + "mounts:\n"
+                + "volumes:\n"
                 + "  sd:\n"
                 + "    orgin: {url: s3://bb}\n"
                 + "memory: {kept: 1}\n"
                 + "chaos: 1\n");
     SettingsException refused =
         refused(
-            List.of("--config=" + file, "--ports.contrl=1", "--mounts.sd.origin=s3://bb"),
+            List.of("--config=" + file, "--ports.contrl=1", "--volumes.sd.origin=s3://bb"),
             Map.of("BLOCKRING_STORE_DISK_0_PATH", "/x", "BLOCKRING_LIMITS_BYTES_IN_FLIHT", "1"));
 
     assertThat(refused.problems())
         .contains(
             file + ":2: node.statedir is not a setting; the nearest is node.stateDir",
-            file + ":5: mounts.sd.orgin is not a setting; the nearest is mounts.sd.origin",
+            file + ":5: volumes.sd.orgin is not a setting; the nearest is volumes.sd.origin",
             file + ":7: chaos is not a setting",
             "environment BLOCKRING_STORE_DISK_0_PATH: store.disk.0.path is not a setting; the"
                 + " nearest is store.disks",
@@ -172,7 +172,7 @@ class SettingsTest {
             "flag --ports.contrl: ports.contrl is not a setting; the nearest is ports.control")
         .anySatisfy(
             p -> assertThat(p).contains(":6: memory.kept is not a setting; the nearest is memory."))
-        .anySatisfy(p -> assertThat(p).contains("mounts.sd.origin takes keys and values (url,"));
+        .anySatisfy(p -> assertThat(p).contains("volumes.sd.origin takes keys and values (url,"));
   }
 
   @Test
@@ -183,7 +183,7 @@ class SettingsTest {
             cluster: {grace: soon, slotBits: 40}
             ports: {s3: 99999, admin: 7071}
             memory: {size: 3 XB}
-            mounts:
+            volumes:
               m: {origin: {url: ftp://x}, blockBytes: 3MiB, replicas: 4, importSchedule: 0 25 * * *}
               n: {freshness: always, blockBytes: 8MiB}
               o: {origin: {region: eu}, source: {url: s3://dd, maxConcurrentRequests: 0}}
@@ -203,18 +203,18 @@ class SettingsTest {
         .anySatisfy(p -> assertThat(p).contains(":2: ports.s3: 99999 is not between"))
         .anySatisfy(p -> assertThat(p).contains(":2: ports.admin: 7071", "port of ports.blocks"))
         .anySatisfy(p -> assertThat(p).contains(":3: memory.size: '3 XB' is not a size"))
-        .anySatisfy(p -> assertThat(p).contains(":5: mounts.m.origin.url: 'ftp://x' is neither"))
-        .anySatisfy(p -> assertThat(p).contains(":5: mounts.m.blockBytes: 3MiB is not a power"))
-        .anySatisfy(p -> assertThat(p).contains(":5: mounts.m.replicas: 4 is not between 1 and 3"))
+        .anySatisfy(p -> assertThat(p).contains(":5: volumes.m.origin.url: 'ftp://x' is neither"))
+        .anySatisfy(p -> assertThat(p).contains(":5: volumes.m.blockBytes: 3MiB is not a power"))
+        .anySatisfy(p -> assertThat(p).contains(":5: volumes.m.replicas: 4 is not between 1 and 3"))
         .anySatisfy(p -> assertThat(p).contains("m.importSchedule: schedule '0 25 * * *' is not"))
-        .anySatisfy(p -> assertThat(p).contains(":6: mounts.n.blockBytes: 8MiB", "and 4MiB"))
-        .anySatisfy(p -> assertThat(p).contains(":6: mounts.n.origin.url: is not set, nor"))
-        .anySatisfy(p -> assertThat(p).contains(":7: mounts.o.origin.url: is not set, but other"))
+        .anySatisfy(p -> assertThat(p).contains(":6: volumes.n.blockBytes: 8MiB", "and 4MiB"))
+        .anySatisfy(p -> assertThat(p).contains(":6: volumes.n.origin.url: is not set, nor"))
+        .anySatisfy(p -> assertThat(p).contains(":7: volumes.o.origin.url: is not set, but other"))
         .anySatisfy(p -> assertThat(p).contains("o.source.maxConcurrentRequests: 0 is not between"))
-        .anySatisfy(p -> assertThat(p).contains(":8: mounts.p.origin.url: s3://bb", "overlap"))
-        .anySatisfy(p -> assertThat(p).contains(":9: mounts.q.origin takes keys and values (url,"))
+        .anySatisfy(p -> assertThat(p).contains(":8: volumes.p.origin.url: s3://bb", "overlap"))
+        .anySatisfy(p -> assertThat(p).contains(":9: volumes.q.origin takes keys and values (url,"))
         .anySatisfy(p -> assertThat(p).contains("file:///bb cannot be a mirror's own bucket"))
-        .anySatisfy(p -> assertThat(p).contains(":10: mounts.r.mirror.rate: 1KiB is not at least"))
+        .anySatisfy(p -> assertThat(p).contains(":10: volumes.r.mirror.rate: 1KiB is not at least"))
         .anySatisfy(p -> assertThat(p).contains(":11: limits takes keys and values"))
         .anySatisfy(p -> assertThat(p).contains(":12: store.disks.0.budget: 'lots' is not a size"))
         .anySatisfy(p -> assertThat(p).contains(":12: store.disks.1.path: is not set"))
@@ -309,22 +309,22 @@ class SettingsTest {
   @Test
   void takes_secrets_from_the_environment_only_and_never_prints_them() throws Exception {
     Path file =
-        yaml("mounts: {m: {origin: {url: s3://bb, credentials: {secretAccessKey: hunter2}}}}");
+        yaml("volumes: {m: {origin: {url: s3://bb, credentials: {secretAccessKey: hunter2}}}}");
     SettingsException refused =
         refused(
-            List.of("--config=" + file, "--mounts.m.origin.credentials.sessionToken=hunter3"),
+            List.of("--config=" + file, "--volumes.m.origin.credentials.sessionToken=hunter3"),
             Map.of());
     assertThat(refused)
-        .hasMessageContaining("BLOCKRING_MOUNTS_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY")
-        .hasMessageContaining("BLOCKRING_MOUNTS_M_ORIGIN_CREDENTIALS_SESSION_TOKEN");
+        .hasMessageContaining("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY")
+        .hasMessageContaining("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SESSION_TOKEN");
     assertThat(refused.getMessage()).doesNotContain("hunter");
 
     NodeSettings settings =
         Settings.read(
             List.of(
-                "--mounts.m.origin.url=s3://bb", "--mounts.m.origin.credentials.accessKeyId=AK"),
-            Map.of("BLOCKRING_MOUNTS_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY", "hunter2"));
-    assertThat(mount(settings, "m").origin().credentials().secretAccessKey().reveal())
+                "--volumes.m.origin.url=s3://bb", "--volumes.m.origin.credentials.accessKeyId=AK"),
+            Map.of("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY", "hunter2"));
+    assertThat(volume(settings, "m").origin().credentials().secretAccessKey().reveal())
         .isEqualTo("hunter2");
     assertThat(settings.toString()).doesNotContain("hunter2");
   }
@@ -346,11 +346,11 @@ class SettingsTest {
   }
 
   @Test
-  void refuses_two_mounts_that_share_blocks_but_not_their_settings() throws Exception {
+  void refuses_two_volumes_that_share_blocks_but_not_their_settings() throws Exception {
     Path file =
         yaml(
             """
-            mounts:
+            volumes:
               a: {origin: {url: s3://bb}, freshness: always}
               b: {origin: {url: s3://bb/, credentials: {profile: other}}}
               c: {origin: {url: s3://bb}, blockBytes: 1MiB}
@@ -359,8 +359,8 @@ class SettingsTest {
         .singleElement()
         .asString()
         .contains("'a' and 'b' are one origin");
-    Path equal = yaml("mounts: {a: {origin: {url: s3://bb}}, b: {origin: {url: s3://bb}}}");
-    assertThat(Settings.read(List.of("--config=" + equal), Map.of()).mounts()).hasSize(2);
+    Path equal = yaml("volumes: {a: {origin: {url: s3://bb}}, b: {origin: {url: s3://bb}}}");
+    assertThat(Settings.read(List.of("--config=" + equal), Map.of()).volumes()).hasSize(2);
   }
 
   @Test
@@ -368,7 +368,7 @@ class SettingsTest {
     Path file =
         yaml(
             """
-            mounts:
+            volumes:
               a: {origin: {url: "file:///a/../b"}}
               b: {origin: {url: "file:///b/"}, freshness: always}
             """);
@@ -383,19 +383,19 @@ class SettingsTest {
     NodeSettings settings =
         fromYaml(
             """
-            mounts:
+            volumes:
               plain: {origin: {url: s3://far, endpoint: "http://there:9000"}}
               mirror:
                 origin: {url: s3://near}
                 source: {url: s3://far/, endpoint: "http://there:9000/"}
                 blockBytes: 1MiB
             """);
-    MountSettings plain = mount(settings, "plain");
-    MountSettings mirror = mount(settings, "mirror");
-    assertThat(mirror.truth()).isEqualTo(mirror.source());
+    VolumeSettings plain = volume(settings, "plain");
+    VolumeSettings mirror = volume(settings, "mirror");
+    assertThat(mirror.authoritativeOrigin()).isEqualTo(mirror.source());
     assertThat(mirror.id()).isNotEqualTo(plain.id());
     assertThat(
-            new MountSettings(
+            new VolumeSettings(
                     mirror.origin(),
                     mirror.source(),
                     mirror.mirror(),
@@ -426,10 +426,10 @@ class SettingsTest {
   private static boolean overlaps(String origin, String source) throws Exception {
     List<String> arguments =
         List.of(
-            "--mounts.m.origin.url=" + origin,
-            "--mounts.m.origin.endpoint=http://here:9000",
-            "--mounts.m.source.url=" + source,
-            "--mounts.m.source.endpoint=http://there:9000");
+            "--volumes.m.origin.url=" + origin,
+            "--volumes.m.origin.endpoint=http://here:9000",
+            "--volumes.m.source.url=" + source,
+            "--volumes.m.source.endpoint=http://there:9000");
     try {
       Settings.read(arguments, Map.of());
       return false;
@@ -485,8 +485,8 @@ class SettingsTest {
     return parts[1].matches("\\d+") ? Integer.parseInt(parts[1]) : Integer.MAX_VALUE;
   }
 
-  private static MountSettings mount(NodeSettings settings, String name) {
-    return Objects.requireNonNull(settings.mounts().get(name));
+  private static VolumeSettings volume(NodeSettings settings, String name) {
+    return Objects.requireNonNull(settings.volumes().get(name));
   }
 
   private NodeSettings fromYaml(String text) throws Exception {

@@ -56,7 +56,7 @@ class FuzzTest {
     Files.createDirectories(bucket.resolve("sd"));
     Files.write(bucket.resolve(KEY), content);
     try (RunningNode node =
-        new RunningNode(folder, "--mounts.models.origin.url=" + bucket.toUri())) {
+        new RunningNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
       ManagedChannel channel =
           ManagedChannelBuilder.forAddress("127.0.0.1", node.control().port())
               .usePlaintext()
@@ -74,7 +74,7 @@ class FuzzTest {
         if (SECONDS == 0) {
           ports.forEach(this::fuzz);
         } else {
-          fuzzAtOnce(ports);
+          fuzzConcurrently(ports);
         }
       } finally {
         channel.shutdownNow();
@@ -96,16 +96,16 @@ class FuzzTest {
 
   private static Version open(ManagedChannel channel) {
     var control = ControlGrpc.newBlockingStub(channel).withDeadlineAfter(1, TimeUnit.MINUTES);
-    String mount = control.getTopology(TopologyRequest.getDefaultInstance()).getMounts(0).getId();
+    String volume = control.getTopology(TopologyRequest.getDefaultInstance()).getVolumes(0).getId();
     Version.Builder version = Version.newBuilder();
     control
-        .open(OpenRequest.newBuilder().setMountId(mount).setKey(KEY).build())
+        .open(OpenRequest.newBuilder().setVolumeId(volume).setKey(KEY).build())
         .forEachRemaining(reply -> version.mergeFrom(reply.getVersion()));
     return version.build();
   }
 
   /** Takes over the log and the uncaught exceptions of this process, so no other test may run. */
-  private void fuzzAtOnce(Map<String, Function<Mutator, Input>> ports) {
+  private void fuzzConcurrently(Map<String, Function<Mutator, Input>> ports) {
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, e) -> found("uncaught", e, thread.getName()));
     AppenderBase<ILoggingEvent> errors =

@@ -13,9 +13,9 @@ import io.blockring.wire.v1.KnownVersion;
 import io.blockring.wire.v1.ListingGrpc;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
-import io.blockring.wire.v1.MountRecord;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.Version;
+import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
 import io.grpc.CallOptions;
@@ -53,7 +53,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       List.of(
           Map.entry("member", MemberRecord.getDefaultInstance()),
           Map.entry("bypass", BypassRecord.getDefaultInstance()),
-          Map.entry("mount", MountRecord.getDefaultInstance()),
+          Map.entry("mount", VolumeRecord.getDefaultInstance()),
           Map.entry("declared", DeclaredRecord.getDefaultInstance()),
           Map.entry("mirror", MirrorStatus.getDefaultInstance()),
           Map.entry("listing-index", IndexRecord.getDefaultInstance()),
@@ -109,7 +109,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
           .setKind(kind.getKey())
           .setId(
               odd.sometimes(
-                  8, odd.pick(List.of("gpu-02", "sd", "mount/sd", version.getMountId()))));
+                  8, odd.pick(List.of("gpu-02", "sd", "volume/sd", version.getVolumeId()))));
       record.setBody(filled(kind.getValue().toBuilder(), odd).toByteString());
     }
     stamp.setVersion(odd.number());
@@ -161,7 +161,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
 
   private String text(String field) {
     return switch (field) {
-      case "mount_id", "mount_ids" -> version.getMountId();
+      case "volume_id", "volume_ids" -> version.getVolumeId();
       case "key" -> version.getKey();
       case "identity" -> version.getIdentity();
       case "cluster" -> "blockring";

@@ -45,7 +45,7 @@ record HttpInputs(int port, List<Request> corpus, List<String> parameters, List<
   }
 
   static HttpInputs blocks(int port, Version version) {
-    String named = BlockWire.PATH + version.getMountId() + "/0/" + version.getKey();
+    String named = BlockWire.PATH + version.getVolumeId() + "/0/" + version.getKey();
     String held = BlockWire.HELD_PATH + ControlWire.version(version).digest() + "/0";
     List<String> naming =
         List.of(

@@ -7,16 +7,16 @@ import io.blockring.client.cluster.ControlClient.LastAnswer;
 import io.blockring.client.flow.Breaker;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.mirror.OwnBucket;
+import io.blockring.mirror.LocalBucket;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
@@ -50,7 +50,7 @@ class OutageTest {
   private static final Duration FRESHNESS = Duration.ofSeconds(30);
   private static final Duration STALE_IF_ERROR = Duration.ofHours(24);
 
-  private final ObjectName name = new ObjectName(MountId.of("s3://b/", "", BLOCK, "auto"), "k");
+  private final ObjectName name = new ObjectName(VolumeId.of("s3://b/", "", BLOCK, "auto"), "k");
   private final FakeOrigin origin = new FakeOrigin();
   private final AtomicLong clock = new AtomicLong();
   private final AtomicLong successes = new AtomicLong();
@@ -69,7 +69,7 @@ class OutageTest {
           clock::get);
   private volatile @Nullable ListPage index;
   private @Nullable LastAnswer last;
-  private @Nullable OwnBucket copies;
+  private @Nullable LocalBucket copies;
   private Resolver resolver = newResolver();
 
   @ParameterizedTest
@@ -122,7 +122,7 @@ class OutageTest {
     KnownVersions versions = resolver.versions();
     List<ObjectName> names =
         IntStream.range(0, 10_000)
-            .mapToObj(i -> new ObjectName(name.mount(), i + "k".repeat(1_000)))
+            .mapToObj(i -> new ObjectName(name.volume(), i + "k".repeat(1_000)))
             .toList();
     assertThatThrownBy(() -> versions.mark("write", names)).hasMessageContaining("limit");
     names.forEach(versions::forget);
@@ -143,8 +143,8 @@ class OutageTest {
 
     long imported = Objects.requireNonNull(index).asOfEpochMillis();
     restart();
-    assertThat(resolver.versions().isAnyReplacedSince(name.mount(), "", imported)).isTrue();
-    assertThat(resolver.versions().isAnyReplacedSince(name.mount(), "other/", imported)).isFalse();
+    assertThat(resolver.versions().isAnyReplacedSince(name.volume(), "", imported)).isTrue();
+    assertThat(resolver.versions().isAnyReplacedSince(name.volume(), "other/", imported)).isFalse();
   }
 
   @Test
@@ -278,8 +278,8 @@ class OutageTest {
       case TOO_MANY_EVENTS -> {
         byte[] ofReturningMember = KnownVersions.encode(replica.versions().entries().iterator());
         resolver.versions().forget(name);
-        for (int i = 0; i < KnownVersions.MOST_REPLACED; i++) {
-          resolver.versions().forget(new ObjectName(name.mount(), "k" + i));
+        for (int i = 0; i < KnownVersions.MAX_REPLACED; i++) {
+          resolver.versions().forget(new ObjectName(name.volume(), "k" + i));
         }
         resolver.versions().learn(ofReturningMember);
       }
@@ -383,10 +383,10 @@ class OutageTest {
   }
 
   private long open(boolean isFresh) throws OriginException {
-    Resolver.Mounted mount =
+    Resolver.Mounted volume =
         new Resolver.Mounted(origin, BLOCK, FRESHNESS, TierName.ORIGIN, copies, health);
     return resolver
-        .resolve(name, mount, Intent.STAT, isFresh, last, ReadScope.forReader(60_000))
+        .resolve(name, volume, Intent.STAT, isFresh, last, ReadScope.forReader(60_000))
         .size();
   }
 
@@ -405,8 +405,8 @@ class OutageTest {
     return new ListPage(List.of(entry), "", System.currentTimeMillis() - age.toMillis());
   }
 
-  private OwnBucket mirrorsBucket() {
-    return new OwnBucket(
+  private LocalBucket mirrorsBucket() {
+    return new LocalBucket(
         new OneCopy(), new Breaker(FRESHNESS, FRESHNESS, clock::get), FRESHNESS, 8, clock::get);
   }
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlClient.LastAnswer;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class ResolverTest {
   private static final int BLOCK = 16 * 4_096;
-  private final ObjectName name = new ObjectName(MountId.of("s3://b/", "", BLOCK, "auto"), "k");
+  private final ObjectName name = new ObjectName(VolumeId.of("s3://b/", "", BLOCK, "auto"), "k");
   private final FakeOrigin origin = new FakeOrigin();
   private final FakeStore store = new FakeStore();
   private final AtomicLong clock = new AtomicLong();
@@ -301,56 +301,56 @@ class ResolverTest {
   void readers_of_this_node_get_what_it_resolved_while_the_answer_is_fresh_and_the_ring_the_same()
       throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
+    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK);
     Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
     Ring other = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("b", 1, "")));
     ObjectMetadata found =
         resolver.resolve(
             name, new Resolver.Mounted(origin, BLOCK, ttl(30)), Intent.READ, false, null, scope);
-    OpenObject open = OpenObject.of(mount, name, found);
+    OpenObject open = OpenObject.of(volume, name, found);
     resolver.versions().opened(open, ttl(30), ring);
-    assertThat(resolver.versions().current(mount, name)).isNull();
+    assertThat(resolver.versions().current(volume, name)).isNull();
     resolver.versions().follow(ring);
-    assertThat(resolver.versions().current(mount, name)).isSameAs(open);
+    assertThat(resolver.versions().current(volume, name)).isSameAs(open);
     resolver.versions().follow(other);
-    assertThat(resolver.versions().current(mount, name)).isNull();
+    assertThat(resolver.versions().current(volume, name)).isNull();
     resolver.versions().follow(ring);
 
     clock.addAndGet(ttl(30).toNanos());
-    assertThat(resolver.versions().current(mount, name)).isNull();
+    assertThat(resolver.versions().current(volume, name)).isNull();
 
     clock.addAndGet(-1);
-    assertThat(resolver.versions().current(mount, name)).isSameAs(open);
+    assertThat(resolver.versions().current(volume, name)).isSameAs(open);
     resolver.versions().forget(name);
-    assertThat(resolver.versions().current(mount, name)).isNull();
+    assertThat(resolver.versions().current(volume, name)).isNull();
   }
 
   @Test
   void other_members_may_reuse_an_answer_for_a_second_and_never_beyond_its_freshness()
       throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    Resolver.Mounted mount = new Resolver.Mounted(origin, BLOCK, ttl(30));
+    Resolver.Mounted volume = new Resolver.Mounted(origin, BLOCK, ttl(30));
     ObjectMetadata answer = resolve(ttl(30), Intent.STAT, false);
-    assertThat(resolver.reuseOf(name, mount, answer)).isEqualTo(ttl(1));
+    assertThat(resolver.reuseOf(name, volume, answer)).isEqualTo(ttl(1));
     assertThat(resolver.reuseOf(name, new Resolver.Mounted(origin, BLOCK, ttl(0)), answer))
         .isZero();
 
     clock.addAndGet(ttl(30).minusMillis(200).toNanos());
-    assertThat(resolver.reuseOf(name, mount, answer)).isEqualTo(Duration.ofMillis(200));
+    assertThat(resolver.reuseOf(name, volume, answer)).isEqualTo(Duration.ofMillis(200));
 
     origin.put("k", "\"2\"", FakeOrigin.content(2, 10));
     resolve(ttl(30), Intent.STAT, true);
-    assertThat(resolver.reuseOf(name, mount, answer)).as("a replaced answer").isZero();
+    assertThat(resolver.reuseOf(name, volume, answer)).as("a replaced answer").isZero();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"time", "ring", "failed read", "purge", "write", "ended write", "event"})
   void a_member_stops_reusing_an_answer_at(String end) throws Exception {
-    Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
+    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK);
     KnownVersions member = new KnownVersions(_ -> {}, clock::get);
-    Runnable reuse = answerFor(member, mount);
+    Runnable reuse = answerFor(member, volume);
     reuse.run();
-    assertThat(member.current(mount, name)).isNotNull();
+    assertThat(member.current(volume, name)).isNotNull();
     assertThat(member.entries()).as("saved or sent").isEmpty();
 
     switch (end) {
@@ -365,31 +365,31 @@ class ResolverTest {
         member.learn(snapshot(resolver));
       }
     }
-    assertThat(member.current(mount, name)).isNull();
+    assertThat(member.current(volume, name)).isNull();
   }
 
   @Test
   void a_member_does_not_reuse_an_answer_that_a_write_overtook() throws Exception {
-    Namespace.Mount mount = new Namespace.Mount("m", name.mount(), BLOCK);
+    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK);
     KnownVersions member = new KnownVersions(_ -> {}, clock::get);
-    Runnable reuse = answerFor(member, mount);
+    Runnable reuse = answerFor(member, volume);
 
     member.mark("id", List.of(name));
     reuse.run();
-    assertThat(member.current(mount, name)).isNull();
+    assertThat(member.current(volume, name)).isNull();
 
     member.unmark("id", List.of(name));
     reuse.run();
-    assertThat(member.current(mount, name)).isNull();
+    assertThat(member.current(volume, name)).isNull();
   }
 
   /** Resolves the key now. The result hands that answer to another member, as often as it runs. */
-  private Runnable answerFor(KnownVersions member, Namespace.Mount mount) throws OriginException {
+  private Runnable answerFor(KnownVersions member, VolumeInfo volume) throws OriginException {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
     LastAnswer answer = new LastAnswer(resolve(ttl(30), Intent.STAT, false), clock.get(), ttl(1));
     Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
     member.follow(ring);
-    return () -> member.reuse(mount, name, answer, ring);
+    return () -> member.reuse(volume, name, answer, ring);
   }
 
   @Test

@@ -3,11 +3,11 @@ package io.blockring.node.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
@@ -19,7 +19,7 @@ import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
 import io.blockring.node.serve.control.FakeMember;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.TwoMembers;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class VersionHandoverTest {
   private static final int BLOCK = 16 * 4_096;
-  private static final MountId MOUNT = MountId.of("s3://b/", "", BLOCK, "auto");
+  private static final VolumeId VOLUME = VolumeId.of("s3://b/", "", BLOCK, "auto");
 
   @TempDir private Path folder;
   private final FakeOrigin origin = new FakeOrigin();
@@ -45,11 +45,10 @@ class VersionHandoverTest {
   private final Resolver ofA = resolver();
   private final Resolver ofB = resolver();
   private TwoMembers members;
-  private final MountTable mounts =
-      new MountTable(
+  private final VolumeTable volumes =
+      new VolumeTable(
           List.of(
-              MountTable.bind(
-                  new Namespace.Mount("m", MOUNT, BLOCK, 2), origin, Resolver.IMMUTABLE)));
+              VolumeTable.bind(new VolumeInfo("m", VOLUME, BLOCK, 2), origin, Resolver.IMMUTABLE)));
   private VersionHandover atA;
   private VersionHandover atB;
 
@@ -84,8 +83,8 @@ class VersionHandoverTest {
           }
         };
     members = new TwoMembers(folder, service);
-    atB = new VersionHandover(ofB.versions(), mounts, members.control, members.b::view);
-    atA = new VersionHandover(ofA.versions(), mounts, members.control, members.a::view);
+    atB = new VersionHandover(ofB.versions(), volumes, members.control, members.b::view);
+    atA = new VersionHandover(ofA.versions(), volumes, members.control, members.a::view);
   }
 
   @AfterEach
@@ -103,7 +102,7 @@ class VersionHandoverTest {
     members.meet();
     List<ObjectName> ofTheirs =
         IntStream.range(0, 100)
-            .mapToObj(i -> new ObjectName(MOUNT, "k" + i))
+            .mapToObj(i -> new ObjectName(VOLUME, "k" + i))
             .filter(name -> !a.view().isOwner(name.placement().hash(0)))
             .toList();
     for (ObjectName name : ofTheirs) {
@@ -132,7 +131,7 @@ class VersionHandoverTest {
     atA.start();
     ObjectName name =
         IntStream.range(0, 100)
-            .mapToObj(i -> new ObjectName(MOUNT, "k" + i))
+            .mapToObj(i -> new ObjectName(VOLUME, "k" + i))
             .filter(one -> members.a.view().isOwner(one.placement().hash(0)))
             .findFirst()
             .orElseThrow();
@@ -146,7 +145,7 @@ class VersionHandoverTest {
   @Test
   void an_event_reaches_a_member_that_was_away_although_the_node_that_took_it_is_gone()
       throws Exception {
-    ObjectName name = new ObjectName(MOUNT, "k");
+    ObjectName name = new ObjectName(VOLUME, "k");
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
     resolve(ofB, name);
     origin.put("k", "\"2\"", FakeOrigin.content(2, 20));

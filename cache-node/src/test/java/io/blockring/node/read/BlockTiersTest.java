@@ -3,18 +3,18 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -38,24 +38,24 @@ class BlockTiersTest {
     peers.close();
   }
 
-  private static Namespace.Mount mount(int replicas) {
-    MountId id = MountId.of("s3://b", "", BLOCK, "etag");
-    return new Namespace.Mount("models", id, BLOCK, replicas);
+  private static VolumeInfo volume(int replicas) {
+    VolumeId id = VolumeId.of("s3://b", "", BLOCK, "etag");
+    return new VolumeInfo("models", id, BLOCK, replicas);
   }
 
   private BlockRange block(int replicas) {
     FakeOrigin bucket = new FakeOrigin();
     bucket.put("k", "1", new byte[BLOCK]);
-    Version version = bucket.version(new ObjectName(mount(replicas).id(), "k"), BLOCK);
+    Version version = bucket.version(new ObjectName(volume(replicas).id(), "k"), BLOCK);
     return BlockRange.whole(version, 0);
   }
 
   private BlockTiers tiers(int replicas, Routes.Member... order) {
-    MountTable mounts =
-        new MountTable(
-            List.of(MountTable.bind(mount(replicas), new FakeOrigin(), Resolver.IMMUTABLE)));
-    mounts.bypass(bypassed);
-    return new BlockTiers(new FixedRoutes(order), peers, mounts, store);
+    VolumeTable volumes =
+        new VolumeTable(
+            List.of(VolumeTable.bind(volume(replicas), new FakeOrigin(), Resolver.IMMUTABLE)));
+    volumes.bypass(bypassed);
+    return new BlockTiers(new FixedRoutes(order), peers, volumes, store);
   }
 
   private List<String> fillers(int replicas, Routes.Member... order) {
@@ -93,7 +93,7 @@ class BlockTiersTest {
   }
 
   @Test
-  void reads_of_a_bypassed_mount_go_to_the_bucket_alone() {
+  void reads_of_a_bypassed_volume_go_to_the_bucket_alone() {
     bypassed = Map.of("models", System.currentTimeMillis() + 600_000);
     assertThat(fillers(1, B, SELF)).isEmpty();
     assertThat(tiers(1, B, SELF).own(block)).extracting(Tier::name).containsExactly("bucket");

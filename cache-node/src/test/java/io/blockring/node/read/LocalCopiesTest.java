@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Answer;
@@ -14,7 +15,6 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.MemoryTier;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
@@ -27,7 +27,7 @@ import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreSettings;
@@ -54,15 +54,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LocalCopiesTest {
   private static final int BLOCK = 256 * 1024;
   private static final int PART = 10_000;
-  private static final Namespace.Mount MOUNT =
-      new Namespace.Mount("models", MountId.of("s3://b", "", BLOCK, "etag"), BLOCK);
+  private static final VolumeInfo VOLUME =
+      new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK);
   private static final Routes.Member SELF = new Routes.Member("self", "127.0.0.1", 1, 1, true);
   private static final byte[] CONTENT = FakeOrigin.content(1, BLOCK);
 
   @TempDir Path folder;
   private final FakeOrigin bucket = new FakeOrigin();
-  private final MountTable mounts =
-      new MountTable(List.of(MountTable.bind(MOUNT, bucket, Resolver.IMMUTABLE)));
+  private final VolumeTable volumes =
+      new VolumeTable(List.of(VolumeTable.bind(VOLUME, bucket, Resolver.IMMUTABLE)));
   private final PeerClient peers =
       new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), (_, _) -> {});
   private final ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);
@@ -83,13 +83,13 @@ class LocalCopiesTest {
   @BeforeEach
   void start() throws Exception {
     bucket.put("k", "1", CONTENT);
-    block = BlockRange.whole(bucket.version(new ObjectName(MOUNT.id(), "k"), BLOCK), 0);
+    block = BlockRange.whole(bucket.version(new ObjectName(VOLUME.id(), "k"), BLOCK), 0);
     ownersStore = store("owner");
     Fills ownersFills =
         fills(
             new ByteBudget(4L * BLOCK, BLOCK),
             ownersStore,
-            new BlockTiers(new FixedRoutes(SELF), peers, mounts, ownersStore));
+            new BlockTiers(new FixedRoutes(SELF), peers, volumes, ownersStore));
     assertThat(
             ownersFills.bringIn(block.version(), 0, ReadScope.forReader(60_000)).get().isResident())
         .isTrue();
@@ -97,7 +97,7 @@ class LocalCopiesTest {
         new BlockPort(
             BlockPortSettings.defaults(),
             PeerAdmission.everyone(),
-            new NodeBlocks(ownersStore, ownersFills, mounts, new ReadCounters(_ -> _ -> {})),
+            new NodeBlocks(ownersStore, ownersFills, volumes, new ReadCounters(_ -> _ -> {})),
             () -> "",
             _ -> {});
     parts.push(port);
@@ -105,7 +105,7 @@ class LocalCopiesTest {
     Routes.Member owner =
         new Routes.Member("owner", "127.0.0.1", port.bind("127.0.0.1", 0), 1, false);
     store = store("reader");
-    tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, mounts, store);
+    tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, volumes, store);
     fills = fills(budget, store, tiers);
     useMemory(0);
   }
@@ -121,7 +121,7 @@ class LocalCopiesTest {
             _ -> isOwner,
             () -> clock.addAndGet(clockStep));
     parts.push(copies);
-    reads = new NodeReads(mounts, store, memory, tiers, fills, copies);
+    reads = new NodeReads(volumes, store, memory, tiers, fills, copies);
   }
 
   @AfterEach
@@ -198,7 +198,7 @@ class LocalCopiesTest {
     for (int written = 0; store.statistics().blocks() == written; written++) {
       Eventually.within(Duration.ofMinutes(1), () -> !store.isBehind(), store::statistics);
       BlockKey other = new BlockKey(block.key().version(), written + 1);
-      try (var room = Objects.requireNonNull(store.reserve(other, MOUNT.id(), 0, BLOCK))) {
+      try (var room = Objects.requireNonNull(store.reserve(other, VOLUME.id(), 0, BLOCK))) {
         assertThat(room.commit(bytes.clear()).get()).isTrue();
       }
     }

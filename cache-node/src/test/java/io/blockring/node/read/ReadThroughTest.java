@@ -3,15 +3,15 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierCounts;
 import io.blockring.client.read.TierName;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Objects without an identity. */
 class ReadThroughTest {
-  private static final Namespace.Mount MOUNT =
-      new Namespace.Mount("m", MountId.of("file:///m", "", 4096, "none"), 4096);
+  private static final VolumeInfo VOLUME =
+      new VolumeInfo("m", VolumeId.of("file:///m", "", 4096, "none"), 4096);
 
   @Test
   void counts_as_a_miss_and_never_answers_from_another_version(@TempDir Path folder)
@@ -39,9 +39,9 @@ class ReadThroughTest {
     ReadScope scope = ReadScope.forReader(60_000);
     try (Origin origin =
         new FileOrigin(folder, IdentityMode.NONE, OriginLimits.DEFAULT, new OriginCounters())) {
-      MountTable.Bound bound = MountTable.bind(MOUNT, origin, Duration.ZERO);
-      ObjectName name = new ObjectName(MOUNT.id(), "key");
-      OpenObject object = OpenObject.of(MOUNT, name, origin.head("key", scope.deadlineNanos()));
+      VolumeTable.Bound bound = VolumeTable.bind(VOLUME, origin, Duration.ZERO);
+      ObjectName name = new ObjectName(VOLUME.id(), "key");
+      OpenObject object = OpenObject.of(VOLUME, name, origin.head("key", scope.deadlineNanos()));
       ByteBuffer bytes = ByteBuffer.allocate(4);
       Callable<TierName> read =
           () ->

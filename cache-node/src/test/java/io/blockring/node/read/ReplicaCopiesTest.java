@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Routes;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;
@@ -25,11 +25,11 @@ class ReplicaCopiesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final int BLOCK = 1 << 20;
   private static final int BLOCKS = 20;
-  private static final Namespace.Mount MOUNT =
-      new Namespace.Mount("models", MountId.of("s3://b", "", BLOCK, "etag"), BLOCK, 2);
+  private static final VolumeInfo VOLUME =
+      new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK, 2);
   private static final Version VERSION =
       new Version(
-          new ObjectName(MOUNT.id(), "k"),
+          new ObjectName(VOLUME.id(), "k"),
           new Identity(Identity.Kind.ETAG, "1"),
           (long) BLOCKS * BLOCK,
           BLOCK);
@@ -37,8 +37,8 @@ class ReplicaCopiesTest {
   private static final Routes.Member WELL = new Routes.Member("well", "h", 1, 2, false);
   private static final Routes.Member HUNG = new Routes.Member("hung", "h", 1, 3, false);
 
-  private final MountTable mounts =
-      new MountTable(List.of(MountTable.bind(MOUNT, new FakeOrigin(), Resolver.IMMUTABLE)));
+  private final VolumeTable volumes =
+      new VolumeTable(List.of(VolumeTable.bind(VOLUME, new FakeOrigin(), Resolver.IMMUTABLE)));
   private final AtomicInteger copied = new AtomicInteger();
   private final AtomicInteger begun = new AtomicInteger();
   private final CountDownLatch hang = new CountDownLatch(1);
@@ -79,7 +79,7 @@ class ReplicaCopiesTest {
 
   private ReplicaCopies copies() {
     return new ReplicaCopies(
-        mounts,
+        volumes,
         new TwoOwners(),
         (node, version, blocks, scope, onBlock) -> {
           begun.incrementAndGet();

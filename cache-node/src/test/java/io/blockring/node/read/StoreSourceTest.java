@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
@@ -37,13 +37,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class StoreSourceTest {
   private static final int BLOCK = 2 << 20;
-  private static final MountId MOUNT = MountId.of("s3://b/", "", BLOCK, "auto");
+  private static final VolumeId VOLUME = VolumeId.of("s3://b/", "", BLOCK, "auto");
 
   @TempDir Path disk;
 
   private final Version version =
       new Version(
-          new ObjectName(MOUNT, "k"), new Identity(Identity.Kind.ETAG, "\"1\""), BLOCK, BLOCK);
+          new ObjectName(VOLUME, "k"), new Identity(Identity.Kind.ETAG, "\"1\""), BLOCK, BLOCK);
   private final byte[] content = new byte[BLOCK];
   private final ByteBuffer read = ByteBuffer.allocate(BLOCK);
   private SsdBlockStore store;
@@ -58,7 +58,7 @@ class StoreSourceTest {
                     new StoreSettings.DiskSettings(
                         disk, new StoreSettings.Budget.Bytes(64 << 20), 0))));
     try (Reservation room =
-        Objects.requireNonNull(store.reserve(version.block(0), MOUNT, 0, BLOCK))) {
+        Objects.requireNonNull(store.reserve(version.block(0), VOLUME, 0, BLOCK))) {
       ByteBuffer bytes = ByteBuffer.allocateDirect(BLOCK).put(content).flip();
       assertThat(room.commit(bytes).get(60, TimeUnit.SECONDS)).isTrue();
     }
@@ -106,31 +106,32 @@ class StoreSourceTest {
   @Test
   void a_proof_ends_with_its_pages_and_only_a_proving_read_renews_it() throws Exception {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
-      assertThat(lease.isProved(0, BLOCK)).as("as written").isTrue();
+      assertThat(lease.isVerified(0, BLOCK)).as("as written").isTrue();
       dropPages(lease);
       lease.awaitLoad(0, BLOCK);
-      assertThat(lease.isProved(0, 1)).as("loaded for a reader that verifies").isFalse();
+      assertThat(lease.isVerified(0, 1)).as("loaded for a reader that verifies").isFalse();
       read(5_000, 5_000);
-      assertThat(lease.isProved(4_096, 8_192)).isTrue();
-      assertThat(lease.isProved(4_095, 2)).isFalse();
-      assertThat(lease.isProved(4_096, 8_193)).isFalse();
+      assertThat(lease.isVerified(4_096, 8_192)).isTrue();
+      assertThat(lease.isVerified(4_095, 2)).isFalse();
+      assertThat(lease.isVerified(4_096, 8_193)).isFalse();
       dropPages(lease);
-      assertThat(lease.isProved(4_096, 8_192)).isFalse();
+      assertThat(lease.isVerified(4_096, 8_192)).isFalse();
     }
   }
 
   @Test
   void a_load_brings_whole_cells_of_a_small_block_although_they_straddle_pages() throws Exception {
     int size = 20_000;
-    Version small = new Version(new ObjectName(MOUNT, "small"), version.identity(), size, BLOCK);
-    try (Reservation room = Objects.requireNonNull(store.reserve(small.block(0), MOUNT, 0, size))) {
+    Version small = new Version(new ObjectName(VOLUME, "small"), version.identity(), size, BLOCK);
+    try (Reservation room =
+        Objects.requireNonNull(store.reserve(small.block(0), VOLUME, 0, size))) {
       assertThat(room.commit(ByteBuffer.allocateDirect(size).put(0, content, 0, size)).get())
           .isTrue();
     }
     try (BlockLease lease = Objects.requireNonNull(store.lease(small.block(0)))) {
       dropPages(lease);
       lease.awaitLoad(8_192, 1);
-      assertThat(lease.readAtOnce(8_192, read.limit(1), true)).isTrue();
+      assertThat(lease.readNonBlocking(8_192, read.limit(1), true)).isTrue();
       assertThat(read.get(0)).isEqualTo(content[8_192]);
     }
   }

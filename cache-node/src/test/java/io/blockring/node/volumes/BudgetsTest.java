@@ -2,9 +2,9 @@ package io.blockring.node.volumes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.FakeOrigin;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BudgetsTest {
   private static final int BLOCK = 1_000;
-  private static final MountId ID = MountId.of("s3://b/", "", 1 << 20, "auto");
+  private static final VolumeId ID = VolumeId.of("s3://b/", "", 1 << 20, "auto");
   @TempDir Path directory;
   private volatile double share = 1;
 

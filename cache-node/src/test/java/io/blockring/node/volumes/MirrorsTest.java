@@ -3,7 +3,7 @@ package io.blockring.node.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.ReferencePage;
 import io.blockring.node.cluster.membership.Cluster;
@@ -11,8 +11,8 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
-import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.read.fill.FakeOrigin;
 import java.nio.file.Path;
@@ -28,22 +28,22 @@ class MirrorsTest {
 
   @Test
   void answers_as_the_reference_page_says(@TempDir Path directory) throws Exception {
-    MountSettings set =
+    VolumeSettings set =
         Objects.requireNonNull(
-            Settings.read(List.of("--mounts.models.source.url=file:///far"), Map.of())
-                .mounts()
+            Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of())
+                .volumes()
                 .get("models"));
-    Namespace.Mount mount = new Namespace.Mount("models", set.id(), 1 << 22);
+    VolumeInfo volume = new VolumeInfo("models", set.id(), 1 << 22);
 
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     try (ControlClient client = new ControlClient();
         Cluster cluster = cluster(clusterState, client);
         Mirrors mirrors = new Mirrors(cluster, clusterState)) {
-      mirrors.add(MountTable.bind(mount, new FakeOrigin(), Duration.ZERO), set);
+      mirrors.add(VolumeTable.bind(volume, new FakeOrigin(), Duration.ZERO), set);
       Call call = new Call(Map.of(), Map.of(), new byte[0], null, null, "", 0, ApiKey.ANYONE);
       Object answer = mirrors.route().handler().answer(call);
       ReferencePage.assertLike("GET /api/v1/mirrors", answer);
-      // cachectl takes no null for it, also of a mount that nobody replicates.
+      // cachectl takes no null for it, also of a volume that nobody replicates.
       assertThat(answer.toString()).contains("copied {");
     }
   }

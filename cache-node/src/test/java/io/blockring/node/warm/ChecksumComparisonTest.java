@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.TierName;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.Origin;
@@ -28,8 +29,8 @@ import org.junit.jupiter.api.Test;
 class ChecksumComparisonTest {
   private static final int SIZE = 80_000_000;
   private static final int BLOCK = 4 << 20;
-  private static final Namespace.Mount MODELS =
-      new Namespace.Mount("models", MountId.of("file:///fake", "", BLOCK, "auto"), BLOCK);
+  private static final VolumeInfo MODELS =
+      new VolumeInfo("models", VolumeId.of("file:///fake", "", BLOCK, "auto"), BLOCK);
 
   private static Comparison compare(@Nullable ObjectChecksum ofBucket) throws Exception {
     Origin origin =
@@ -55,9 +56,9 @@ class ChecksumComparisonTest {
                       case "read" -> read((long) given[1], (long) given[2], (ByteSink) given[3]);
                       default -> throw new AssertionError(method);
                     });
-    MountTable mounts =
-        new MountTable(List.of(MountTable.bind(MODELS, origin, Duration.ofSeconds(30))));
-    return new ChecksumComparison(namespace, mounts).of("/models/a", "test");
+    VolumeTable volumes =
+        new VolumeTable(List.of(VolumeTable.bind(MODELS, origin, Duration.ofSeconds(30))));
+    return new ChecksumComparison(namespace, volumes).of("/models/a", "test");
   }
 
   private static OpenObject object() {

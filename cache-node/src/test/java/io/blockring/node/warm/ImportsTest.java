@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
 import io.blockring.node.cluster.membership.Cluster;
@@ -14,13 +14,13 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
-import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.BucketHealth;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
@@ -48,8 +48,8 @@ class ImportsTest {
   private static final long MINUTE = 60_000;
 
   @TempDir Path directory;
-  private MountTable.Bound mount;
-  private MountId id;
+  private VolumeTable.Bound volume;
+  private VolumeId id;
   private ControlClient client;
   private Cluster cluster;
   private ClusterState clusterState;
@@ -60,19 +60,19 @@ class ImportsTest {
   void start() throws Exception {
     Path files = Files.createDirectory(directory.resolve("files"));
     Files.writeString(files.resolve("a"), "a");
-    MountSettings settings =
+    VolumeSettings settings =
         Objects.requireNonNull(
             Settings.read(
                     List.of(
-                        "--mounts.models.origin.url=file://" + files,
-                        "--mounts.models.importSchedule=0 3 * * *"),
+                        "--volumes.models.origin.url=file://" + files,
+                        "--volumes.models.importSchedule=0 3 * * *"),
                     Map.of())
-                .mounts()
+                .volumes()
                 .get("models"));
     id = settings.id();
     FileOrigin origin =
         new FileOrigin(files, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
-    mount = MountTable.bind(new Namespace.Mount("models", id, 1 << 22), origin, Resolver.IMMUTABLE);
+    volume = VolumeTable.bind(new VolumeInfo("models", id, 1 << 22), origin, Resolver.IMMUTABLE);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     client = new ControlClient();
     cluster =
@@ -87,10 +87,10 @@ class ImportsTest {
             System::nanoTime,
             System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
-    MountTable mounts = new MountTable(List.of(mount));
+    VolumeTable volumes = new VolumeTable(List.of(volume));
     indexes =
-        new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, mounts, cluster, client);
-    imports = new Imports(indexes, mounts, cluster, name -> settings);
+        new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, volumes, cluster, client);
+    imports = new Imports(indexes, volumes, cluster, name -> settings);
   }
 
   @AfterEach
@@ -109,14 +109,14 @@ class ImportsTest {
 
   private List<String> listed() throws OriginException {
     long deadlineNanos = System.nanoTime() + 10 * SECOND.toNanos();
-    return indexes.list(mount, "", "", "", 10, deadlineNanos).entries().stream()
+    return indexes.list(volume, "", "", "", 10, deadlineNanos).entries().stream()
         .map(ListPage.Entry::name)
         .toList();
   }
 
   @Test
   void readers_get_a_young_index_until_an_event_names_a_key() throws Exception {
-    assertThat(imports.start(mount.mount()).getNode()).isEqualTo("a");
+    assertThat(imports.start(volume.volume()).getNode()).isEqualTo("a");
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     assertThat(listed()).containsExactly("a");
@@ -126,21 +126,21 @@ class ImportsTest {
 
   @Test
   void a_node_that_restarted_asks_the_bucket_as_it_may_have_forgotten_an_event() throws Exception {
-    imports.start(mount.mount());
+    imports.start(volume.volume());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     indexes.close();
-    MountTable mounts = new MountTable(List.of(mount));
+    VolumeTable volumes = new VolumeTable(List.of(volume));
     indexes =
-        new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, mounts, cluster, client);
+        new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, volumes, cluster, client);
     indexes.copyMissing();
     assertThat(listed()).containsExactly("a", "b");
     assertThat(indexes.known(id, "", "", "", 10)).isNotNull();
   }
 
   @Test
-  void readers_of_an_immutable_mount_get_an_index_for_a_minute() throws Exception {
-    imports.start(mount.mount());
+  void readers_of_an_immutable_volume_get_an_index_for_a_minute() throws Exception {
+    imports.start(volume.volume());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     indexes.edit(
@@ -155,7 +155,7 @@ class ImportsTest {
 
   @Test
   void an_index_from_a_member_whose_clock_is_ahead_hides_no_event() throws Exception {
-    imports.start(mount.mount());
+    imports.start(volume.volume());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     long ahead = System.currentTimeMillis() + 20 * MINUTE;
@@ -167,7 +167,7 @@ class ImportsTest {
 
   @Test
   void an_interrupted_reader_leaves_the_index_open_for_the_others() throws Exception {
-    imports.start(mount.mount());
+    imports.start(volume.volume());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     Thread.currentThread().interrupt();
@@ -178,11 +178,11 @@ class ImportsTest {
 
   @Test
   void an_import_that_fails_leaves_the_index_before() throws Exception {
-    imports.start(mount.mount());
+    imports.start(volume.volume());
     awaitState(Import.State.DONE);
     String index = indexes.record(id).getSha256();
     moveAway();
-    imports.start(mount.mount());
+    imports.start(volume.volume());
     awaitState(Import.State.FAILED);
     assertThat(imports.all().getFirst().getReason()).contains("files");
     assertThat(indexes.record(id).getSha256()).isEqualTo(index);
@@ -228,9 +228,9 @@ class ImportsTest {
             Duration.ofHours(24),
             () -> 0);
     // The imports keep the working origin.
-    mount = MountTable.bind(mount.mount(), away, Duration.ZERO, TierName.ORIGIN, null, health);
+    volume = VolumeTable.bind(volume.volume(), away, Duration.ZERO, TierName.ORIGIN, null, health);
     assertThatThrownBy(this::listed).hasMessageContaining("UNAVAILABLE");
-    imports.start(mount.mount());
+    imports.start(volume.volume());
     while (imports.ended(Import.State.DONE) == 0) {
       Thread.sleep(5);
     }
@@ -241,7 +241,7 @@ class ImportsTest {
             directory.resolve("i"),
             1 << 20,
             clusterState,
-            new MountTable(List.of(mount)),
+            new VolumeTable(List.of(volume)),
             cluster,
             client);
     indexes.openStored();

@@ -14,8 +14,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "apply",
     description = {
-      "Makes the cluster's mounts and warm sets what a YAML file says.",
-      "Budgets and shares of disks belong to the mounts. Everything is checked before anything is"
+      "Makes the cluster's volumes and warm sets what a YAML file says.",
+      "Budgets and shares of disks belong to the volumes. Everything is checked before anything is"
           + " changed; the same file again changes nothing."
     },
     footer = {

@@ -49,9 +49,9 @@ public final class Cachectl {
     COMMANDS.put("node", NodesCommand.Node::new);
     COMMANDS.put("ring", RingCommand::new);
     COMMANDS.put("repair", RingCommand.Repair::new);
-    COMMANDS.put("mounts", MountsCommand::new);
-    COMMANDS.put("mirror", MountsCommand.Mirror::new);
-    COMMANDS.put("bypass", MountsCommand.Bypass::new);
+    COMMANDS.put("volumes", VolumesCommand::new);
+    COMMANDS.put("mirror", VolumesCommand.Mirror::new);
+    COMMANDS.put("bypass", VolumesCommand.Bypass::new);
     COMMANDS.put("ls", LsCommand::new);
     COMMANDS.put("du", DuCommand::new);
     COMMANDS.put("find", FindCommand::new);
@@ -69,7 +69,7 @@ public final class Cachectl {
     COMMANDS.put("apply", ApplyCommand::new);
     COMMANDS.put("diff", ApplyCommand.Diff::new);
     COMMANDS.put("export", ApplyCommand.Exporter::new);
-    COMMANDS.put("origin", MountsCommand.Origin::new);
+    COMMANDS.put("origin", VolumesCommand.Origin::new);
     COMMANDS.put("doctor", DoctorCommand::new);
     COMMANDS.put("init", InitCommand::new);
     COMMANDS.put("kubernetes-node", KubernetesNodeCommand::new);

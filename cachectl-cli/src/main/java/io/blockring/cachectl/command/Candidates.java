@@ -27,7 +27,7 @@ import picocli.CommandLine.ParameterException;
 
 /**
  * What the last word of a command line can become. The label of an option or parameter says what
- * its values are: PATH, NODE, MOUNT, WARMUP, CONTEXT, FILE, DIR, or {@code a|b}.
+ * its values are: PATH, NODE, VOLUME, WARMUP, CONTEXT, FILE, DIR, or {@code a|b}.
  */
 final class Candidates {
   private static final Set<String> CLUSTER_OPTIONS =
@@ -76,7 +76,7 @@ final class Candidates {
   private void take(String word) {
     CommandLine below = command.subcommands().get(word);
     if (option != null) {
-      // A mount's --token-file and --timeout are not for the admin port.
+      // A volume's --token-file and --timeout are not for the admin port.
       String name = option.longestName();
       if (isOtherProgram() ? name.equals("--context") : CLUSTER_OPTIONS.contains(name)) {
         clusterOptions.put(
@@ -136,7 +136,7 @@ final class Candidates {
     return words.stream().filter(word -> word.startsWith(typed)).toList();
   }
 
-  /** After {@code --mounts.models.}, the setting {@code --mounts.NAME.replicas} has that name. */
+  /** After {@code --volumes.models.}, the setting {@code --volumes.NAME.replicas} has that name. */
   private String withTypedName(String flag) {
     String[] parts = typed.split("\\.", 3);
     return parts.length < 3 ? flag : flag.replace(".NAME.", "." + parts[1] + ".");
@@ -175,15 +175,15 @@ final class Candidates {
       case "CONTEXT" -> List.copyOf(invocation.contexts().names());
       case "NODE" -> all(invocation, "nodes", "id");
       case "WARMUP" -> warmups(invocation);
-      case "MOUNT" -> mounts(invocation, begun.startsWith("/") ? "/%s" : "%s");
+      case "VOLUME" -> volumes(invocation, begun.startsWith("/") ? "/%s" : "%s");
       case "PATH" ->
-          begun.indexOf('/', 1) < 0 ? mounts(invocation, "/%s/") : paths(invocation, begun);
+          begun.indexOf('/', 1) < 0 ? volumes(invocation, "/%s/") : paths(invocation, begun);
       default -> List.of();
     };
   }
 
-  private static List<String> mounts(Invocation invocation, String format) throws CommandFailure {
-    return all(invocation, "mounts", "name").stream().map(format::formatted).toList();
+  private static List<String> volumes(Invocation invocation, String format) throws CommandFailure {
+    return all(invocation, "volumes", "name").stream().map(format::formatted).toList();
   }
 
   private static List<String> warmups(Invocation invocation) throws CommandFailure {

@@ -30,8 +30,8 @@ final class Columns {
   }
 
   /** Prints an empty line and a table of the first objects; nothing when there are none. */
-  void printSection(PrintStream out, List<Json> objects, int mostRows) throws CommandFailure {
-    Table table = table(objects.stream().limit(mostRows).toList());
+  void printSection(PrintStream out, List<Json> objects, int maxRows) throws CommandFailure {
+    Table table = table(objects.stream().limit(maxRows).toList());
     if (!table.isEmpty()) {
       out.println();
       table.print(out);

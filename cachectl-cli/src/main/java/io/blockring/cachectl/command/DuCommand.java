@@ -26,13 +26,13 @@ import picocli.CommandLine.Parameters;
     footer = {"  cachectl du /models --depth 1", "  cachectl du /models/sd --from bucket"})
 final class DuCommand implements Callable<Integer> {
   /** Of a part that the bucket lists. */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Invocation invocation;
 
   @Mixin private NamesFrom from = new NamesFrom();
 
-  @Parameters(index = "0", paramLabel = "PATH", description = "/MOUNT or /MOUNT/DIRECTORY.")
+  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
   private String path = "";
 
   @Option(
@@ -77,7 +77,7 @@ final class DuCommand implements Callable<Integer> {
 
   /** A bucket that is asked now answers in parts. */
   private Sum add(String directory, Map<String, Sum> sums) throws CommandFailure {
-    AdminClient client = invocation.client(PATIENCE);
+    AdminClient client = invocation.client(TIMEOUT);
     Sum all = new Sum(0, 0);
     String startAfter = "";
     do {

@@ -23,13 +23,13 @@ import picocli.CommandLine.Parameters;
       "  cachectl find /models/sd --newer 7d --limit 20"
     })
 final class FindCommand implements Callable<Integer> {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Invocation invocation;
 
   @Mixin private Entries entries = new Entries();
 
-  @Parameters(index = "0", paramLabel = "PATH", description = "/MOUNT or /MOUNT/DIRECTORY.")
+  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
   private String path = "";
 
   @Option(
@@ -58,7 +58,7 @@ final class FindCommand implements Callable<Integer> {
   public Integer call() throws CommandFailure {
     long size = size();
     entries.print(
-        invocation, invocation.client(PATIENCE), most -> request(entries.from(), size, most));
+        invocation, invocation.client(TIMEOUT), most -> request(entries.from(), size, most));
     return 0;
   }
 

@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     })
 final class GateCommand implements Callable<Integer> {
   private static final Duration POLL = Duration.ofMillis(500);
-  private static final int MOST_POLLS_APART = 10;
+  private static final int MAX_POLLS_APART = 10;
   private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(3);
   private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LABEL_MAX_AGE = Duration.ofSeconds(30);
@@ -152,7 +152,7 @@ final class GateCommand implements Callable<Integer> {
           since = System.nanoTime(); // A check from the beginning of a long outage is stale.
         }
       }
-      pause(POLL.multipliedBy(Math.min(attempt, MOST_POLLS_APART)), deadline);
+      pause(POLL.multipliedBy(Math.min(attempt, MAX_POLLS_APART)), deadline);
     }
   }
 

@@ -32,7 +32,7 @@ final class GetCommand implements Callable<Integer> {
 
   private final Invocation invocation;
 
-  @Parameters(index = "0", paramLabel = "PATH", description = "/MOUNT/KEY.")
+  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME/KEY.")
   private String path = "";
 
   @Parameters(
@@ -133,7 +133,7 @@ final class GetCommand implements Callable<Integer> {
   static final class Cat implements Callable<Integer> {
     private final Invocation invocation;
 
-    @Parameters(index = "0", paramLabel = "PATH", description = "/MOUNT/KEY.")
+    @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME/KEY.")
     private String path = "";
 
     Cat(Invocation invocation) {

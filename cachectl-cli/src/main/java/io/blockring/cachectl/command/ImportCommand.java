@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "import",
     description = {
-      "Lists a bucket into the mount's listing index, from which ls, du, find and stat answer."
+      "Lists a bucket into the volume's listing index, from which ls, du, find and stat answer."
           + " Reads no object.",
       "Exits with status 0: the index is complete; 3: the import was cancelled, or some names were"
           + " refused;",
@@ -40,8 +40,8 @@ final class ImportCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Parameters(index = "0", arity = "0..1", paramLabel = "MOUNT", description = "As /models.")
-  private String mount = "";
+  @Parameters(index = "0", arity = "0..1", paramLabel = "VOLUME", description = "As /models.")
+  private String volume = "";
 
   @Option(
       names = "--no-wait",
@@ -54,12 +54,12 @@ final class ImportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    if (mount.isEmpty()) {
+    if (volume.isEmpty()) {
       throw new ParameterException(
-          spec.commandLine(), "name a mount, or one of: list, show, cancel");
+          spec.commandLine(), "name a volume, or one of: list, show, cancel");
     }
     AdminClient client = invocation.client();
-    Json answer = client.ask(Request.post(Json.object("path", mount), "imports"));
+    Json answer = client.ask(Request.post(Json.object("path", volume), "imports"));
     if (isLeft) {
       invocation.print(answer, List.of(answer), columns());
       return 0;
@@ -155,7 +155,7 @@ final class ImportCommand implements Callable<Integer> {
   }
 
   @Command(
-      description = "Lists the last import of each mount, newest first.",
+      description = "Lists the last import of each volume, newest first.",
       footer = "  cachectl import list")
   void list() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("imports"));

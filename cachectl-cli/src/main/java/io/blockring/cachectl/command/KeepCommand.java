@@ -22,13 +22,13 @@ import picocli.CommandLine.Parameters;
  */
 abstract sealed class KeepCommand implements Callable<Integer> {
   /** Of one page: each of its objects may cost a question to the bucket. */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Invocation invocation;
   private final String action;
   private final String done;
 
-  @Parameters(arity = "1..*", paramLabel = "PATH", description = "/MOUNT or /MOUNT/PREFIX.")
+  @Parameters(arity = "1..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
   private List<String> paths = List.of();
 
   private long objects;
@@ -66,7 +66,7 @@ abstract sealed class KeepCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure {
     confirm(invocation, paths);
-    AdminClient client = invocation.client(PATIENCE);
+    AdminClient client = invocation.client(TIMEOUT);
     for (String path : paths) {
       keep(client, path);
     }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "ls",
     description = {
-      "Lists a directory of a mount, or one object; / lists the mounts.",
+      "Lists a directory of a mount, or one object; / lists the volumes.",
       "With -o json one entry a line, exact sizes."
     },
     footer = {
@@ -27,7 +27,7 @@ final class LsCommand implements Callable<Integer> {
 
   @Mixin private Entries entries = new Entries();
 
-  @Parameters(index = "0", paramLabel = "PATH", description = "/MOUNT or /MOUNT/DIRECTORY.")
+  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
   private String path = "";
 
   @Option(

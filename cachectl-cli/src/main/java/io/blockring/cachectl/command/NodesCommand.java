@@ -36,8 +36,8 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
         .add("ZONE", one -> one.text("zone"))
         .add(">WEIGHT", one -> one.number("weight") + (one.flag("weightIsPinned") ? " manual" : ""))
         .add(">OWNS", one -> Human.percent(one.decimal("ownedPercent")))
-        .addBytes(">HOLDS", "figures", "storeUsedBytes")
-        .addBytes(">OF", "figures", "storeCapacityBytes")
+        .addBytes(">HOLDS", "stats", "storeUsedBytes")
+        .addBytes(">OF", "stats", "storeCapacityBytes")
         .add("VERSION", one -> one.text("version"))
         .add("ADMIN", one -> one.text("adminAddress"))
         .add("NOTE", NodesCommand::note);
@@ -58,7 +58,7 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
     }
     if (!node.text("state").equals("alive")) {
       notes.add("unseen for " + Human.millis(node.number("unseenMillis")));
-    } else if (node.objectOrNull("figures") == null) {
+    } else if (node.objectOrNull("stats") == null) {
       notes.add("no answer");
     }
     if (!node.text("askedLast").isEmpty()) {

@@ -42,7 +42,7 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
         .add(">WEIGHT", one -> one.number("weight"))
         .add(">SLOTS", one -> one.number("slots"))
         .add(">OWNS", one -> Human.percent(one.decimal("ownedPercent")))
-        .addBytes(">HOLDS", "figures", "storeUsedBytes")
+        .addBytes(">HOLDS", "stats", "storeUsedBytes")
         .add(">FILL", one -> Human.percent(one.decimal("fillPercent")))
         .add(">EXPECTED", one -> Human.percent(one.decimal("expectedFillPercent")))
         .add(">TO MOVE", RingCommand::toMove);
@@ -128,10 +128,10 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
         .add("NODE", one -> one.text("id"))
         .add(">WEIGHT", one -> change(one.number("weight"), one.number("weightAfter")))
         .add(">OWNS", RingCommand::ownedChange)
-        .addBytes(">HOLDS", "figures", "storeUsedBytes")
-        .add(">OUT", one -> one.has("figures") ? Human.bytes(one.number("bytesOut")) : "-")
-        .add(">IN", one -> one.has("figures") ? Human.bytes(one.number("bytesIn")) : "-")
-        .addBytes(">OF", "figures", "storeCapacityBytes")
+        .addBytes(">HOLDS", "stats", "storeUsedBytes")
+        .add(">OUT", one -> one.has("stats") ? Human.bytes(one.number("bytesOut")) : "-")
+        .add(">IN", one -> one.has("stats") ? Human.bytes(one.number("bytesIn")) : "-")
+        .addBytes(">OF", "stats", "storeCapacityBytes")
         .add(">FILL", one -> Human.percent(one.decimal("fillPercentAfter")));
   }
 

@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 final class StatCommand implements Callable<Integer> {
   private final Invocation invocation;
 
-  @Parameters(index = "0", paramLabel = "PATH", description = "/MOUNT/KEY.")
+  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME/KEY.")
   private String path = "";
 
   StatCommand(Invocation invocation) {

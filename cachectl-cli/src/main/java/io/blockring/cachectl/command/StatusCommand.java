@@ -40,14 +40,14 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
   private void print(Json status) throws CommandFailure {
     PrintStream out = invocation.out();
     out.printf("cluster %s: %s%n", status.text("cluster"), words(status.text("health")));
-    Json figures = status.object("clusterFigures");
-    long used = figures.number("storeUsedBytes");
-    long capacity = figures.number("storeCapacityBytes");
-    long delivered = figures.number("deliveredBytes");
+    Json stats = status.object("clusterStats");
+    long used = stats.number("storeUsedBytes");
+    long capacity = stats.number("storeCapacityBytes");
+    long delivered = stats.number("deliveredBytes");
     Double hitRate =
         delivered == 0
             ? null
-            : (Double) (100.0 - 100.0 * figures.number("originBytesForReaders") / delivered);
+            : (Double) (100.0 - 100.0 * stats.number("originBytesForReaders") / delivered);
     Table table = new Table("", "");
     List<Json> unanswered = status.objects("unanswered");
     long answering = status.number("nodes") - unanswered.size();
@@ -70,13 +70,13 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
                 Human.bytes(used),
                 Human.bytes(capacity),
                 Human.bytes(Math.max(0, capacity - used)),
-                figures.number("storeBlocks")));
+                stats.number("storeBlocks")));
     table.add(
         "  of that",
         "%s pinned, %s local copies"
             .formatted(
-                Human.bytes(figures.number("storePinnedBytes")),
-                Human.bytes(figures.number("storeCopyBytes"))));
+                Human.bytes(stats.number("storePinnedBytes")),
+                Human.bytes(stats.number("storeCopyBytes"))));
     table.add(
         "  hit rate", Human.percent(hitRate) + " of " + Human.bytes(delivered) + " delivered");
     if (!unanswered.isEmpty()) {

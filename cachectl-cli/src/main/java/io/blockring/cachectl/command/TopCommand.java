@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     },
     footer = {"  cachectl top", "  cachectl top --count 60 --interval 10s -o json"})
 final class TopCommand implements Callable<Integer> {
-  private static final Duration LEAST_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
   /** The heading, the tables' titles, the empty lines and the cursor's line. */
   private static final int FIXED_LINES = 10;
@@ -52,7 +52,7 @@ final class TopCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    if (interval.compareTo(LEAST_INTERVAL) < 0) {
+    if (interval.compareTo(MIN_INTERVAL) < 0) {
       throw new CommandFailure(
           ExitCode.USAGE, "--interval is " + interval.toMillis() + " ms, but must be at least 1s");
     }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 final class VerifyCommand implements Callable<Integer> {
   private final Invocation invocation;
 
-  @Parameters(arity = "1..*", paramLabel = "PATH", description = "/MOUNT or /MOUNT/PREFIX.")
+  @Parameters(arity = "1..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
   private List<String> paths = List.of();
 
   VerifyCommand(Invocation invocation) {

@@ -15,7 +15,7 @@ final class Waiting {
   private static final Duration POLL = Duration.ofMillis(500);
 
   /** Questions in a row without an answer: a minute, in which a node restarts. */
-  private static final int MOST_SILENT = 120;
+  private static final int MAX_SILENT = 120;
 
   private final Invocation invocation;
   private final long startNanos = System.nanoTime();
@@ -53,7 +53,7 @@ final class Waiting {
         return client.ask(request);
       } catch (CommandFailure e) {
         boolean mayPass = e.exitCode() == ExitCode.UNAVAILABLE || e.exitCode() == ExitCode.BUSY;
-        if (!mayPass || silent == MOST_SILENT || isOver()) {
+        if (!mayPass || silent == MAX_SILENT || isOver()) {
           throw e;
         }
       }

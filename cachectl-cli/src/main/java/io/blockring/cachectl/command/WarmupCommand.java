@@ -54,7 +54,7 @@ final class WarmupCommand implements Callable<Integer> {
 
   @Mixin private final Waiting waiting;
 
-  @Parameters(arity = "0..*", paramLabel = "PATH", description = "/MOUNT or /MOUNT/PREFIX.")
+  @Parameters(arity = "0..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
   private List<String> paths = List.of();
 
   @Option(

@@ -23,12 +23,12 @@ import picocli.CommandLine.Parameters;
       "  cachectl why /models/sd/unet.safetensors --client 10.0.4.17 --blocks 50"
     })
 final class WhyCommand implements Callable<Integer> {
-  private static final int MOST_BLOCKS = 200;
-  private static final int MOST_ROWS = 5;
+  private static final int MAX_BLOCKS = 200;
+  private static final int MAX_ROWS = 5;
 
   private final Invocation invocation;
 
-  @Parameters(paramLabel = "PATH", description = "/MOUNT/KEY of a file or a directory.")
+  @Parameters(paramLabel = "PATH", description = "/VOLUME/KEY of a file or a directory.")
   private String path = "";
 
   @Option(
@@ -49,9 +49,9 @@ final class WhyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    if (blocks < 0 || blocks > MOST_BLOCKS) {
+    if (blocks < 0 || blocks > MAX_BLOCKS) {
       throw new CommandFailure(
-          ExitCode.USAGE, "--blocks is " + blocks + ", but must be from 0 to " + MOST_BLOCKS);
+          ExitCode.USAGE, "--blocks is " + blocks + ", but must be from 0 to " + MAX_BLOCKS);
     }
     Request request = Request.get("reads").with("path", path).with("client", client);
     invocation.print(invocation.client().ask(request), this::print);
@@ -84,10 +84,10 @@ final class WhyCommand implements Callable<Integer> {
       new Columns()
           .add(">TIME", share -> "%.0f %%".formatted(share.decimal("percent")))
           .add("WENT TO", WhyCommand::place)
-          .printSection(out, readers.getFirst().objects("shares"), MOST_ROWS);
+          .printSection(out, readers.getFirst().objects("shares"), MAX_ROWS);
     }
     if (readers.size() > 1) {
-      readerColumns().printSection(out, readers, MOST_ROWS);
+      readerColumns().printSection(out, readers, MAX_ROWS);
     }
     blockColumns().printSection(out, report.objects("blocks"), blocks);
   }

@@ -15,7 +15,7 @@ record Declared(Kind kind, String name, Map<String, String> settings, Map<String
 
   /** What can be declared. */
   enum Kind {
-    MOUNT("mount", "mounts", "mounts"),
+    VOLUME("volume", "volumes", "volumes"),
     WARM_SET("warm_set", "warmSets", "declared/warm-sets");
 
     /** In answers of the admin API. */

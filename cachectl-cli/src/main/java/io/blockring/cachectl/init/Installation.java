@@ -42,7 +42,7 @@ public record Installation(
 
     /** Section {@code mounts} for a node that finds {@code bucket.key} in this directory. */
     String settings(String directory) {
-      return "mounts:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(mount), quoted(url))
+      return "volumes:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(mount), quoted(url))
           + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")
           + (region.isEmpty() ? "" : "      region: " + quoted(region) + "\n")
           + (isPathStyle ? "      pathStyle: true\n" : "")

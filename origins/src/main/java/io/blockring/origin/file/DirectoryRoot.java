@@ -15,10 +15,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a mount: turns keys into files below it and nowhere else. A symbolic link is
+ * The directory of a volume: turns keys into files below it and nowhere else. A symbolic link is
  * followed only to a target below its own folder, because an API key may be limited to that folder.
  *
- * @param followsUpwardLinks whether a link may lead anywhere in the mount instead
+ * @param followsUpwardLinks whether a link may lead anywhere in the volume instead
  */
 record DirectoryRoot(Path path, boolean followsUpwardLinks) {
 

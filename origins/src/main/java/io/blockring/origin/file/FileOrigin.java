@@ -25,13 +25,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory tree as a mount's origin. A file's identity is its size and modification time in
+ * A directory tree as a volume's origin. A file's identity is its size and modification time in
  * nanoseconds; one that was written within the last few milliseconds is looked at again when a
  * further write would be sure to show.
  */
 public final class FileOrigin implements Origin {
   // A file that is still being written after this many looks has no identity yet.
-  private static final int MOST_LOOKS = 5;
+  private static final int MAX_LOOKS = 5;
 
   private final DirectoryRoot root;
   private final IdentityMode identityMode;
@@ -63,7 +63,7 @@ public final class FileOrigin implements Origin {
     this.counters = counters;
     int count = limits.maxConcurrentRequests();
     OriginLimiter limiter =
-        new OriginLimiter("file://" + directory, count, OriginLimiter.MOST_WAITING, counters);
+        new OriginLimiter("file://" + directory, count, OriginLimiter.MAX_WAITING, counters);
     this.threads = new DirectoryThreads(root, count, limiter);
   }
 
@@ -128,7 +128,7 @@ public final class FileOrigin implements Origin {
       }
       long unsettledNanos =
           state.unsettledNanos(ChronoUnit.NANOS.between(Instant.EPOCH, Instant.now()));
-      if (unsettledNanos == 0 || looks == MOST_LOOKS) {
+      if (unsettledNanos == 0 || looks == MAX_LOOKS) {
         boolean hasIdentity = unsettledNanos == 0 && identityMode != IdentityMode.NONE;
         ObjectMetadata metadata =
             new ObjectMetadata(
@@ -149,7 +149,7 @@ public final class FileOrigin implements Origin {
       @Nullable Identity wanted,
       long wantedSize,
       long offset,
-      int mostBytes)
+      int maxBytes)
       throws OriginException {
     try {
       // The state is taken before the file is opened and compared after each read.
@@ -165,7 +165,7 @@ public final class FileOrigin implements Origin {
             "%s: '%s' has %d bytes, not %d"
                 .formatted(root.path(), key, seen.state().size(), wantedSize));
       }
-      int length = (int) Math.min(mostBytes, seen.state().size() - offset);
+      int length = (int) Math.min(maxBytes, seen.state().size() - offset);
       if (length == 0) {
         counters.succeeded.increment();
         return new Origin.EmptyBody(seen.metadata());

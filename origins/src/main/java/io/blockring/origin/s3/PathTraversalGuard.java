@@ -8,7 +8,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 
 /**
  * Stops each request whose key, prefix or version id has a segment {@code ..}. Stores on file
- * systems resolve that segment, so a reader could leave its paths, the mount and the bucket. The
+ * systems resolve that segment, so a reader could leave its paths, the volume and the bucket. The
  * reads of all ports pass here.
  */
 final class PathTraversalGuard implements ExecutionInterceptor {

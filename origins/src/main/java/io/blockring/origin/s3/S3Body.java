@@ -51,7 +51,7 @@ final class S3Body implements Origin.Body {
     private final OriginLimits limits;
 
     /** After a stalled body, new bodies get all their time: the bucket may just be slow. */
-    private volatile long patientUntilNanos = System.nanoTime();
+    private volatile long timeoutAtNanos = System.nanoTime();
 
     Alarms(String bucket, OriginLimits limits) {
       this.limits = limits;
@@ -86,8 +86,7 @@ final class S3Body implements Origin.Body {
         alarms.timer.schedule(
             () -> drop("the deadline passed"), deadlineNanos - now, TimeUnit.NANOSECONDS);
     // Only a body with an identity can be resumed at its first missing byte.
-    boolean isWatched =
-        expected.metadata().identity() != null && now - alarms.patientUntilNanos >= 0;
+    boolean isWatched = expected.metadata().identity() != null && now - alarms.timeoutAtNanos >= 0;
     long period = alarms.limits.hedgeAfter().toNanos();
     this.stallCheck =
         isWatched
@@ -100,7 +99,7 @@ final class S3Body implements Origin.Body {
   private void dropIfStalled() {
     long now = steps.get();
     if (now % 2 == 1 && now == stepsAtLastCheck) {
-      alarms.patientUntilNanos = System.nanoTime() + alarms.limits.stallTimeout().toNanos();
+      alarms.timeoutAtNanos = System.nanoTime() + alarms.limits.stallTimeout().toNanos();
       drop("no byte came for " + alarms.limits.hedgeAfter().toMillis() + " ms");
     }
     stepsAtLastCheck = now;

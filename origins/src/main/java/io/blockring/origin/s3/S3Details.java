@@ -38,7 +38,7 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /** Asks for details over the connections of an origin. */
-record S3Details(S3Origin origin, String bucket, String mountPrefix) implements BucketDetails {
+record S3Details(S3Origin origin, String bucket, String volumePrefix) implements BucketDetails {
   private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-.*");
   private static final Set<String> REJECTIONS =
       Set.of(
@@ -59,7 +59,8 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
             deadlineNanos,
             s3 ->
                 s3.headObject(
-                    r -> r.bucket(bucket).key(mountPrefix + key).ifMatch(etag).partNumber(number)));
+                    r ->
+                        r.bucket(bucket).key(volumePrefix + key).ifMatch(etag).partNumber(number)));
     if (!S3Identities.quoted(head.eTag()).equals(etag)) {
       throw new OriginException(
           Kind.CHANGED, what + ": the ETag is " + head.eTag() + ", not " + etag);
@@ -83,7 +84,7 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
                 s3.headObject(
                     r ->
                         r.bucket(bucket)
-                            .key(mountPrefix + key)
+                            .key(volumePrefix + key)
                             .checksumMode(ChecksumMode.ENABLED)));
     if (!S3Identities.quoted(head.eTag()).equals(etag)) {
       return Map.of();
@@ -107,7 +108,7 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
                 s3.listObjectsV2(
                     r ->
                         r.bucket(bucket)
-                            .prefix(mountPrefix + prefix)
+                            .prefix(volumePrefix + prefix)
                             .maxKeys(1)
                             .fetchOwner(true)
                             .encodingType(EncodingType.URL)));
@@ -127,7 +128,7 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
                 .getObjectTagging(
                     r ->
                         r.bucket(bucket)
-                            .key(mountPrefix + key)
+                            .key(volumePrefix + key)
                             .versionId(versionId)
                             .overrideConfiguration(with)));
   }
@@ -146,7 +147,7 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
                 .getObjectAttributes(
                     r ->
                         r.bucket(bucket)
-                            .key(mountPrefix + key)
+                            .key(volumePrefix + key)
                             .versionId(versionId)
                             .overrideConfiguration(with)));
   }
@@ -168,14 +169,14 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
     var request =
         ListObjectVersionsRequest.builder()
             .bucket(bucket)
-            .prefix(mountPrefix + prefix)
+            .prefix(volumePrefix + prefix)
             .delimiter(delimiter.isEmpty() ? null : delimiter)
             .maxKeys(maxKeys)
             .encodingType(EncodingType.URL);
-    // Without a marker this skips the object that marks the mount's own prefix as a folder.
-    if (!after.key().isEmpty() || (prefix.isEmpty() && !mountPrefix.isEmpty())) {
+    // Without a marker this skips the object that marks the volume's own prefix as a folder.
+    if (!after.key().isEmpty() || (prefix.isEmpty() && !volumePrefix.isEmpty())) {
       request
-          .keyMarker(mountPrefix + after.key())
+          .keyMarker(volumePrefix + after.key())
           .versionIdMarker(after.versionId().isEmpty() ? null : after.versionId());
     }
     var page =
@@ -240,11 +241,11 @@ record S3Details(S3Origin origin, String bucket, String mountPrefix) implements 
   }
 
   private String relative(@Nullable String key) throws OriginException {
-    if (key == null || !key.startsWith(mountPrefix)) {
+    if (key == null || !key.startsWith(volumePrefix)) {
       throw new OriginException(
           Kind.BROKEN, "the bucket listed a version outside of " + origin.address(""));
     }
-    return key.substring(mountPrefix.length());
+    return key.substring(volumePrefix.length());
   }
 
   private static Owner ownerOf(software.amazon.awssdk.services.s3.model.@Nullable Owner owner) {

@@ -16,7 +16,7 @@ import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.utils.DateUtils;
 
-/** Takes identities from the headers of responses, as a mount's identity mode demands. */
+/** Takes identities from the headers of responses, as a volume's identity mode demands. */
 record S3Identities(IdentityMode mode) {
   /** Headers that describe an object and hold for any range of it, besides user metadata. */
   private static final Set<String> OBJECT_HEADERS =

@@ -19,13 +19,13 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
  * always one). Places in a listing are names, not tokens, so that any node can go on.
  */
 record S3Listing(
-    String bucket, String mountPrefix, String prefix, String delimiter, String startAfter) {
-  private static final int MOST_PER_PAGE = 1000;
+    String bucket, String volumePrefix, String prefix, String delimiter, String startAfter) {
+  private static final int MAX_PER_PAGE = 1000;
   // No key sorts after a prefix followed by this but those that contain it themselves.
   private static final String LAST_CHARACTER = Character.toString(Character.MAX_CODE_POINT);
 
   /** A shorter page could be in key order by chance. */
-  static final int LEAST_PER_PAGE = 32;
+  static final int MIN_PER_PAGE = 32;
 
   /** Asks for one answer. */
   interface Ask {
@@ -40,12 +40,12 @@ record S3Listing(
   }
 
   String what() {
-    return "LIST s3://" + bucket + "/" + mountPrefix + prefix;
+    return "LIST s3://" + bucket + "/" + volumePrefix + prefix;
   }
 
   /** The same listing from another name on. */
   S3Listing after(String name) {
-    return new S3Listing(bucket, mountPrefix, prefix, delimiter, name);
+    return new S3Listing(bucket, volumePrefix, prefix, delimiter, name);
   }
 
   boolean wantsAnyName() {
@@ -54,10 +54,10 @@ record S3Listing(
 
   /** Returns null when the bucket's answer is not in key order: paging by name would lose keys. */
   @Nullable ListPage page(int maxKeys, Ask ask) throws OriginException {
-    var first = fromStart().toBuilder().maxKeys(Math.clamp(maxKeys, LEAST_PER_PAGE, MOST_PER_PAGE));
+    var first = fromStart().toBuilder().maxKeys(Math.clamp(maxKeys, MIN_PER_PAGE, MAX_PER_PAGE));
     // Older versions of MinIO list nothing after a place that is before the prefix.
     if (!startAfter.isEmpty() && KeyOrder.UTF_8.compare(startAfter, prefix) >= 0) {
-      first.startAfter(mountPrefix + startAfter + (isFolded(startAfter) ? LAST_CHARACTER : ""));
+      first.startAfter(volumePrefix + startAfter + (isFolded(startAfter) ? LAST_CHARACTER : ""));
     }
     for (ListObjectsV2Request request = first.build(); request != null; ) {
       ListObjectsV2Response response = ask.send(what(), request);
@@ -95,9 +95,9 @@ record S3Listing(
         isDirectoryBucket(bucket) ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
     return ListObjectsV2Request.builder()
         .bucket(bucket)
-        .prefix(mountPrefix + asked)
+        .prefix(volumePrefix + asked)
         .delimiter(delimiter.isEmpty() || delimiter.equals(ListPage.ANY_NAME) ? null : delimiter)
-        .maxKeys(MOST_PER_PAGE)
+        .maxKeys(MAX_PER_PAGE)
         // Keys may hold characters that XML cannot.
         .encodingType(EncodingType.URL)
         .build();
@@ -129,7 +129,7 @@ record S3Listing(
     for (var folded : response.commonPrefixes()) {
       entries.add(new ListPage.Entry(relative(request, folded.prefix()), true, 0, "", 0));
     }
-    // The empty name is the object that marks the mount's own prefix as a folder.
+    // The empty name is the object that marks the volume's own prefix as a folder.
     entries.removeIf(entry -> entry.name().isEmpty() || !entry.name().startsWith(prefix));
     return entries;
   }
@@ -161,7 +161,7 @@ record S3Listing(
     if (key == null || !key.startsWith(request.prefix())) {
       throw broken("'" + key + "' does not start with '" + request.prefix() + "'");
     }
-    return key.substring(mountPrefix.length());
+    return key.substring(volumePrefix.length());
   }
 
   OriginException broken(String detail) {

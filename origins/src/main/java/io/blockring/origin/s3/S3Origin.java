@@ -63,7 +63,7 @@ public final class S3Origin implements Origin {
     this.counters = counters;
     int most = settings.limits().maxConcurrentRequests();
     OriginLimiter limiter =
-        new OriginLimiter(location.toString(), most, OriginLimiter.MOST_WAITING, counters);
+        new OriginLimiter(location.toString(), most, OriginLimiter.MAX_WAITING, counters);
     this.calls = new S3Calls(limiter, settings.limits(), counters, retries);
     this.alarms = new S3Body.Alarms(bucket, settings.limits());
     this.listings =

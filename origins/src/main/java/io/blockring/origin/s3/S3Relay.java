@@ -34,7 +34,7 @@ import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
- * Passes a client's request on to a bucket, signed with the mount's credentials. Each request is
+ * Passes a client's request on to a bucket, signed with the volume's credentials. Each request is
  * sent once and its body is streamed. The connections are not those of reads, so uploads cannot
  * hold up fills. Safe for many threads.
  */
@@ -58,7 +58,7 @@ public final class S3Relay implements AutoCloseable {
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /**
-   * @param key in the bucket, with the mount's prefix; empty for the bucket itself
+   * @param key in the bucket, with the volume's prefix; empty for the bucket itself
    * @param headers by lower-case names
    * @param body if it throws, the connection is cut before the body is whole
    * @param length of the body, in bytes
@@ -187,7 +187,7 @@ public final class S3Relay implements AutoCloseable {
   private void sign(
       Request request, String path, SortedMap<String, String> headers, AwsCredentials credentials) {
     if (credentials.secretAccessKey() == null) {
-      return; // The mount is anonymous.
+      return; // The volume is anonymous.
     }
     if (credentials instanceof AwsSessionCredentials session) {
       headers.put("x-amz-security-token", session.sessionToken());

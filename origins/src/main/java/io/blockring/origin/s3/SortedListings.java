@@ -37,14 +37,14 @@ final class SortedListings {
   static final int WINDOW_NAMES = 50_000;
 
   /** This many windows may be filled at once, and as many may wait for their next page. */
-  private static final int MOST_WINDOWS = 2;
+  private static final int MAX_WINDOWS = 2;
 
-  private static final int MOST_PARKED = 256;
+  private static final int MAX_PARKED = 256;
   private static final Duration LONGEST_PARKED = Duration.ofMinutes(1);
 
   private final boolean isKnownUnordered;
   private final int windowNames;
-  private final Semaphore longScans = new Semaphore(MOST_WINDOWS, true);
+  private final Semaphore longScans = new Semaphore(MAX_WINDOWS, true);
   private volatile boolean isUnordered;
 
   /** Scans that no caller is using, the newest first. Guarded by this. */
@@ -104,7 +104,7 @@ final class SortedListings {
     scan.parkedNanos = System.nanoTime();
     parked.addFirst(scan);
     int names = parked.stream().mapToInt(one -> one.window.size()).sum();
-    while (names > MOST_WINDOWS * windowNames || parked.size() > MOST_PARKED) {
+    while (names > MAX_WINDOWS * windowNames || parked.size() > MAX_PARKED) {
       names -= parked.removeLast().window.size();
     }
   }
@@ -194,7 +194,7 @@ final class SortedListings {
       String before = greatest.getOrDefault(entry.isPrefix(), "");
       if (KeyOrder.UTF_8.compare(name, before) >= 0) {
         greatest.put(entry.isPrefix(), name);
-      } else if (seen < S3Listing.LEAST_PER_PAGE) {
+      } else if (seen < S3Listing.MIN_PER_PAGE) {
         mayFollowUnsortedPages = false; // No node has trusted even the first page.
       } else if (!listing.isAfterStart(name)
           && KeyOrder.UTF_8.compare(before, listing.startAfter()) >= 0) {

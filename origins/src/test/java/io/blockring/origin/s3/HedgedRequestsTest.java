@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 class HedgedRequestsTest extends ScriptedBucketTests {
   private static final Duration LONG = Duration.ofMinutes(10);
 
-  private void hedgeAtOnce(int attempts) {
+  private void hedgeImmediately(int attempts) {
     origin.close();
     OriginLimits limits =
         OriginLimits.DEFAULT.withTimeouts(LONG, LONG, LONG).withMaxAttempts(attempts);
@@ -32,7 +32,7 @@ class HedgedRequestsTest extends ScriptedBucketTests {
 
   @Test
   void two_lost_requests_are_sent_again_and_give_their_permits_back() throws Exception {
-    hedgeAtOnce(3);
+    hedgeImmediately(3);
     bucket.then(bucket.hang()).then(bucket.hang()).then(found());
     assertThat(origin.head("key", in(LONG.toMillis())).size()).isEqualTo(9);
     while (counters.inFlight.sum() > 0) {
@@ -54,7 +54,7 @@ class HedgedRequestsTest extends ScriptedBucketTests {
 
   @Test
   void a_slow_answer_counts_although_its_hedge_was_refused() throws Exception {
-    hedgeAtOnce(2);
+    hedgeImmediately(2);
     bucket
         .then(
             (request, out) -> {
@@ -69,7 +69,7 @@ class HedgedRequestsTest extends ScriptedBucketTests {
 
   @Test
   void a_stalled_body_is_dropped_so_that_the_fill_can_resume() throws Exception {
-    hedgeAtOnce(1);
+    hedgeImmediately(1);
     bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
     try (Origin.Body body = origin.getFirst("key", 5000, in(LONG.toMillis()))) {
       assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "no byte came for 20 ms");

@@ -197,7 +197,7 @@ class S3MetadataTest extends ScriptedBucketTests {
 
   @ParameterizedTest
   @CsvSource({"..", "../other", "a/../../other", "a/..", "a\\..\\b"})
-  void a_name_that_could_leave_the_mount_never_reaches_the_bucket(String name) {
+  void a_name_that_could_leave_the_volume_never_reaches_the_bucket(String name) {
     Identity version = new Identity(Identity.Kind.VERSION_ID, name);
 
     assertFails(Kind.DENIED, () -> origin.head(name, in(60_000)), "Key has a segment '..'");

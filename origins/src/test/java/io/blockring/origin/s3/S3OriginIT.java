@@ -275,7 +275,7 @@ class S3OriginIT {
   }
 
   @Test
-  void the_mounts_prefix_is_a_directory_and_not_just_the_beginning_of_keys() throws Exception {
+  void the_volumes_prefix_is_a_directory_and_not_just_the_beginning_of_keys() throws Exception {
     assertThat(origin.list("", "/", null, 100, in(10_000)).entries())
         .extracting(ListPage.Entry::name)
         .contains("model.safetensors")

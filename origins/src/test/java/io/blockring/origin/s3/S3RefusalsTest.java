@@ -208,7 +208,7 @@ class S3RefusalsTest extends ScriptedBucketTests {
 
   @ParameterizedTest
   @CsvSource({"true, requester", "false, ''"})
-  void only_a_mount_that_says_so_agrees_to_pay(boolean isRequesterPays, String header)
+  void only_a_volume_that_says_so_agrees_to_pay(boolean isRequesterPays, String header)
       throws Exception {
     openSigned(isRequesterPays);
     bucket.then(text(200, ""));

@@ -41,14 +41,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ListingImport {
   /** Listing requests at once. */
-  public static final int REQUESTS_AT_ONCE = 16;
+  public static final int CONCURRENT_REQUESTS = 16;
 
-  private static final int MOST_NAME_BYTES = 4096;
+  private static final int MAX_NAME_BYTES = 4096;
 
   /** How many refused names are kept with their reasons. */
-  private static final int MOST_REFUSED = 10;
+  private static final int MAX_REFUSED = 10;
 
-  private static final int MOST_SHOWN = 500;
+  private static final int MAX_SHOWN = 500;
 
   // S3 sends 1,000 at most, whatever is asked for; a directory is read again for each page.
   private static final int PAGE = 10_000;
@@ -58,7 +58,7 @@ public final class ListingImport {
 
   private final Origin origin;
   private final Path file;
-  private final long mostBytes;
+  private final long maxBytes;
   private final @Nullable Path before;
 
   // All below: guarded by this.
@@ -101,14 +101,14 @@ public final class ListingImport {
    * An import that begins with {@link #run}.
    *
    * @param file where the index is written; there is none yet
-   * @param mostBytes that the file may have
+   * @param maxBytes that the file may have
    * @param before the index file of the last import, which says where to divide and what is new;
    *     null for the first import
    */
-  public ListingImport(Origin origin, Path file, long mostBytes, @Nullable Path before) {
+  public ListingImport(Origin origin, Path file, long maxBytes, @Nullable Path before) {
     this.origin = origin.askedFor(() -> TrafficClass.WARM_UP);
     this.file = file;
-    this.mostBytes = mostBytes;
+    this.maxBytes = maxBytes;
     this.before = before;
   }
 
@@ -155,7 +155,7 @@ public final class ListingImport {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("import-", 0).factory())) {
       try {
         CompletionService<Boolean> workers = new ExecutorCompletionService<>(threads);
-        for (int i = 0; i < REQUESTS_AT_ONCE; i++) {
+        for (int i = 0; i < CONCURRENT_REQUESTS; i++) {
           workers.submit(() -> work(index, threads));
         }
         // A worker ends when all names are in the index. Others may still be looking for places.
@@ -180,10 +180,10 @@ public final class ListingImport {
       while (!range.isOver) {
         ListPage page = page("", "", range.last, PAGE);
         index.add(taken(range, page));
-        if (index.fileBytes() > mostBytes) {
+        if (index.fileBytes() > maxBytes) {
           throw new IOException(
               "the listing index takes more than the %d bytes that limits.listingIndex leaves it"
-                  .formatted(mostBytes));
+                  .formatted(maxBytes));
         }
       }
       finished(range);
@@ -275,17 +275,17 @@ public final class ListingImport {
   }
 
   private static boolean isTooLong(String name) {
-    return name.length() > MOST_NAME_BYTES / 4
-        && name.getBytes(StandardCharsets.UTF_8).length > MOST_NAME_BYTES;
+    return name.length() > MAX_NAME_BYTES / 4
+        && name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES;
   }
 
   private void refuse(String name) {
     counts.setRefused(counts.getRefused() + 1);
-    if (counts.getFirstRefusedCount() < MOST_REFUSED) {
+    if (counts.getFirstRefusedCount() < MAX_REFUSED) {
       counts.addFirstRefused(
           RefusedKey.newBuilder()
-              .setKey(name.substring(0, Math.min(name.length(), MOST_SHOWN)))
-              .setReason("it is longer than " + MOST_NAME_BYTES + " bytes"));
+              .setKey(name.substring(0, Math.min(name.length(), MAX_SHOWN)))
+              .setReason("it is longer than " + MAX_NAME_BYTES + " bytes"));
     }
   }
 

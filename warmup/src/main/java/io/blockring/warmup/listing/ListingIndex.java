@@ -25,13 +25,13 @@ import org.h2.mvstore.MVStoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All names of one mount, as an import listed them: a file that is written once and only read
+ * All names of one volume, as an import listed them: a file that is written once and only read
  * afterwards. A row has a page of names, as the bucket sent it, so the store sees a thousandth of
  * the names. Safe for many threads.
  */
 public final class ListingIndex implements AutoCloseable {
   /** A page of a directory as origin has more names than one row should. */
-  private static final int MOST_NAMES_IN_ROW = 1_000;
+  private static final int MAX_NAMES_IN_ROW = 1_000;
 
   private static final int CACHE_MEBIBYTES = 4;
 
@@ -85,9 +85,9 @@ public final class ListingIndex implements AutoCloseable {
    * adds.
    */
   void add(List<ListPage.Entry> names) throws IOException {
-    for (int from = 0; from < names.size(); from += MOST_NAMES_IN_ROW) {
+    for (int from = 0; from < names.size(); from += MAX_NAMES_IN_ROW) {
       List<ListPage.Entry> row =
-          names.subList(from, Math.min(names.size(), from + MOST_NAMES_IN_ROW));
+          names.subList(from, Math.min(names.size(), from + MAX_NAMES_IN_ROW));
       String key = key(row.getFirst().name());
       try {
         rows.put(key, encode(row));

@@ -19,9 +19,9 @@ class ListingIndexTest {
 
   @TempDir Path directory;
 
-  private static String name(Random random, int mostParts) {
+  private static String name(Random random, int maxParts) {
     StringBuilder name = new StringBuilder();
-    for (int parts = random.nextInt(mostParts + 1); parts > 0; parts--) {
+    for (int parts = random.nextInt(maxParts + 1); parts > 0; parts--) {
       name.append(PARTS[random.nextInt(PARTS.length)]);
     }
     return name.toString();
@@ -35,7 +35,7 @@ class ListingIndexTest {
     for (int i = 0; i < 2_000; i++) {
       bucket.put("x" + name(random, 8), i);
     }
-    bucket.mostKeys = 1_000;
+    bucket.maxKeys = 1_000;
     try (ListingIndex index = written(bucket, random)) {
       for (int i = 0; i < 2_000; i++) {
         String prefix = random.nextBoolean() ? "" : "x" + name(random, 3);

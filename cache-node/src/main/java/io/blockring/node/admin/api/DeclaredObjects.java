@@ -9,6 +9,7 @@ import io.blockring.node.cluster.state.Declarable;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.node.config.SettingsException;
+import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.wire.v1.DeclaredChange;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject;
@@ -55,12 +56,12 @@ public final class DeclaredObjects {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "declared", call -> Map.of("objects", all())),
-        Route.of("GET", "mounts/{mount}", call -> one(Kind.MOUNT, call.variable("mount"))),
-        Route.of("PUT", "mounts/{mount}", call -> put(Kind.MOUNT, "mount", call), "dry-run"),
+        Route.of("GET", "volumes/{volume}", call -> one(Kind.VOLUME, call.variable("volume"))),
+        Route.of("PUT", "volumes/{volume}", call -> put(Kind.VOLUME, "volume", call), "dry-run"),
         Route.of(
             "DELETE",
-            "mounts/{mount}",
-            call -> remove(Kind.MOUNT, "mount", call),
+            "volumes/{volume}",
+            call -> remove(Kind.VOLUME, "volume", call),
             "owner",
             "dry-run"),
         Route.of(
@@ -116,7 +117,7 @@ public final class DeclaredObjects {
           SortedMap<String, Map<String, String>> now = things.all();
 
           SortedSet<String> names = new TreeSet<>(now.keySet());
-          String prefix = label(kind) + "/";
+          String prefix = key(kind, "").id();
           for (StateRecord record : clusterState.living(APPLIED)) {
             if (record.key().id().startsWith(prefix)) {
               names.add(record.key().id().substring(prefix.length()));
@@ -262,6 +263,7 @@ public final class DeclaredObjects {
   }
 
   private static RecordKey key(Kind kind, String name) {
-    return new RecordKey(APPLIED, label(kind) + "/" + name);
+    String stored = kind == Kind.VOLUME ? DeclaredVolumes.KIND : label(kind);
+    return new RecordKey(APPLIED, stored + "/" + name);
   }
 }

@@ -163,7 +163,7 @@ final class Forecast {
             .setBytesOut(bytes(out, id));
     if (store != null) {
       share
-          .setFigures(store)
+          .setStats(store)
           .setFillPercentAfter(
               Math.min(100, Percent.of(bytesAfter(id, store), store.getStoreCapacityBytes())));
     }
@@ -187,8 +187,8 @@ final class Forecast {
   }
 
   private long evictedBytes(PlannedShare member) {
-    FigureSample store = member.getFigures();
-    return member.hasFigures()
+    FigureSample store = member.getStats();
+    return member.hasStats()
         ? Math.max(0, bytesAfter(member.getId(), store) - store.getStoreCapacityBytes())
         : 0;
   }
@@ -204,11 +204,11 @@ final class Forecast {
     }
     List<String> overfull = new ArrayList<>();
     for (PlannedShare member : members) {
-      long capacity = member.getFigures().getStoreCapacityBytes();
-      long room = capacity - capacity / BlockStore.KeepAction.LEAST_UNPINNED_SHARE;
+      long capacity = member.getStats().getStoreCapacityBytes();
+      long room = capacity - capacity / BlockStore.KeepAction.MIN_UNPINNED_SHARE;
       long coming = bytes(pinsIn, member.getId());
-      long pins = member.getFigures().getStorePinnedBytes() + coming;
-      if (member.hasFigures() && coming > 0 && pins > room) {
+      long pins = member.getStats().getStorePinnedBytes() + coming;
+      if (member.hasStats() && coming > 0 && pins > room) {
         overfull.add(
             "%s would pin %s and can pin %s"
                 .formatted(member.getId(), ByteSize.rounded(pins), ByteSize.rounded(room)));

@@ -2,15 +2,15 @@ package io.blockring.node.admin.api;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.admin.http.BucketEvents.ChangedObject;
 import io.blockring.node.admin.http.ListingOperations;
 import io.blockring.node.admin.http.OperationException;
-import io.blockring.node.config.MountSettings;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.config.security.EventSecret;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.origin.OriginLocation;
 import io.blockring.wire.v1.Import;
@@ -30,15 +30,15 @@ import org.jspecify.annotations.Nullable;
 public record NodeListings(
     ListingIndexes indexes,
     Imports imports,
-    MountTable mounts,
-    Function<String, @Nullable MountSettings> settingsOf,
+    VolumeTable volumes,
+    Function<String, @Nullable VolumeSettings> settingsOf,
     KnownVersions versions,
     EventSecret secret)
     implements ListingOperations {
 
   @Override
-  public Import startImport(Namespace.Mount mount) throws OperationException {
-    return imports.start(mount);
+  public Import startImport(VolumeInfo volume) throws OperationException {
+    return imports.start(volume);
   }
 
   @Override
@@ -53,8 +53,8 @@ public record NodeListings(
 
   @Override
   public @Nullable ListPage list(
-      Namespace.Mount mount, String prefix, String delimiter, String startAfter, int limit) {
-    return indexes.known(mount.id(), prefix, delimiter, startAfter, limit);
+      VolumeInfo volume, String prefix, String delimiter, String startAfter, int limit) {
+    return indexes.known(volume.id(), prefix, delimiter, startAfter, limit);
   }
 
   @Override
@@ -77,27 +77,28 @@ public record NodeListings(
   }
 
   /**
-   * The names that an object of a bucket has in mounts; none when it is outside of their prefix.
+   * The names that an object of a bucket has in volumes; none when it is outside of their prefix.
    */
   private Set<ObjectName> names(ChangedObject object) throws OperationException {
     Set<ObjectName> names = new HashSet<>();
     Set<String> buckets = new TreeSet<>();
-    for (MountTable.Bound bound : mounts.all()) {
-      MountSettings settings = settingsOf.apply(bound.mount().name());
+    for (VolumeTable.Bound bound : volumes.all()) {
+      VolumeSettings settings = settingsOf.apply(bound.volume().name());
       if (settings != null
-          && settings.truth().location() instanceof OriginLocation.Bucket(var bucket, var prefix)) {
+          && settings.authoritativeOrigin().location()
+              instanceof OriginLocation.Bucket(var bucket, var prefix)) {
         buckets.add(bucket);
         if (bucket.equals(object.bucket())
             && object.key().startsWith(prefix)
             && object.key().length() > prefix.length()) {
-          names.add(new ObjectName(bound.mount().id(), object.key().substring(prefix.length())));
+          names.add(new ObjectName(bound.volume().id(), object.key().substring(prefix.length())));
         }
       }
     }
     if (!buckets.contains(object.bucket())) {
       throw new OperationException(
           OperationException.Kind.NOT_FOUND,
-          "no mount is of bucket '" + object.bucket() + "'; there are mounts of " + buckets);
+          "no volume is of bucket '" + object.bucket() + "'; there are volumes of " + buckets);
     }
     return names;
   }

@@ -7,7 +7,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.config.AllowedOrigins;
-import io.blockring.node.config.DeclaredMount;
+import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.config.SettingsException;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lists a page of a location and reads a range of one object there, as a mount does, with this
+ * Lists a page of a location and reads a range of one object there, as a volume does, with this
  * node's own credentials.
  */
 public final class OriginProbe {
@@ -78,12 +78,12 @@ public final class OriginProbe {
     return findings.build();
   }
 
-  /** A probe may read what a declared mount with the default credentials may read. */
+  /** A probe may read what a declared volume with the default credentials may read. */
   private static void requireAllowed(String url, String endpoint, AllowedOrigins allowed)
       throws OperationException {
     try {
-      Map<String, String> mount = Map.of("origin.url", url, "origin.endpoint", endpoint);
-      String refusal = allowed.refusal(DeclaredMount.read("probe", mount).origin());
+      Map<String, String> volume = Map.of("origin.url", url, "origin.endpoint", endpoint);
+      String refusal = allowed.refusal(DeclaredVolume.read("probe", volume).origin());
       if (refusal != null) {
         throw new OperationException(OperationException.Kind.FORBIDDEN, refusal);
       }

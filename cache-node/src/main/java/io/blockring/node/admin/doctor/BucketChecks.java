@@ -2,8 +2,8 @@ package io.blockring.node.admin.doctor;
 
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.node.admin.api.OriginProbe;
-import io.blockring.node.config.MountOrigin;
-import io.blockring.node.config.MountSettings;
+import io.blockring.node.config.VolumeOrigin;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.Finding;
@@ -19,40 +19,41 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Lists and reads the buckets of each mount with the mount's credentials, and compares the clocks.
+ * Lists and reads the buckets of each volume with the volume's credentials, and compares the
+ * clocks.
  *
- * @param mounts the mounts that are open now, by name
- * @param access how this node reaches one place of a mount
+ * @param volumes the volumes that are open now, by name
+ * @param access how this node reaches one place of a volume
  */
 public record BucketChecks(
-    Supplier<Map<String, MountSettings>> mounts,
-    BiFunction<MountOrigin, MountSettings, OriginSettings> access)
+    Supplier<Map<String, VolumeSettings>> volumes,
+    BiFunction<VolumeOrigin, VolumeSettings, OriginSettings> access)
     implements Callable<List<Finding>> {
-  private static final int AT_ONCE = 16;
+  private static final int MAX_CONCURRENT = 16;
 
   /** A Date header has whole seconds. */
   private static final long DATE_STEP_MILLIS = 1_000;
 
   @Override
   public List<Finding> call() throws InterruptedException, ExecutionException {
-    long deadlineNanos = System.nanoTime() + OwnChecks.NETWORK_TIME.toNanos();
+    long deadlineNanos = System.nanoTime() + LocalChecks.NETWORK_TIME.toNanos();
     List<Finding> findings = new ArrayList<>();
     List<Callable<List<Finding>>> probes = new ArrayList<>();
-    for (var entry : mounts.get().entrySet()) {
+    for (var entry : volumes.get().entrySet()) {
       String name = "/" + entry.getKey();
-      MountSettings mount = entry.getValue();
-      for (MountOrigin place : mount.places()) {
+      VolumeSettings volume = entry.getValue();
+      for (VolumeOrigin place : volume.places()) {
         String subject = name + " (" + place.url() + ")";
-        probes.add(() -> probe(subject, access.apply(place, mount), deadlineNanos));
+        probes.add(() -> probe(subject, access.apply(place, volume), deadlineNanos));
       }
-      if (mount.writable()
-          || (mount.isMirror() && mount.origin().isGiven() && mount.mirror().replicate())) {
+      if (volume.writable()
+          || (volume.isMirror() && volume.origin().isGiven() && volume.mirror().replicate())) {
         findings.add(
             Diagnosis.BUCKET_WRITE_UNTRIED.of(
                 name, name + " writes to its bucket, and the doctor tries no write"));
       }
     }
-    OwnChecks.inParallel(AT_ONCE, probes).forEach(findings::addAll);
+    LocalChecks.inParallel(MAX_CONCURRENT, probes).forEach(findings::addAll);
     return findings;
   }
 

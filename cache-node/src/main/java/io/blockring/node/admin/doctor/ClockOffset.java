@@ -8,23 +8,23 @@ import java.util.Optional;
  * How far one clock is ahead of another. A slow answer widens the bounds, so it never looks like a
  * wrong clock.
  */
-record ClockOffset(long leastMillis, long mostMillis) {
+record ClockOffset(long leastMillis, long maxMillis) {
   private static final long TOLERANCE_MILLIS = 2_000;
 
   /** The bounds of the middle clock. There must be at least one offset. */
   static ClockOffset median(Collection<ClockOffset> offsets) {
     long[] least = offsets.stream().mapToLong(ClockOffset::leastMillis).sorted().toArray();
-    long[] most = offsets.stream().mapToLong(ClockOffset::mostMillis).sorted().toArray();
+    long[] most = offsets.stream().mapToLong(ClockOffset::maxMillis).sorted().toArray();
     return new ClockOffset(least[(least.length - 1) / 2], most[(most.length - 1) / 2]);
   }
 
   ClockOffset minus(ClockOffset other) {
-    return new ClockOffset(leastMillis - other.mostMillis, mostMillis - other.leastMillis);
+    return new ClockOffset(leastMillis - other.maxMillis, maxMillis - other.leastMillis);
   }
 
   /** Empty unless the clocks surely differ by more than the tolerance. */
   Optional<Finding> finding(Diagnosis diagnosis, String otherClock) {
-    long millis = Math.max(leastMillis, -mostMillis);
+    long millis = Math.max(leastMillis, -maxMillis);
     if (millis <= TOLERANCE_MILLIS) {
       return Optional.empty();
     }

@@ -41,22 +41,22 @@ enum Diagnosis {
           + " take it out of cluster.join."),
   BUCKET_DENIED(
       Severity.FAILURE,
-      "Check the mount's credentials on these nodes. They need s3:ListBucket and"
+      "Check the volume's credentials on these nodes. They need s3:ListBucket and"
           + " s3:GetObject, and s3:GetObjectVersion in a bucket with versions. A directory must be"
           + " readable for the node's user."),
   BUCKET_UNUSABLE(
       Severity.FAILURE,
-      "Check the mount's url, endpoint, region and pathStyle, and these nodes' way to the"
+      "Check the volume's url, endpoint, region and pathStyle, and these nodes' way to the"
           + " store: DNS, proxy, firewall, its certificate."),
   BUCKET_READ_UNTRIED(
-      Severity.NOTE, "Check the prefix in the mount's url, or read a file with cachectl cat."),
+      Severity.NOTE, "Check the prefix in the volume's url, or read a file with cachectl cat."),
   BUCKET_WRITE_UNTRIED(
       Severity.NOTE,
       "Check that the credentials allow s3:PutObject, s3:DeleteObject and"
           + " s3:AbortMultipartUpload."),
-  MOUNT_NOT_OPEN(
+  VOLUME_NOT_OPEN(
       Severity.FAILURE,
-      "Give these nodes what the message names, or change the mount with cachectl apply."),
+      "Give these nodes what the message names, or change the volume with cachectl apply."),
   DISK_FAILING(
       Severity.FAILURE,
       "Look at dmesg, smartctl and findmnt. Mount the disk again, or drain the node and"
@@ -109,7 +109,7 @@ enum Diagnosis {
 
   /**
    * @param subject must be equal on nodes that have the same fault
-   * @param message may have one node's own figures
+   * @param message may have one node's own stats
    */
   Finding of(String subject, String message) {
     return Finding.newBuilder()

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 public final class HostChecks {
   private static final Path MAX_BACKLOG = Path.of("/proc/sys/net/core/somaxconn");
   private static final Pattern RELEASE = Pattern.compile("(\\d+)\\.(\\d+)");
-  private static final int[] RELEASE_FOR_MOUNTS = {6, 9};
+  private static final int[] RELEASE_FOR_VOLUMES = {6, 9};
 
   private HostChecks() {}
 
@@ -69,7 +69,7 @@ public final class HostChecks {
     Matcher numbers = RELEASE.matcher(release);
     if (numbers.lookingAt()) {
       int[] version = {Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2))};
-      if (Arrays.compare(version, RELEASE_FOR_MOUNTS) < 0) {
+      if (Arrays.compare(version, RELEASE_FOR_VOLUMES) < 0) {
         findings.add(
             Diagnosis.KERNEL_OLD.of(
                 "",

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /** Connects to every port that the other members have published, and sends nothing. */
 public final class PortChecks {
   /** With five ports each, this stays within the files that a node reserves for itself. */
-  private static final int MEMBERS_AT_ONCE = 48;
+  private static final int CONCURRENT_MEMBERS = 48;
 
   /** Long enough for one lost SYN. */
   private static final int CONNECT_MILLIS = 2_500;
@@ -42,7 +42,7 @@ public final class PortChecks {
         members.stream()
             .filter(member -> !member.isSelf())
             .collect(Collectors.toMap(Member::id, Member::address));
-    List<Finding> findings = new ArrayList<>(run(others, OwnChecks.NETWORK_TIME));
+    List<Finding> findings = new ArrayList<>(run(others, LocalChecks.NETWORK_TIME));
     Map<ControlAddress, String> seeds = cluster.silentSeeds();
     if (!seeds.isEmpty()) {
       String message =
@@ -61,7 +61,7 @@ public final class PortChecks {
     // Otherwise all nodes would connect to the same member at the same moment.
     Collections.shuffle(tasks);
     Map<String, Finding> bySubject = new TreeMap<>();
-    for (List<Finding> ofMember : OwnChecks.inParallel(MEMBERS_AT_ONCE, tasks)) {
+    for (List<Finding> ofMember : LocalChecks.inParallel(CONCURRENT_MEMBERS, tasks)) {
       ofMember.forEach(one -> bySubject.merge(one.getSubject(), one, PortChecks::withBothTargets));
     }
     return bySubject.values();
@@ -81,7 +81,7 @@ public final class PortChecks {
     List<Port> ports = ports(address);
     List<Callable<String>> attempts = new ArrayList<>();
     ports.forEach(port -> attempts.add(() -> connect(host, port.number)));
-    List<String> errors = OwnChecks.inParallel(ports.size(), attempts);
+    List<String> errors = LocalChecks.inParallel(ports.size(), attempts);
     if (!errors.contains("")) {
       return List.of(finding(Diagnosis.PORT_UNREACHABLE, "all ports", id, host, errors.getFirst()));
     }

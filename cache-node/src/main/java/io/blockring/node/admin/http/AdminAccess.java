@@ -28,7 +28,7 @@ public final class AdminAccess {
       Set.of(
           "/api/v1/status",
           "/api/v1/nodes",
-          "/api/v1/mounts",
+          "/api/v1/volumes",
           "/api/v1/list",
           "/api/v1/find",
           "/api/v1/usage",
@@ -75,7 +75,7 @@ public final class AdminAccess {
    * @return as {@link EventSecret#isSigned} takes it; null when there is none
    */
   static @Nullable String eventProof(HttpServerRequest request, Route route) {
-    if (!route.template().equals(ListingApi.EVENTS)) {
+    if (!route.template().equals(ListingHandler.EVENTS)) {
       return null;
     }
     String secret = request.getParam("token");

@@ -140,7 +140,7 @@ final class AdminExchange {
 
   /** SNS sends its JSON as text/plain. A page of another site cannot set this header either. */
   private boolean isFromSns() {
-    return ListingApi.EVENTS.equals(request.path())
+    return ListingHandler.EVENTS.equals(request.path())
         && request.getHeader("x-amz-sns-message-type") != null;
   }
 
@@ -239,7 +239,8 @@ final class AdminExchange {
       return;
     }
     // The signature of an event is not checked yet, so a stranger could fill the log here.
-    if (!found.route.method().equals("GET") && !found.route.template().equals(ListingApi.EVENTS)) {
+    if (!found.route.method().equals("GET")
+        && !found.route.template().equals(ListingHandler.EVENTS)) {
       LOG.info(
           "{} {} by {} from {}, trace {}",
           request.method(),

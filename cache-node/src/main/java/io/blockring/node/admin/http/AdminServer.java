@@ -137,7 +137,7 @@ public final class AdminServer implements AutoCloseable {
 
   /**
    * The console's files below {@code /ui/}: some hundred KiB in memory, the same for everyone. They
-   * hold no figures, so they need no token; what they show they ask the API for.
+   * hold no stats, so they need no token; what they show they ask the API for.
    */
   private static final class ConsolePages {
     /** Only files of this node are loaded and asked, none may frame the page. */

@@ -40,7 +40,7 @@ public record BucketEvents(List<ChangedObject> changed, int ignored, @Nullable U
   /**
    * An object that was created, changed or deleted.
    *
-   * @param key in the bucket, not in a mount
+   * @param key in the bucket, not in a volume
    */
   public record ChangedObject(String bucket, String key) {}
 

@@ -14,7 +14,7 @@ final class UsageSums {
     }
   }
 
-  private final MountPath below;
+  private final VolumePath below;
   private final int depth;
   private final Map<String, Sum> directories = new LinkedHashMap<>();
   private Sum all = new Sum(0, 0);
@@ -22,7 +22,7 @@ final class UsageSums {
   /**
    * @param depth levels of directories that get sums of their own
    */
-  UsageSums(MountPath below, int depth) {
+  UsageSums(VolumePath below, int depth) {
     this.below = below;
     this.depth = depth;
   }
@@ -56,7 +56,7 @@ final class UsageSums {
    * Objects and bytes below a path.
    *
    * @param directories each with what is in it and below
-   * @param nextStartAfter of the part that follows, whose figures are to be added; empty after the
+   * @param nextStartAfter of the part that follows, whose stats are to be added; empty after the
    *     last
    * @param asOfEpochMillis when the bucket was listed; 0 for now
    */

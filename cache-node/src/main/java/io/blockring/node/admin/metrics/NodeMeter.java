@@ -77,101 +77,101 @@ public enum NodeMeter {
   ORIGIN_REQUESTS(
       Type.COUNTER,
       "blockring_origin_requests",
-      "Requests to a mount's bucket (source: origin, or source-region for the bucket behind it) by"
+      "Requests to a volume's bucket (source: origin, or source-region for the bucket behind it) by"
           + " how they ended: ok, abandoned, not-found, no-bucket, changed, denied,"
           + " archived, throttled,"
           + " unavailable, broken.",
-      "mount",
+      "volume",
       "source",
       "outcome"),
   ORIGIN_BYTES(
       Type.COUNTER,
       "blockring_origin_bytes",
-      "Body bytes read from a mount's bucket.",
-      "mount",
+      "Body bytes read from a volume's bucket.",
+      "volume",
       "source"),
   ORIGIN_RETRIES(
       Type.COUNTER,
       "blockring_origin_retries",
       "Requests that asked a failed question again.",
-      "mount",
+      "volume",
       "source"),
   ORIGIN_NOT_RETRIED(
       Type.COUNTER,
       "blockring_origin_not_retried",
       "Failures passed on at once because a tenth of the requests had been asked again already.",
-      "mount",
+      "volume",
       "source"),
   ORIGIN_SHED(
       Type.COUNTER,
       "blockring_origin_shed",
       "Callers sent away without a request: queue full, or deadline reached while waiting.",
-      "mount",
+      "volume",
       "source"),
   ORIGIN_IN_FLIGHT(
-      Type.GAUGE, "blockring_origin_in_flight", "Requests running now.", "mount", "source"),
-  ORIGIN_WAITING(Type.GAUGE, "blockring_origin_waiting", "Callers queued now.", "mount", "source"),
+      Type.GAUGE, "blockring_origin_in_flight", "Requests running now.", "volume", "source"),
+  ORIGIN_WAITING(Type.GAUGE, "blockring_origin_waiting", "Callers queued now.", "volume", "source"),
   ORIGIN_BUDGET_SPENT(
       Type.GAUGE,
       "blockring_origin_budget_spent_bytes",
       "Bytes that this node took from the bucket today (UTC), as its budget counts them.",
-      "mount"),
+      "volume"),
   ORIGIN_BUDGET_BYTES(
       Type.GAUGE,
       "blockring_origin_budget_bytes",
       "This node's share of budget.bytesPerDay; 0: no limit.",
-      "mount"),
+      "volume"),
   ORIGIN_BUDGET_REFUSED(
       Type.COUNTER,
       "blockring_origin_budget_refused",
       "Requests not made because the day's bytes are spent.",
-      "mount"),
+      "volume"),
   ORIGIN_LIMIT(
       Type.GAUGE,
       "blockring_origin_concurrency_limit",
       "Requests that may run at once now; falls while the bucket throttles.",
-      "mount",
+      "volume",
       "source"),
 
   MIRROR_LAG_OBJECTS(
       Type.GAUGE,
       "blockring_mirror_lag_objects",
-      "Objects of the source region without a current copy in the mount's own bucket, as last compared."
+      "Objects of the source region without a current copy in the volume's own bucket, as last compared."
           + " Every node shows the same: take the maximum.",
-      "mount"),
-  MIRROR_LAG_BYTES(Type.GAUGE, "blockring_mirror_lag_bytes", "Bytes of those objects.", "mount"),
+      "volume"),
+  MIRROR_LAG_BYTES(Type.GAUGE, "blockring_mirror_lag_bytes", "Bytes of those objects.", "volume"),
   MIRROR_LAG_SECONDS(
-      Type.GAUGE, "blockring_mirror_lag_seconds", "Age of the oldest of those objects.", "mount"),
+      Type.GAUGE, "blockring_mirror_lag_seconds", "Age of the oldest of those objects.", "volume"),
   MIRROR_COPIED_OBJECTS(
       Type.COUNTER,
       "blockring_mirror_copied_objects",
-      "Objects that this node copied into the mount's own bucket.",
-      "mount"),
+      "Objects that this node copied into the volume's own bucket.",
+      "volume"),
   MIRROR_COPIED_BYTES(
-      Type.COUNTER, "blockring_mirror_copied_bytes", "Bytes that it stored there.", "mount"),
+      Type.COUNTER, "blockring_mirror_copied_bytes", "Bytes that it stored there.", "volume"),
   MIRROR_FAILED_COPIES(
       Type.COUNTER,
       "blockring_mirror_failed_copies",
       "Objects that it could not copy; they are tried again with the next run.",
-      "mount"),
+      "volume"),
   MIRROR_BUCKET_LEFT_ALONE(
       Type.GAUGE,
       "blockring_mirror_bucket_left_alone",
       "1 while this node leaves a bucket of a mirror alone because it failed, but for a probe now"
           + " and then.",
-      "mount",
+      "volume",
       "source"),
   ORIGIN_OUTAGE(
       Type.GAUGE,
       "blockring_origin_outage",
-      "1 while this node cannot use a mount's bucket: unreachable, credentials or throttling.",
-      "mount",
+      "1 while this node cannot use a volume's bucket: unreachable, credentials or throttling.",
+      "volume",
       "cause"),
   STALE_ANSWERS(
       Type.COUNTER,
       "blockring_stale_answers",
       "Opens and listings that got the last known answer, because the bucket gave none.",
-      "mount"),
+      "volume"),
 
   MEMORY_BYTES(Type.GAUGE, "blockring_memory_bytes", "Bytes kept in the memory tier."),
   IN_FLIGHT_BYTES(
@@ -193,7 +193,7 @@ public enum NodeMeter {
   STORE_EXPIRED_BLOCKS(
       Type.COUNTER,
       "blockring_store_expired_blocks",
-      "Blocks dropped because they were older than the ttl of their mount."),
+      "Blocks dropped because they were older than the ttl of their volume."),
   STORE_CORRUPT_BLOCKS(
       Type.COUNTER,
       "blockring_store_corrupt_blocks",
@@ -266,7 +266,7 @@ public enum NodeMeter {
   DECLARED_DRIFT(
       Type.GAUGE,
       "blockring_declared_drift",
-      "Declared mounts that are not as their owner's document declared last: changed or removed by"
+      "Declared volumes that are not as their owner's document declared last: changed or removed by"
           + " hand."),
   RING_EPOCH(
       Type.GAUGE, "blockring_ring_epoch", "Rings this process has used; nodes count differently."),
@@ -380,11 +380,11 @@ public enum NodeMeter {
   WRITE_SPOOL(
       Type.GAUGE,
       "blockring_write_spool_bytes",
-      "Room that uploads to mounts with cacheOnWrite hold, which limits.uploadSpool bounds."),
+      "Room that uploads to volumes with cacheOnWrite hold, which limits.uploadSpool bounds."),
   WRITE_UNCACHED(
       Type.COUNTER,
       "blockring_write_uncached",
-      "Objects written to mounts with cacheOnWrite that did not become resident."),
+      "Objects written to volumes with cacheOnWrite that did not become resident."),
   S3_REQUESTS(Type.COUNTER, "blockring_s3_requests", "Requests read by the S3 endpoint."),
   S3_ERRORS(
       Type.COUNTER,
@@ -444,7 +444,7 @@ public enum NodeMeter {
   LISTING_INDEXES_MISSING(
       Type.GAUGE,
       "blockring_listing_indexes_missing",
-      "Mounts that have a listing index which this node could not copy yet."),
+      "Volumes that have a listing index which this node could not copy yet."),
   IMPORTS(
       Type.COUNTER,
       "blockring_imports",

@@ -4,7 +4,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
 import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.Mirrors;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
 import io.blockring.wire.v1.MirrorStatus;
@@ -12,72 +12,74 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What a mount's buckets were asked, and their answers. */
+/** What a volume's buckets were asked, and their answers. */
 public final class OriginMeters {
   private OriginMeters() {}
 
   /**
-   * Shows one bucket of a mount.
+   * Shows one bucket of a volume.
    *
    * @param tier its own bucket or the source region
    */
-  public static void bind(Metrics metrics, String mount, TierName tier, OriginCounters counters) {
+  public static void bind(Metrics metrics, String volume, TierName tier, OriginCounters counters) {
     String source = tier.label();
-    metrics.counter(NodeMeter.ORIGIN_REQUESTS, counters.succeeded::sum, mount, source, "ok");
-    metrics.counter(NodeMeter.ORIGIN_REQUESTS, counters.abandoned::sum, mount, source, "abandoned");
+    metrics.counter(NodeMeter.ORIGIN_REQUESTS, counters.succeeded::sum, volume, source, "ok");
+    metrics.counter(
+        NodeMeter.ORIGIN_REQUESTS, counters.abandoned::sum, volume, source, "abandoned");
     for (OriginException.Kind kind : OriginException.Kind.values()) {
       String outcome = ReadMeters.label(kind);
       metrics.counter(
-          NodeMeter.ORIGIN_REQUESTS, counters.failed(kind)::sum, mount, source, outcome);
+          NodeMeter.ORIGIN_REQUESTS, counters.failed(kind)::sum, volume, source, outcome);
     }
-    metrics.counter(NodeMeter.ORIGIN_BYTES, counters.bytes::sum, mount, source);
-    metrics.counter(NodeMeter.ORIGIN_RETRIES, counters.retries::sum, mount, source);
-    metrics.counter(NodeMeter.ORIGIN_NOT_RETRIED, counters.notRetried::sum, mount, source);
-    metrics.counter(NodeMeter.ORIGIN_SHED, counters.shed::sum, mount, source);
-    metrics.gauge(NodeMeter.ORIGIN_IN_FLIGHT, counters.inFlight::sum, mount, source);
-    metrics.gauge(NodeMeter.ORIGIN_WAITING, counters.waiting::sum, mount, source);
-    metrics.gauge(NodeMeter.ORIGIN_LIMIT, counters.concurrencyLimit::get, mount, source);
+    metrics.counter(NodeMeter.ORIGIN_BYTES, counters.bytes::sum, volume, source);
+    metrics.counter(NodeMeter.ORIGIN_RETRIES, counters.retries::sum, volume, source);
+    metrics.counter(NodeMeter.ORIGIN_NOT_RETRIED, counters.notRetried::sum, volume, source);
+    metrics.counter(NodeMeter.ORIGIN_SHED, counters.shed::sum, volume, source);
+    metrics.gauge(NodeMeter.ORIGIN_IN_FLIGHT, counters.inFlight::sum, volume, source);
+    metrics.gauge(NodeMeter.ORIGIN_WAITING, counters.waiting::sum, volume, source);
+    metrics.gauge(NodeMeter.ORIGIN_LIMIT, counters.concurrencyLimit::get, volume, source);
   }
 
-  /** Shows what a mount's budget allows and what is spent of it. */
-  public static void bindBudget(Metrics metrics, String mount, OriginBudget budget) {
-    metrics.gauge(NodeMeter.ORIGIN_BUDGET_SPENT, () -> budget.spent().bytes(), mount);
-    metrics.gauge(NodeMeter.ORIGIN_BUDGET_BYTES, budget::bytesPerDay, mount);
-    metrics.counter(NodeMeter.ORIGIN_BUDGET_REFUSED, budget::refused, mount);
+  /** Shows what a volume's budget allows and what is spent of it. */
+  public static void bindBudget(Metrics metrics, String volume, OriginBudget budget) {
+    metrics.gauge(NodeMeter.ORIGIN_BUDGET_SPENT, () -> budget.spent().bytes(), volume);
+    metrics.gauge(NodeMeter.ORIGIN_BUDGET_BYTES, budget::bytesPerDay, volume);
+    metrics.counter(NodeMeter.ORIGIN_BUDGET_REFUSED, budget::refused, volume);
   }
 
   /**
-   * Shows how far the copies of a mount with a source region are, and how its buckets answer; the
-   * mount may be gone and come back.
+   * Shows how far the copies of a volume with a source region are, and how its buckets answer; the
+   * volume may be gone and come back.
    */
   public static void bindMirror(
-      Metrics metrics, Mirrors mirrors, String mount, boolean hasOwnBucket) {
+      Metrics metrics, Mirrors mirrors, String volume, boolean hasLocalBucket) {
     metrics.gauge(
-        NodeMeter.MIRROR_LAG_OBJECTS, () -> mirrors.report(mount).getLag().getObjects(), mount);
+        NodeMeter.MIRROR_LAG_OBJECTS, () -> mirrors.report(volume).getLag().getObjects(), volume);
     metrics.gauge(
-        NodeMeter.MIRROR_LAG_BYTES, () -> mirrors.report(mount).getLag().getBytes(), mount);
-    metrics.gauge(NodeMeter.MIRROR_LAG_SECONDS, () -> lagSeconds(mirrors.report(mount)), mount);
+        NodeMeter.MIRROR_LAG_BYTES, () -> mirrors.report(volume).getLag().getBytes(), volume);
+    metrics.gauge(NodeMeter.MIRROR_LAG_SECONDS, () -> lagSeconds(mirrors.report(volume)), volume);
     // Counters show this node's own work only, so that their sum over the cluster is right.
     Supplier<MirrorStatus> own =
         () ->
-            Objects.requireNonNullElse(mirrors.ownReport(mount), MirrorStatus.getDefaultInstance());
+            Objects.requireNonNullElse(
+                mirrors.ownReport(volume), MirrorStatus.getDefaultInstance());
     metrics.counter(
-        NodeMeter.MIRROR_COPIED_OBJECTS, () -> own.get().getCopied().getObjects(), mount);
-    metrics.counter(NodeMeter.MIRROR_COPIED_BYTES, () -> own.get().getCopied().getBytes(), mount);
-    metrics.counter(NodeMeter.MIRROR_FAILED_COPIES, () -> own.get().getFailedCopies(), mount);
-    if (hasOwnBucket) {
+        NodeMeter.MIRROR_COPIED_OBJECTS, () -> own.get().getCopied().getObjects(), volume);
+    metrics.counter(NodeMeter.MIRROR_COPIED_BYTES, () -> own.get().getCopied().getBytes(), volume);
+    metrics.counter(NodeMeter.MIRROR_FAILED_COPIES, () -> own.get().getFailedCopies(), volume);
+    if (hasLocalBucket) {
       metrics.gauge(
           NodeMeter.MIRROR_BUCKET_LEFT_ALONE,
-          () -> mirrors.isOwnLeftAlone(mount) ? 1 : 0,
-          mount,
+          () -> mirrors.isOwnLeftAlone(volume) ? 1 : 0,
+          volume,
           "origin");
     }
   }
 
-  /** Shows outages of a mount's bucket; the mount may be gone and come back. */
-  public static void bindOutage(Metrics metrics, String mount, MountTable mounts) {
+  /** Shows outages of a volume's bucket; the volume may be gone and come back. */
+  public static void bindOutage(Metrics metrics, String volume, VolumeTable volumes) {
     Supplier<Optional<BucketHealth>> health =
-        () -> Optional.ofNullable(mounts.byName(mount)).map(MountTable.Bound::health);
+        () -> Optional.ofNullable(volumes.byName(volume)).map(VolumeTable.Bound::health);
     for (BucketHealth.Cause cause : BucketHealth.Cause.values()) {
       metrics.gauge(
           NodeMeter.ORIGIN_OUTAGE,
@@ -85,13 +87,13 @@ public final class OriginMeters {
               health.get().map(BucketHealth::outage).filter(now -> now.cause() == cause).isPresent()
                   ? 1
                   : 0,
-          mount,
+          volume,
           cause.label());
     }
     metrics.counter(
         NodeMeter.STALE_ANSWERS,
         () -> health.get().map(BucketHealth::staleAnswers).orElse(0L),
-        mount);
+        volume);
   }
 
   /** How old the oldest object is that has no current copy; 0 when none is missing. */

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
-/** Reads and fills by tier, and the two figures that make the hit rate. */
+/** Reads and fills by tier, and the two stats that make the hit rate. */
 public final class ReadMeters {
   private ReadMeters() {}
 

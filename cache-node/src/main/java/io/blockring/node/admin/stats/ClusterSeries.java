@@ -2,7 +2,7 @@ package io.blockring.node.admin.stats;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.blockring.wire.v1.FigureSample;
-import io.blockring.wire.v1.Figures;
+import io.blockring.wire.v1.Stats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,10 +17,10 @@ public final class ClusterSeries {
   private ClusterSeries() {}
 
   /** What a node counted until now; all 0 when it did not answer. */
-  public static FigureSample latest(@Nullable Figures figures) {
-    return figures == null || figures.getSamplesCount() == 0
+  public static FigureSample latest(@Nullable Stats stats) {
+    return stats == null || stats.getSamplesCount() == 0
         ? FigureSample.getDefaultInstance()
-        : figures.getSamples(figures.getSamplesCount() - 1);
+        : stats.getSamples(stats.getSamplesCount() - 1);
   }
 
   /** What all nodes that answered counted until now, each since its own start. */
@@ -34,13 +34,13 @@ public final class ClusterSeries {
   /**
    * One point for each step of the window that has ended and in which a node lived: what was
    * counted in the step until the point's time (wall clock, a multiple of the step), and the
-   * stores' figures then.
+   * stores' stats then.
    */
   public static List<FigureSample> points(Gatherer.Gathered gathered, Duration window) {
     long step = SampleHistory.STEP.toMillis();
     List<List<FigureSample>> nodes =
         gathered.byNode().values().stream()
-            .map(figures -> samples(figures, gathered.epochMillis()))
+            .map(stats -> samples(stats, gathered.epochMillis()))
             .filter(samples -> !samples.isEmpty())
             .toList();
     long end = gathered.epochMillis() / step * step;
@@ -62,9 +62,9 @@ public final class ClusterSeries {
   }
 
   /** A node's samples on the clock of the node that asked, for which the newest is of now. */
-  private static List<FigureSample> samples(Figures figures, long epochMillis) {
-    long difference = epochMillis - latest(figures).getEpochMillis();
-    return figures.getSamplesList().stream()
+  private static List<FigureSample> samples(Stats stats, long epochMillis) {
+    long difference = epochMillis - latest(stats).getEpochMillis();
+    return stats.getSamplesList().stream()
         .map(sample -> at(sample, sample.getEpochMillis() + difference))
         .toList();
   }
@@ -97,7 +97,7 @@ public final class ClusterSeries {
     return at(combined(before, after, (from, to) -> from + Math.round((to - from) * part)), millis);
   }
 
-  /** What was counted between two samples; the store's figures are those of the later one. */
+  /** What was counted between two samples; the store's stats are those of the later one. */
   private static FigureSample since(FigureSample earlier, FigureSample later) {
     return combined(later, earlier, (now, then) -> now - then).toBuilder()
         .setStoreBlocks(later.getStoreBlocks())

@@ -4,8 +4,8 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.node.cluster.membership.Cluster;
-import io.blockring.wire.v1.Figures;
-import io.blockring.wire.v1.FiguresRequest;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,12 +23,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks every node for its figures. A node that does not answer is named, and never waited for
- * longer than {@link #PATIENCE}. Concurrent callers share the answers. Safe for many threads.
+ * Asks every node for its stats. A node that does not answer is named, and never waited for longer
+ * than {@link #TIMEOUT}. Concurrent callers share the answers. Safe for many threads.
  */
 public final class Gatherer {
   /** For all answers together. */
-  public static final Duration PATIENCE = Duration.ofSeconds(1);
+  public static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   /** What {@link #recent} asks for. */
   public static final Duration RECENT = Duration.ofSeconds(30);
@@ -36,7 +36,7 @@ public final class Gatherer {
   /** Answers up to this old are given again. */
   static final Duration SHARED_FOR = Duration.ofMillis(500);
 
-  private static final int AT_ONCE = 32;
+  private static final int MAX_CONCURRENT = 32;
 
   /**
    * A member of the cluster.
@@ -52,13 +52,12 @@ public final class Gatherer {
    * @param byNode of those that answered, by id
    */
   public record Gathered(
-      long epochMillis, Map<String, Figures> byNode, List<Unanswered> unanswered) {}
+      long epochMillis, Map<String, Stats> byNode, List<Unanswered> unanswered) {}
 
   /** Asks one node, this one too. */
   @FunctionalInterface
   public interface Question {
-    Figures ask(ControlAddress node, FiguresRequest request, Duration deadline)
-        throws ControlException;
+    Stats ask(ControlAddress node, StatsRequest request, Duration deadline) throws ControlException;
   }
 
   /** Any other question to one node. */
@@ -91,10 +90,10 @@ public final class Gatherer {
             cluster.view().members().stream()
                 .map(member -> new Node(member.id(), member.absence(), member.control()))
                 .toList(),
-        control::figures);
+        control::stats);
   }
 
-  /** Figures of now and of the last {@link #RECENT}, at most {@link #SHARED_FOR} old. */
+  /** Stats of now and of the last {@link #RECENT}, at most {@link #SHARED_FOR} old. */
   public Gathered recent() throws InterruptedException {
     recentLock.lockInterruptibly();
     try {
@@ -110,37 +109,40 @@ public final class Gatherer {
     }
   }
 
-  /** Figures of a longer time. */
+  /** Stats of a longer time. */
   public Gathered gather(Duration window) throws InterruptedException {
     return gather(
-        FiguresRequest.newBuilder().setWindowMillis((int) window.toMillis()).build(), PATIENCE);
+        StatsRequest.newBuilder().setWindowMillis((int) window.toMillis()).build(), TIMEOUT);
   }
 
-  /** The figures that a request asks for. */
-  public Gathered gather(FiguresRequest request, Duration patience) throws InterruptedException {
+  /** The stats that a request asks for. */
+  public Gathered gather(StatsRequest request, Duration timeout) throws InterruptedException {
     long epochMillis = System.currentTimeMillis();
 
-    Answers<Figures> answers =
-        ask(patience, AT_ONCE, (node, deadline) -> question.ask(node.address(), request, deadline));
+    Answers<Stats> answers =
+        ask(
+            timeout,
+            MAX_CONCURRENT,
+            (node, deadline) -> question.ask(node.address(), request, deadline));
     return new Gathered(epochMillis, answers.byNode(), answers.unanswered());
   }
 
   /**
    * Asks every node that is alive.
    *
-   * @param patience for all answers together
-   * @param atOnce the most nodes that are asked at the same time
+   * @param timeout for all answers together
+   * @param maxConcurrent the most nodes that are asked at the same time
    */
-  public <T> Answers<T> ask(Duration patience, int atOnce, Query<T> query)
+  public <T> Answers<T> ask(Duration timeout, int maxConcurrent, Query<T> query)
       throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + patience.toNanos();
-    Semaphore permits = new Semaphore(atOnce);
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    Semaphore permits = new Semaphore(maxConcurrent);
     List<Future<Answer<T>>> asked = new ArrayList<>();
     Map<String, T> byNode = new TreeMap<>();
     List<Unanswered> unanswered = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Node node : nodes.get()) {
-        asked.add(threads.submit(() -> answer(node, query, patience, deadlineNanos, permits)));
+        asked.add(threads.submit(() -> answer(node, query, timeout, deadlineNanos, permits)));
       }
       for (Future<Answer<T>> future : asked) {
         Answer<T> answer = of(future);
@@ -156,14 +158,14 @@ public final class Gatherer {
   }
 
   private static <T> Answer<T> answer(
-      Node node, Query<T> query, Duration patience, long deadlineNanos, Semaphore permits)
+      Node node, Query<T> query, Duration timeout, long deadlineNanos, Semaphore permits)
       throws InterruptedException {
     if (!node.absence().isEmpty()) {
       return new Answer<>(node.id(), null, node.absence());
     }
     if (!permits.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
       return new Answer<>(
-          node.id(), null, "not asked: others took all " + patience.toMillis() + " ms");
+          node.id(), null, "not asked: others took all " + timeout.toMillis() + " ms");
     }
     try {
       Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));

@@ -40,7 +40,7 @@ public final class SampleHistory implements AutoCloseable {
     this.counters = counters;
     this.clockMillis = clockMillis;
     keep(FigureSample.newBuilder().setEpochMillis(clockMillis.getAsLong()).build());
-    this.thread = Thread.ofVirtual().name("figures-history").unstarted(this::run);
+    this.thread = Thread.ofVirtual().name("stats-history").unstarted(this::run);
   }
 
   /** Begins to take samples by itself. */
@@ -95,7 +95,7 @@ public final class SampleHistory implements AutoCloseable {
           sample();
         } catch (RuntimeException e) {
           // A gap in the history: the next sample closes it.
-          LOG.error("a sample of this node's figures could not be taken", e);
+          LOG.error("a sample of this node's stats could not be taken", e);
         }
       }
     } catch (InterruptedException e) {

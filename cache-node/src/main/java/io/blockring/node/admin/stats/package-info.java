@@ -1,6 +1,6 @@
 /**
  * What this node counted over the last hour, and what all nodes counted together. Knows neither
- * HTTP nor who shows the figures.
+ * HTTP nor who shows the stats.
  */
 @NullMarked
 package io.blockring.node.admin.stats;

@@ -7,7 +7,7 @@ import io.blockring.node.read.BlockTiers;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.wire.v1.ReadCause;
 import java.util.List;
@@ -20,7 +20,7 @@ public record BlockWaits(
     Fills fills,
     BlockTiers tiers,
     Routes routes,
-    MountTable mounts) {
+    VolumeTable volumes) {
   /** Returns null when the connection waits for nothing. */
   @Nullable Wait of(ReadTrace.Sample sample) {
     if (sample.socket() == SendState.READER) {
@@ -47,7 +47,7 @@ public record BlockWaits(
     if (step.isOpen()) {
       return new Wait(ReadCause.SLOW_OPENS, owner(step.name, 0), "");
     }
-    if (step.version == null || mounts.isBypassed(step.version)) {
+    if (step.version == null || volumes.isBypassed(step.version)) {
       return Wait.BUCKET;
     }
     BlockKey key = step.version.block(step.block);

@@ -1,6 +1,6 @@
 package io.blockring.node.admin.why;
 
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.ReadTrace.Reader;
 import io.blockring.node.serve.http.ReadTrace.Step;
@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 public final class ReadHistory {
   static final Duration KEPT = Duration.ofMinutes(15);
 
-  static final int MOST_BYTES = 16 << 20;
+  static final int MAX_BYTES = 16 << 20;
 
   /** An event with its step and version, without the characters of the name. */
   static final int EVENT_BYTES = 400;
 
-  static final int MOST_READERS = 1_024;
+  static final int MAX_READERS = 1_024;
 
   /** What the sampler saw of a step. */
   sealed interface Event {
@@ -62,7 +62,7 @@ public final class ReadHistory {
   private record Stall(long fromMillis, long toMillis) {}
 
   private final String self;
-  private final Supplier<List<Namespace.Mount>> mounts;
+  private final Supplier<List<VolumeInfo>> volumes;
   private final LongSupplier epochMillis;
 
   // All guarded by this, and the oldest first.
@@ -71,10 +71,9 @@ public final class ReadHistory {
   private long lastTickMillis;
   private int longestName;
 
-  public ReadHistory(
-      String self, Supplier<List<Namespace.Mount>> mounts, LongSupplier epochMillis) {
+  public ReadHistory(String self, Supplier<List<VolumeInfo>> volumes, LongSupplier epochMillis) {
     this.self = self;
-    this.mounts = mounts;
+    this.volumes = volumes;
     this.epochMillis = epochMillis;
   }
 
@@ -113,12 +112,12 @@ public final class ReadHistory {
     long oldest = nowMillis - KEPT.toMillis();
     stalls.removeIf(stall -> stall.toMillis < oldest);
     logs.values().removeIf(log -> log.events.isEmpty() || log.events.getLast().atMillis() < oldest);
-    while (logs.size() > MOST_READERS) {
+    while (logs.size() > MAX_READERS) {
       logs.pollFirstEntry();
     }
-    int mostEvents = MOST_BYTES / (EVENT_BYTES + Character.BYTES * longestName);
-    if (size() > mostEvents) {
-      int part = mostEvents / logs.size();
+    int maxEvents = MAX_BYTES / (EVENT_BYTES + Character.BYTES * longestName);
+    if (size() > maxEvents) {
+      int part = maxEvents / logs.size();
       logs.replaceAll((_, log) -> log.events.size() > part ? shrunk(log, part) : log);
     }
   }
@@ -146,10 +145,10 @@ public final class ReadHistory {
    * Keeps at most this many reads, which take the weight of the others, and each wait once per
    * tick.
    */
-  private static List<Event> thinned(List<Event> own, int mostReads) {
+  private static List<Event> thinned(List<Event> own, int maxReads) {
     double stride =
         own.stream().mapToDouble(event -> event instanceof Began read ? read.weight : 0).sum()
-            / mostReads;
+            / maxReads;
     Set<List<Object>> waits = new HashSet<>();
     List<Event> kept = new ArrayList<>();
     double weight = stride / 2; // Rounds to the nearest.
@@ -175,7 +174,7 @@ public final class ReadHistory {
 
   /** What this node saw of the reads that the query means. */
   public SampledReads report(ReadsQuery query) {
-    ReadSums sums = new ReadSums(self, query, mounts.get(), epochMillis.getAsLong());
+    ReadSums sums = new ReadSums(self, query, volumes.get(), epochMillis.getAsLong());
     Map<Reader, Log> copy = new HashMap<>();
     synchronized (this) {
       logs.forEach(

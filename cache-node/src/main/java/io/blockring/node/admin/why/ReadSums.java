@@ -1,10 +1,10 @@
 package io.blockring.node.admin.why;
 
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.TierName;
-import io.blockring.node.admin.http.MountPath;
+import io.blockring.node.admin.http.VolumePath;
 import io.blockring.node.admin.why.ReadHistory.Began;
 import io.blockring.node.admin.why.ReadHistory.Event;
 import io.blockring.node.admin.why.ReadHistory.Waited;
@@ -27,11 +27,11 @@ import java.util.Objects;
 
 /** Adds up the events of one node that match one query. */
 final class ReadSums {
-  static final int MOST_BLOCKS = 200;
-  private static final int MOST_PATHS = 50;
+  static final int MAX_BLOCKS = 200;
+  private static final int MAX_PATHS = 50;
 
   /** A smaller difference between two clocks may be the time that the query travelled. */
-  private static final long LEAST_SKEW_MILLIS = ReadsApi.PATIENCE.toMillis();
+  private static final long MIN_SKEW_MILLIS = ReadsHandler.TIMEOUT.toMillis();
 
   private record Listed(Reader reader, Began read) {}
 
@@ -39,7 +39,7 @@ final class ReadSums {
 
   private final String self;
   private final ReadsQuery query;
-  private final Map<MountId, MountPath> wanted = new HashMap<>();
+  private final Map<VolumeId, VolumePath> wanted = new HashMap<>();
   private final long nowMillis;
   private final long skewMillis;
   private final Window window;
@@ -49,17 +49,17 @@ final class ReadSums {
   private final Map<String, Long> bytesByPath = new HashMap<>();
   private final Map<String, Long> bytesByTier = new HashMap<>();
 
-  ReadSums(String self, ReadsQuery query, List<Namespace.Mount> mounts, long nowMillis) {
+  ReadSums(String self, ReadsQuery query, List<VolumeInfo> volumes, long nowMillis) {
     this.self = self;
     this.query = query;
-    for (Namespace.Mount mount : mounts) {
-      if (query.getMount().isEmpty() || query.getMount().equals(mount.name())) {
-        wanted.put(mount.id(), new MountPath(mount, query.getKey()));
+    for (VolumeInfo volume : volumes) {
+      if (query.getVolume().isEmpty() || query.getVolume().equals(volume.name())) {
+        wanted.put(volume.id(), new VolumePath(volume, query.getKey()));
       }
     }
     this.nowMillis = nowMillis;
     long ahead = nowMillis - query.getNowEpochMillis();
-    this.skewMillis = Math.abs(ahead) > LEAST_SKEW_MILLIS ? ahead : 0;
+    this.skewMillis = Math.abs(ahead) > MIN_SKEW_MILLIS ? ahead : 0;
     this.window = new Window(query.getUntilEpochMillis() + skewMillis);
   }
 
@@ -130,7 +130,7 @@ final class ReadSums {
 
   SampledReads build() {
     blocks.sort(Comparator.comparingLong(listed -> listed.read.step().begunMillis));
-    blocks.reversed().stream().limit(MOST_BLOCKS).map(this::wire).forEach(report::addBlocks);
+    blocks.reversed().stream().limit(MAX_BLOCKS).map(this::wire).forEach(report::addBlocks);
     return report
         .setStalledTicks(Window.wire(stalled))
         .putAllBytesByTier(bytesByTier)
@@ -142,7 +142,7 @@ final class ReadSums {
   static List<PathTraffic> hottest(Map<String, Long> bytesByPath) {
     return bytesByPath.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-        .limit(MOST_PATHS)
+        .limit(MAX_PATHS)
         .map(
             path ->
                 PathTraffic.newBuilder().setPath(path.getKey()).setBytes(path.getValue()).build())
@@ -150,12 +150,12 @@ final class ReadSums {
   }
 
   private boolean isWanted(ObjectName name) {
-    MountPath path = wanted.get(name.mount());
+    VolumePath path = wanted.get(name.volume());
     return path != null && path.holds(name.key());
   }
 
   private String pathOf(ObjectName name) {
-    return Objects.requireNonNull(wanted.get(name.mount())).pathOf(name.key());
+    return Objects.requireNonNull(wanted.get(name.volume())).pathOf(name.key());
   }
 
   private long millisOf(Step step) {

@@ -3,13 +3,13 @@ package io.blockring.node.admin.why;
 import io.blockring.client.read.TierName;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.wire.v1.BlockRead;
-import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.NodeTraffic;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReadReport;
 import io.blockring.wire.v1.ReaderVerdict;
 import io.blockring.wire.v1.SampledReads;
+import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.TimeShare;
 import io.blockring.wire.v1.Unanswered;
 import java.util.ArrayList;
@@ -25,8 +25,8 @@ import java.util.function.ToLongFunction;
  * function.
  */
 final class Reports {
-  private static final int MOST_READERS = 50;
-  private static final int MOST_PROBLEMS = 3;
+  private static final int MAX_READERS = 50;
+  private static final int MAX_PROBLEMS = 3;
 
   /**
    * @param meanwhile what went on during the cause's share of the time
@@ -45,7 +45,7 @@ final class Reports {
         ReadReport.newBuilder()
             .setWindowMillis(Window.MILLIS)
             .setAgeMillis(ageMillis)
-            .addAllReaders(readers.stream().limit(MOST_READERS).toList())
+            .addAllReaders(readers.stream().limit(MAX_READERS).toList())
             .addAllUnanswered(gathered.unanswered());
     addTraffic(gathered.byNode(), report);
     ReaderVerdict slowest =
@@ -54,18 +54,18 @@ final class Reports {
     return report.build();
   }
 
-  private static void addTraffic(Map<String, Figures> byNode, ReadReport.Builder report) {
+  private static void addTraffic(Map<String, Stats> byNode, ReadReport.Builder report) {
     List<NodeTraffic> nodes = new ArrayList<>();
     List<BlockRead> blocks = new ArrayList<>();
     Map<String, Long> bytesByPath = new HashMap<>();
     byNode.forEach(
-        (node, figures) -> {
-          if (!figures.hasReads()) {
+        (node, stats) -> {
+          if (!stats.hasReads()) {
             report.addUnanswered(
                 Unanswered.newBuilder().setNode(node).setReason("its version records no reads"));
             return;
           }
-          SampledReads reads = figures.getReads();
+          SampledReads reads = stats.getReads();
           nodes.add(traffic(node, reads));
           blocks.addAll(reads.getBlocksList());
           reads
@@ -76,7 +76,7 @@ final class Reports {
     blocks.sort(Comparator.comparingLong(BlockRead::getBegunEpochMillis).reversed());
     report
         .addAllNodes(nodes)
-        .addAllBlocks(blocks.stream().limit(ReadSums.MOST_BLOCKS).toList())
+        .addAllBlocks(blocks.stream().limit(ReadSums.MAX_BLOCKS).toList())
         .addAllPaths(ReadSums.hottest(bytesByPath));
   }
 
@@ -96,7 +96,7 @@ final class Reports {
   }
 
   private static void explain(
-      String path, ReaderVerdict reader, Map<String, Figures> byNode, ReadReport.Builder report) {
+      String path, ReaderVerdict reader, Map<String, Stats> byNode, ReadReport.Builder report) {
     List<TimeShare> shares =
         reader.getSharesList().stream()
             .filter(share -> share.getCause() == reader.getCause())
@@ -104,7 +104,7 @@ final class Reports {
     TimeShare worst = shares.isEmpty() ? TimeShare.getDefaultInstance() : shares.getFirst();
     Words words = words(path, reader, worst);
     String node = worst.getNode();
-    boolean hasSamples = byNode.getOrDefault(node, Figures.getDefaultInstance()).hasReads();
+    boolean hasSamples = byNode.getOrDefault(node, Stats.getDefaultInstance()).hasReads();
     if (reader.getCause() == ReadCause.SLOW_NODE && !hasSamples) {
       words =
           new Words(
@@ -137,16 +137,15 @@ final class Reports {
   }
 
   /** Adds what is known of the blamed node, and the problems that readers notice. */
-  private static void addHealth(
-      String node, Map<String, Figures> byNode, ReadReport.Builder report) {
-    SampledReads reads = byNode.getOrDefault(node, Figures.getDefaultInstance()).getReads();
+  private static void addHealth(String node, Map<String, Stats> byNode, ReadReport.Builder report) {
+    SampledReads reads = byNode.getOrDefault(node, Stats.getDefaultInstance()).getReads();
     int stalled = Window.count(reads.getStalledTicks());
     if (stalled > 0 && report.getCause() == ReadCause.SLOW_NODE) {
       report.addEvidence(
           "The process of %s stood still for %d ms.".formatted(node, stalled * Window.TICK_MILLIS));
     }
     byNode.values().stream()
-        .flatMap(figures -> figures.getProblemsList().stream())
+        .flatMap(stats -> stats.getProblemsList().stream())
         .filter(
             problem ->
                 problem.getSubject().equals(node)
@@ -156,7 +155,7 @@ final class Reports {
                 "%s: %s (%s)"
                     .formatted(problem.getSubject(), problem.getMessage(), problem.getCode()))
         .distinct()
-        .limit(MOST_PROBLEMS)
+        .limit(MAX_PROBLEMS)
         .forEach(report::addEvidence);
     if (report.getUnansweredCount() > 0) {
       report.addEvidence(
@@ -205,7 +204,7 @@ final class Reports {
           new Words(
               "The bucket is slow.",
               "the reader waited for the bucket",
-              "Check the bucket with `cachectl origin probe`, and the mount's budget. "
+              "Check the bucket with `cachectl origin probe`, and the volume's budget. "
                   + warmup
                   + " before the job hides the wait.");
       case NOT_WARM ->
@@ -217,7 +216,7 @@ final class Reports {
           new Words(
               "Opening the files is slow.",
               "the reader waited for " + node + " to name the current version of a file",
-              "Raise the mount's `freshness`, or let the job open more files at once.");
+              "Raise the volume's `freshness`, or let the job open more files at once.");
     };
   }
 }

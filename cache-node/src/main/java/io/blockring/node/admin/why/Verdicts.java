@@ -1,11 +1,11 @@
 package io.blockring.node.admin.why;
 
-import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReaderVerdict;
 import io.blockring.wire.v1.SampledReader;
 import io.blockring.wire.v1.SampledWait;
+import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.TimeShare;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -30,7 +30,7 @@ final class Verdicts {
   private static final long FAST_READ_MILLIS = 2;
 
   /** A smaller loss is too few samples to blame anything. */
-  private static final long LEAST_LOST_MILLIS = 500;
+  private static final long MIN_LOST_MILLIS = 500;
 
   /** For a block or an open. A healthy bucket takes a fifth of it. */
   private static final long SLOW_BUCKET_MILLIS = 1_000;
@@ -42,7 +42,7 @@ final class Verdicts {
   private static final long IDLE_BYTES = 1 << 20;
 
   /** A read causes a fill, and a fill a peek. */
-  private static final int MOST_HOPS = 2;
+  private static final int MAX_HOPS = 2;
 
   /**
    * A wait in one tick.
@@ -54,7 +54,7 @@ final class Verdicts {
   /** A wait and the part of a tick that it gets. */
   private record Charge(Seen seen, double ticks) {}
 
-  private final Map<String, Figures> byNode;
+  private final Map<String, Stats> byNode;
 
   /** A node that gives no answer now may have been well when older reads ran. */
   private final boolean isRecent;
@@ -63,12 +63,12 @@ final class Verdicts {
   private final Map<String, Map<String, SampledReader>> clients = new TreeMap<>();
   private final Map<String, Map<String, SampledReader>> members = new HashMap<>();
 
-  private Verdicts(Map<String, Figures> byNode, long ageMillis) {
+  private Verdicts(Map<String, Stats> byNode, long ageMillis) {
     this.isRecent = ageMillis < Window.MILLIS;
     this.byNode = byNode;
     byNode.forEach(
-        (node, figures) -> {
-          for (SampledReader reader : figures.getReads().getReadersList()) {
+        (node, stats) -> {
+          for (SampledReader reader : stats.getReads().getReadersList()) {
             var readers = reader.getIsMember() ? members : clients;
             readers.computeIfAbsent(reader.getClient(), _ -> new TreeMap<>()).put(node, reader);
           }
@@ -82,7 +82,7 @@ final class Verdicts {
    * @param byNode the answers of the nodes that answered
    * @param ageMillis how long ago the reads ended
    */
-  static List<ReaderVerdict> of(Map<String, Figures> byNode, long ageMillis) {
+  static List<ReaderVerdict> of(Map<String, Stats> byNode, long ageMillis) {
     Verdicts verdicts = new Verdicts(byNode, ageMillis);
     return verdicts.clients.values().stream()
         .map(verdicts::judge)
@@ -114,7 +114,7 @@ final class Verdicts {
     return ReaderVerdict.newBuilder()
         .setClient(any.getClient())
         .setPath(any.getPath())
-        .setCause(lost < LEAST_LOST_MILLIS ? ReadCause.NOT_SLOW : cause)
+        .setCause(lost < MIN_LOST_MILLIS ? ReadCause.NOT_SLOW : cause)
         .setBytes(bytes)
         .setBucketBytes(bucketBytes)
         .setMillis(millis)
@@ -224,7 +224,7 @@ final class Verdicts {
       }
       SampledReader atPeer = members.getOrDefault(node, Map.of()).get(wait.getNode());
       List<Seen> deeper =
-          wait.getCause() == ReadCause.SLOW_NODE && atPeer != null && hops < MOST_HOPS
+          wait.getCause() == ReadCause.SLOW_NODE && atPeer != null && hops < MAX_HOPS
               ? follow(wait.getNode(), atPeer, tick, hops + 1)
               : List.of();
       waits.addAll(
@@ -259,12 +259,12 @@ final class Verdicts {
   }
 
   private boolean isStalled(String node, int tick) {
-    Figures figures = byNode.get(node);
-    return figures == null ? isRecent : Window.has(figures.getReads().getStalledTicks(), tick);
+    Stats stats = byNode.get(node);
+    return stats == null ? isRecent : Window.has(stats.getReads().getStalledTicks(), tick);
   }
 
   private boolean hasUnreadableDisk(String node) {
-    return byNode.getOrDefault(node, Figures.getDefaultInstance()).getProblemsList().stream()
+    return byNode.getOrDefault(node, Stats.getDefaultInstance()).getProblemsList().stream()
         .map(Problem::getCode)
         .anyMatch(code -> code.equals("disk_suspect") || code.equals("disk_down"));
   }

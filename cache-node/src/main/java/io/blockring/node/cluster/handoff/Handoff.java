@@ -4,9 +4,9 @@ import static io.blockring.client.cluster.ControlWire.key;
 
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.TokenBucket;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.units.Durations;
-import io.blockring.node.cluster.handoff.Targets.Mounts;
+import io.blockring.node.cluster.handoff.Targets.Volumes;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
@@ -48,9 +48,9 @@ public final class Handoff implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Handoff.class);
   private static final Duration CREDIT = Duration.ofMillis(100);
   private static final Duration LONGEST_SLEEP = Duration.ofMillis(100);
-  private static final int MOST_WALKS = 4;
-  private static final int MOST_DOUBLINGS = 6;
-  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
+  private static final int MAX_WALKS = 4;
+  private static final int MAX_DOUBLINGS = 6;
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   /** Offers blocks to the member that should have them. */
   @FunctionalInterface
@@ -80,7 +80,7 @@ public final class Handoff implements AutoCloseable {
    */
   private record Situation(
       long epoch, boolean isDraining, boolean isIsolated, Map<String, Integer> replicas) {
-    static Situation of(ClusterView view, Mounts mounts) {
+    static Situation of(ClusterView view, Volumes volumes) {
       Member self = view.member(view.selfId()).orElse(null);
       boolean ownsNothing =
           view.ring().owningMembers().stream().noneMatch(one -> one.id().equals(view.selfId()));
@@ -88,13 +88,13 @@ public final class Handoff implements AutoCloseable {
           view.epoch(),
           self != null && self.isDraining() && ownsNothing,
           self == null || self.isIsolated(),
-          mounts.replicated());
+          volumes.replicated());
     }
   }
 
   private final Cluster cluster;
   private final BlockStore store;
-  private final Mounts mounts;
+  private final Volumes volumes;
   private final Offers offers;
   private final Consumer<ClusterView> versions;
   private final Limits limits;
@@ -113,19 +113,19 @@ public final class Handoff implements AutoCloseable {
   private volatile Account account = new Account(0);
 
   /**
-   * @param mounts this node's
+   * @param volumes this node's
    * @param versions sends the known versions of keys to their new resolvers
    */
   public Handoff(
       Cluster cluster,
       BlockStore store,
-      Supplier<List<Namespace.Mount>> mounts,
+      Supplier<List<VolumeInfo>> volumes,
       Offers offers,
       Consumer<ClusterView> versions,
       Limits limits) {
     this.cluster = cluster;
     this.store = store;
-    this.mounts = new Mounts(mounts);
+    this.volumes = new Volumes(volumes);
     this.settled = cluster.view();
     this.offers = offers;
     this.versions = versions;
@@ -184,9 +184,9 @@ public final class Handoff implements AutoCloseable {
     } else {
       counters.hadBlocks.increment();
     }
-    Namespace.Mount mount = mounts.of(block.getMount());
-    if (block.getPinned() && mount != null) {
-      store.keep(KeepAction.UNPIN, key(block), mount.id());
+    VolumeInfo volume = volumes.of(block.getVolume());
+    if (block.getPinned() && volume != null) {
+      store.keep(KeepAction.UNPIN, key(block), volume.id());
     }
   }
 
@@ -197,18 +197,18 @@ public final class Handoff implements AutoCloseable {
   void keepAsCopy(OfferedBlock block, long epoch) {
     ClusterView view = view();
     if (view.epoch() == epoch
-        && !Targets.isOwn(view, block.getPlacementHash(), replicasOf(block.getMount()))) {
+        && !Targets.isOwn(view, block.getPlacementHash(), replicasOf(block.getVolume()))) {
       store.setCopy(key(block), true);
     }
   }
 
-  boolean hasMount(long mount) {
-    return mounts.of(mount) != null;
+  boolean hasVolume(long volume) {
+    return volumes.of(volume) != null;
   }
 
-  /** How many members keep a block of a mount. */
-  int replicasOf(long mount) {
-    return mounts.replicasOf(mount);
+  /** How many members keep a block of a volume. */
+  int replicasOf(long volume) {
+    return volumes.replicasOf(volume);
   }
 
   /** Whether somebody keeps the slot now who did not when all had what is theirs. */
@@ -230,7 +230,7 @@ public final class Handoff implements AutoCloseable {
     int waits = 0;
     while (!isClosed) {
       try {
-        Situation now = Situation.of(view(), mounts);
+        Situation now = Situation.of(view(), volumes);
         if (!now.equals(known)) {
           account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
           ownCopies();
@@ -261,7 +261,7 @@ public final class Handoff implements AutoCloseable {
     for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
       if (block.isCopy()
           && Targets.isOwnByRing(
-              view(), block.home().placementHash(), replicasOf(block.home().mount()))) {
+              view(), block.home().placementHash(), replicasOf(block.home().volume()))) {
         store.setCopy(block.key(), false);
       }
     }
@@ -273,7 +273,7 @@ public final class Handoff implements AutoCloseable {
   }
 
   private boolean mayLackCopies() {
-    return settled.ring() != view().ring() && !mounts.replicated().isEmpty();
+    return settled.ring() != view().ring() && !volumes.replicated().isEmpty();
   }
 
   /** Nothing is taken from an isolated member. */
@@ -297,12 +297,12 @@ public final class Handoff implements AutoCloseable {
       walk = new HandoffWalk(this, held);
       account.begin(walk);
       walk.run(store.walk(), this::isStopped);
-      if (isClosed || !now.equals(Situation.of(view(), mounts))) {
+      if (isClosed || !now.equals(Situation.of(view(), volumes))) {
         return Phase.MOVING;
       }
       // Blocks may have come in behind it: by readers who did not know the new ring yet. But full
       // receivers evict what they have for what they get, so that this would go on for ever.
-      isLast = walk.movedBlocks() == 0 || ++walks == MOST_WALKS;
+      isLast = walk.movedBlocks() == 0 || ++walks == MAX_WALKS;
       if (isLast && walk.knowsAll()) {
         settled = walk.leftBlocks() == 0 ? begun : settled;
         cluster.handedOver(walk.withoutLeft(held), now.epoch());
@@ -331,20 +331,20 @@ public final class Handoff implements AutoCloseable {
         switch (phase) {
           case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> Long.MAX_VALUE;
           case MOVING -> 0;
-          case WAITING -> limits.retry().toNanos() << Math.min(waits, MOST_DOUBLINGS);
+          case WAITING -> limits.retry().toNanos() << Math.min(waits, MAX_DOUBLINGS);
         };
     Set<String> asked = view().asked();
     long began = System.nanoTime();
     while (!isClosed
-        && now.equals(Situation.of(view(), mounts))
+        && now.equals(Situation.of(view(), volumes))
         && (phase != Phase.WAITING || asked.equals(view().asked()))
         && System.nanoTime() - began < pause) {
-      // A change of the mounts does not wake this thread.
+      // A change of the volumes does not wake this thread.
       long left = pause - (System.nanoTime() - began);
       wake.tryAcquire(Math.min(left, limits.retry().toNanos()), TimeUnit.NANOSECONDS);
       wake.drainPermits();
     }
-    return !now.equals(Situation.of(view(), mounts)) || !asked.equals(view().asked());
+    return !now.equals(Situation.of(view(), volumes)) || !asked.equals(view().asked());
   }
 
   /** As if the blocks lay evenly over the slots that this node holds and owns. */
@@ -364,7 +364,7 @@ public final class Handoff implements AutoCloseable {
     isClosed = true;
     thread.interrupt();
     try {
-      thread.join(CLOSE_PATIENCE);
+      thread.join(CLOSE_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -32,17 +32,17 @@ import org.slf4j.LoggerFactory;
  */
 final class HandoffWalk {
   private static final Logger LOG = LoggerFactory.getLogger(HandoffWalk.class);
-  private static final int BATCH_BLOCKS = Takeover.MOST_BLOCKS;
+  private static final int BATCH_BLOCKS = Takeover.MAX_BLOCKS;
   private static final long BATCH_BYTES = 16L << 20;
 
   /** To all members together. */
-  private static final int OFFERS_AT_ONCE = 4;
+  private static final int CONCURRENT_OFFERS = 4;
 
   private final Handoff handoff;
   private final RoaringBitmap held;
   private final long epoch;
   private final Map<String, Batch> batches = new HashMap<>();
-  private final Semaphore permits = new Semaphore(OFFERS_AT_ONCE);
+  private final Semaphore permits = new Semaphore(CONCURRENT_OFFERS);
 
   /** Members that answered badly: not asked again in this walk. */
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -96,7 +96,7 @@ final class HandoffWalk {
     for (Batch batch : batches.values()) {
       send(batch);
     }
-    permits.acquire(OFFERS_AT_ONCE);
+    permits.acquire(CONCURRENT_OFFERS);
     isWhole = blocks.hasReadAll();
     if (!isWhole) {
       explain("a disk cannot be read");
@@ -150,8 +150,8 @@ final class HandoffWalk {
     long hash = block.home().placementHash();
 
     int slot = view.ring().slotOf(hash);
-    long mount = block.home().mount();
-    int replicas = handoff.replicasOf(mount);
+    long volume = block.home().volume();
+    int replicas = handoff.replicasOf(volume);
     List<String> owners = Targets.owners(view.ring(), slot, replicas);
     boolean isKept = owners.contains(view.selfId());
     if ((isKept && replicas == 1) || !isDue(view, slot, replicas)) {
@@ -189,7 +189,7 @@ final class HandoffWalk {
     return ControlWire.offered(block.key())
         .setLength(block.length())
         .setPlacementHash(block.home().placementHash())
-        .setMount(block.home().mount())
+        .setVolume(block.home().volume())
         .setPinned(isPinned)
         .build();
   }
@@ -237,7 +237,7 @@ final class HandoffWalk {
       Outcome outcome = answer.getOutcomesList().get(i);
       settle(block, outcome, answer.getReason());
       moved += outcome == Outcome.MOVED ? block.getLength() : 0;
-      isAnySettled |= isThere(outcome) || isOfRemovedMount(block, outcome);
+      isAnySettled |= isThere(outcome) || isOfRemovedVolume(block, outcome);
     }
     if (!isAnySettled) {
       // It has no time, no buffers or another ring; at the next walk it may.
@@ -250,9 +250,9 @@ final class HandoffWalk {
     return outcome == Outcome.HAD || outcome == Outcome.MOVED;
   }
 
-  /** This node no longer has the block's mount, and the owner does not want the block. */
-  private boolean isOfRemovedMount(OfferedBlock block, Outcome outcome) {
-    return outcome == Outcome.REFUSED && !handoff.hasMount(block.getMount());
+  /** This node no longer has the block's volume, and the owner does not want the block. */
+  private boolean isOfRemovedVolume(OfferedBlock block, Outcome outcome) {
+    return outcome == Outcome.REFUSED && !handoff.hasVolume(block.getVolume());
   }
 
   private void settle(OfferedBlock block, Outcome outcome, String reason) {
@@ -268,7 +268,7 @@ final class HandoffWalk {
         unconfirmed.remove(key(block));
         handoff.keepAsCopy(block, epoch);
       }
-    } else if (handoff.isHere(block) && !isOfRemovedMount(block, outcome)) {
+    } else if (handoff.isHere(block) && !isOfRemovedVolume(block, outcome)) {
       left(block, outcome != Outcome.REFUSED, reason);
     } else {
       unconfirmed.remove(key(block));

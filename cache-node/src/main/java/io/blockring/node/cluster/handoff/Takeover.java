@@ -3,15 +3,15 @@ package io.blockring.node.cluster.handoff;
 import static io.blockring.client.cluster.ControlWire.key;
 
 import io.blockring.client.names.BlockKey;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.cluster.handoff.Targets.Mounts;
+import io.blockring.node.cluster.handoff.Targets.Volumes;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.store.BlockStore;
@@ -38,10 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Takeover {
   /** Of one offer. */
-  static final int MOST_BLOCKS = 256;
+  static final int MAX_BLOCKS = 256;
 
   /** Offers that are worked on at once; others wait in order. */
-  private static final int AT_ONCE = 8;
+  private static final int MAX_CONCURRENT = 8;
 
   /** Of an offer's time at most: who waits longer has none left to take anything. */
   private static final int WAITING_PART = 3;
@@ -49,7 +49,7 @@ public final class Takeover {
   private static final long PAUSE_MILLIS = 10;
 
   /** For one block: writes that a queue refuses are tried again. */
-  private static final int MOST_WRITES = 3;
+  private static final int MAX_WRITES = 3;
 
   /** Reads a block from its previous owner. */
   @FunctionalInterface
@@ -62,35 +62,35 @@ public final class Takeover {
 
   private final Supplier<ClusterView> view;
   private final BlockStore store;
-  private final Mounts mounts;
+  private final Volumes volumes;
   private final HeldReads previousOwners;
   private final ByteBudget budget;
   private final Handoff.Counters counters;
-  private final Duration patience;
-  private final Semaphore permits = new Semaphore(AT_ONCE, true);
+  private final Duration timeout;
+  private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
 
   /** On their way in: several members may offer one block, and its bytes should come once. */
   private final Set<BlockKey> arriving = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param mounts this node's
-   * @param patience for one offer; less than its previous owner has
+   * @param volumes this node's
+   * @param timeout for one offer; less than its previous owner has
    */
   public Takeover(
       Supplier<ClusterView> view,
       BlockStore store,
-      Supplier<List<Namespace.Mount>> mounts,
+      Supplier<List<VolumeInfo>> volumes,
       HeldReads previousOwners,
       ByteBudget budget,
       Handoff.Counters counters,
-      Duration patience) {
+      Duration timeout) {
     this.view = view;
     this.store = store;
-    this.mounts = new Mounts(mounts);
+    this.volumes = new Volumes(volumes);
     this.previousOwners = previousOwners;
     this.budget = budget;
     this.counters = counters;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /**
@@ -99,9 +99,9 @@ public final class Takeover {
    * @throws IllegalArgumentException when there are too many, or nobody knows who offers them
    */
   public BlockOfferReply take(String fromMember, List<OfferedBlock> blocks) {
-    if (blocks.size() > MOST_BLOCKS) {
+    if (blocks.size() > MAX_BLOCKS) {
       throw new IllegalArgumentException(
-          blocks.size() + " blocks in one offer, at most " + MOST_BLOCKS);
+          blocks.size() + " blocks in one offer, at most " + MAX_BLOCKS);
     }
     for (OfferedBlock block : blocks) {
       if (block.getLength() <= 0 || block.getIndex() < 0) {
@@ -130,7 +130,7 @@ public final class Takeover {
     private final Routes.Member previousOwner;
     private final ReadScope scope =
         new ReadScope(
-            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + patience.toNanos());
+            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + timeout.toNanos());
     private final List<Outcome> outcomes = new ArrayList<>();
     private String reason = "";
 
@@ -148,7 +148,7 @@ public final class Takeover {
     void take(List<OfferedBlock> blocks) throws InterruptedException {
       long wait = scope.remainingMillis() / WAITING_PART;
       if (!permits.tryAcquire(wait, TimeUnit.MILLISECONDS)) {
-        reason = "%d other offers were worked on for %d ms".formatted(AT_ONCE, wait);
+        reason = "%d other offers were worked on for %d ms".formatted(MAX_CONCURRENT, wait);
         return;
       }
       try {
@@ -164,21 +164,21 @@ public final class Takeover {
     }
 
     private Outcome take(OfferedBlock block) throws InterruptedException {
-      Namespace.Mount mount = mounts.of(block.getMount());
-      if (mount == null) {
-        return no(Outcome.REFUSED, "block " + key(block) + " is of a mount that is not here");
+      VolumeInfo volume = volumes.of(block.getVolume());
+      if (volume == null) {
+        return no(Outcome.REFUSED, "block " + key(block) + " is of a volume that is not here");
       }
-      if (!Targets.isOwn(view.get(), block.getPlacementHash(), mount.replicas())) {
+      if (!Targets.isOwn(view.get(), block.getPlacementHash(), volume.replicas())) {
         return no(
             Outcome.NOT_MINE, "block " + key(block) + ": by this node's ring it has another owner");
       }
-      Outcome outcome = bringIn(block, mount.id());
+      Outcome outcome = bringIn(block, volume.id());
       return HandoffWalk.isThere(outcome) && block.getPinned()
-          ? pin(block, mount.id(), outcome)
+          ? pin(block, volume.id(), outcome)
           : outcome;
     }
 
-    private Outcome bringIn(OfferedBlock block, MountId mount) throws InterruptedException {
+    private Outcome bringIn(OfferedBlock block, VolumeId volume) throws InterruptedException {
       while (!arriving.add(key(block))) {
         if (scope.isExpired()) {
           return no(Outcome.FAILED, "block " + key(block) + " is on its way from another member");
@@ -186,7 +186,7 @@ public final class Takeover {
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
       }
       try {
-        Outcome outcome = store.contains(key(block)) ? Outcome.HAD : move(block, mount);
+        Outcome outcome = store.contains(key(block)) ? Outcome.HAD : move(block, volume);
         // The previous owner relies on this node from now on, even for a copy that came meanwhile.
         store.setCopy(key(block), false);
         return outcome;
@@ -195,12 +195,12 @@ public final class Takeover {
       }
     }
 
-    private Outcome pin(OfferedBlock block, MountId mount, Outcome outcome) {
-      var pinned = store.keep(KeepAction.PIN, key(block), mount);
+    private Outcome pin(OfferedBlock block, VolumeId volume, Outcome outcome) {
+      var pinned = store.keep(KeepAction.PIN, key(block), volume);
       return pinned.done() > 0 ? outcome : no(Outcome.REFUSED, pinned.reason());
     }
 
-    private Outcome move(OfferedBlock block, MountId mount) throws InterruptedException {
+    private Outcome move(OfferedBlock block, VolumeId volume) throws InterruptedException {
       try (ByteBudget.Loan loan = budget.borrowSpare(scope.remainingMillis())) {
         if (loan == null) {
           return no(Outcome.FAILED, "no buffer was free");
@@ -208,19 +208,19 @@ public final class Takeover {
         if (block.getLength() > loan.buffer().capacity()) {
           return no(Outcome.REFUSED, "block " + key(block) + " is larger than any here");
         }
-        BlockStore.Reservation room = reserve(block, mount);
+        BlockStore.Reservation room = reserve(block, volume);
         if (room == null) {
           return unstored(block);
         }
         try (room) {
           Outcome read = read(block, loan.buffer().clear().limit(block.getLength()));
-          return read == Outcome.MOVED ? keep(block, mount, loan.buffer().flip(), room) : read;
+          return read == Outcome.MOVED ? keep(block, volume, loan.buffer().flip(), room) : read;
         }
       }
     }
 
     /** Waits while the disks are only behind; null when the store takes none. */
-    private BlockStore.@Nullable Reservation reserve(OfferedBlock block, MountId mount)
+    private BlockStore.@Nullable Reservation reserve(OfferedBlock block, VolumeId volume)
         throws InterruptedException {
       BlockStore.Reservation room = null;
       // They may fall behind between the look and the question, but hardly twice.
@@ -228,7 +228,7 @@ public final class Takeover {
         while (store.isBehind() && !scope.isExpired()) {
           TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
-        room = store.reserve(key(block), mount, block.getPlacementHash(), block.getLength());
+        room = store.reserve(key(block), volume, block.getPlacementHash(), block.getLength());
       }
       return room;
     }
@@ -262,7 +262,7 @@ public final class Takeover {
     }
 
     private Outcome keep(
-        OfferedBlock block, MountId mount, ByteBuffer bytes, BlockStore.Reservation first)
+        OfferedBlock block, VolumeId volume, ByteBuffer bytes, BlockStore.Reservation first)
         throws InterruptedException {
       BlockStore.Reservation room = first;
       for (int tries = 1; room != null; tries++) {
@@ -273,11 +273,11 @@ public final class Takeover {
             return Outcome.MOVED;
           }
         }
-        if (tries == MOST_WRITES) {
+        if (tries == MAX_WRITES) {
           return no(Outcome.REFUSED, "block " + key(block) + ": the store did not keep it");
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-        room = reserve(block, mount);
+        room = reserve(block, volume);
       }
       return unstored(block);
     }

@@ -1,6 +1,6 @@
 package io.blockring.node.cluster.handoff;
 
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.ring.Ring;
@@ -64,30 +64,30 @@ final class Targets {
         : view.candidates(placementHash, replicas).stream().limit(replicas);
   }
 
-  /** This node's mounts, as far as blocks on their way know them. */
-  record Mounts(Supplier<List<Namespace.Mount>> all) {
+  /** This node's volumes, as far as blocks on their way know them. */
+  record Volumes(Supplier<List<VolumeInfo>> all) {
 
-    /** By the first 8 bytes of its id; null when this node has no such mount. */
-    Namespace.@Nullable Mount of(long firstBytes) {
-      for (Namespace.Mount mount : all.get()) {
-        if (mount.id().digest().high() == firstBytes) {
-          return mount;
+    /** By the first 8 bytes of its id; null when this node has no such volume. */
+    @Nullable VolumeInfo of(long firstBytes) {
+      for (VolumeInfo volume : all.get()) {
+        if (volume.id().digest().high() == firstBytes) {
+          return volume;
         }
       }
       return null;
     }
 
-    /** How many members keep a block of it; 1 when this node has no such mount. */
+    /** How many members keep a block of it; 1 when this node has no such volume. */
     int replicasOf(long firstBytes) {
-      Namespace.Mount mount = of(firstBytes);
-      return mount == null ? 1 : mount.replicas();
+      VolumeInfo volume = of(firstBytes);
+      return volume == null ? 1 : volume.replicas();
     }
 
-    /** The replicas of the mounts that have more than one, by name. */
+    /** The replicas of the volumes that have more than one, by name. */
     Map<String, Integer> replicated() {
       return all.get().stream()
-          .filter(mount -> mount.replicas() > 1)
-          .collect(Collectors.toMap(Namespace.Mount::name, Namespace.Mount::replicas, Math::max));
+          .filter(volume -> volume.replicas() > 1)
+          .collect(Collectors.toMap(VolumeInfo::name, VolumeInfo::replicas, Math::max));
     }
   }
 }

@@ -52,7 +52,7 @@ public final class Cluster implements AutoCloseable {
   private static final long LAST_UPDATE = Duration.ofSeconds(5).toMillis();
 
   /** They take about a fifth of {@link ClusterState#MAX_BYTES}. */
-  static final int MOST_TOMBSTONES = 10_000;
+  static final int MAX_TOMBSTONES = 10_000;
 
   private final String nodeId;
   private final MemberRecords records;
@@ -70,7 +70,7 @@ public final class Cluster implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final Thread thread;
-  private @Nullable OwnRecord ownRecord;
+  private @Nullable LocalRecord ownRecord;
 
   /** By which the cluster state says what is held here; guarded by updateLock, as its file. */
   private Ring heldUnder;
@@ -149,7 +149,7 @@ public final class Cluster implements AutoCloseable {
   /** The part of {@link #start} that needs no threads. */
   void join(IntSupplier weight, String zone, MemberAddress address) {
     synchronized (updateLock) {
-      ownRecord = new OwnRecord(clusterState, nodeId, weight, zone, address);
+      ownRecord = new LocalRecord(clusterState, nodeId, weight, zone, address);
     }
     update();
   }
@@ -377,9 +377,9 @@ public final class Cluster implements AutoCloseable {
     return isRemoved;
   }
 
-  /** Sends every node's reads of a mount straight to the bucket until then; 0 ends it. */
-  public void setBypass(String mount, long untilEpochMillis) {
-    records.setBypass(mount, untilEpochMillis);
+  /** Sends every node's reads of a volume straight to the bucket until then; 0 ends it. */
+  public void setBypass(String volume, long untilEpochMillis) {
+    records.setBypass(volume, untilEpochMillis);
     update();
   }
 
@@ -414,7 +414,7 @@ public final class Cluster implements AutoCloseable {
         living = records.living();
         states = updatePresence(living, now);
       }
-      if (clusterState.tombstones() >= MOST_TOMBSTONES) {
+      if (clusterState.tombstones() >= MAX_TOMBSTONES) {
         clearState(living, states);
       }
       // When it is too early for the next ring, the next tick makes it.

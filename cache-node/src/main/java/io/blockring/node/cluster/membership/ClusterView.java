@@ -80,18 +80,18 @@ public final class ClusterView {
 
   /**
    * Whom to send a {@code read} to, best first: the slot's owner, then along its failover walk;
-   * members that are away or isolated are left out. At most {@link Routes#MOST_CANDIDATES}; none
+   * members that are away or isolated are left out. At most {@link Routes#MAX_CANDIDATES}; none
    * when nobody with weight is alive.
    *
    * @param placementHash see {@link io.blockring.client.names.ObjectName.Placement#hash}
    */
   public List<Member> candidates(long placementHash) {
-    List<Member> alive = new ArrayList<>(Routes.MOST_CANDIDATES);
+    List<Member> alive = new ArrayList<>(Routes.MAX_CANDIDATES);
     for (RingMember next : ring.failoverWalk(ring.slotOf(placementHash))) {
       Member member = members.get(next.id());
       if (member != null && member.isAsked()) {
         alive.add(member);
-        if (alive.size() == Routes.MOST_CANDIDATES) {
+        if (alive.size() == Routes.MAX_CANDIDATES) {
           break;
         }
       }
@@ -100,7 +100,7 @@ public final class ClusterView {
   }
 
   /**
-   * Like {@link #candidates(long)} for a mount of which several members keep each block: those in
+   * Like {@link #candidates(long)} for a volume of which several members keep each block: those in
    * front, the one that fills first, as {@link Ring#owners} names them.
    */
   public List<Member> candidates(long placementHash, int replicas) {
@@ -115,7 +115,7 @@ public final class ClusterView {
       }
     }
     candidates.addAll(candidates(placementHash));
-    return candidates.stream().limit(Routes.MOST_CANDIDATES).toList();
+    return candidates.stream().limit(Routes.MAX_CANDIDATES).toList();
   }
 
   /** Whether the slot's owner by the ring is another member, be it away. */
@@ -176,7 +176,7 @@ public final class ClusterView {
     return held;
   }
 
-  /** Mounts whose reads go straight to the bucket, with the wall-clock time until which. */
+  /** Volumes whose reads go straight to the bucket, with the wall-clock time until which. */
   public Map<String, Long> bypasses() {
     return bypasses;
   }

@@ -34,7 +34,7 @@ final class HeldRecords {
   private static final int PART_SLOTS = 1 << 18;
 
   /** Of the largest ring. */
-  private static final int MOST_PARTS = 64;
+  private static final int MAX_PARTS = 64;
 
   private static final Logger LOG = LoggerFactory.getLogger(HeldRecords.class);
 
@@ -90,7 +90,7 @@ final class HeldRecords {
 
   /** Writes only the parts that differ; a part without slots becomes a tombstone. */
   private void write(RoaringBitmap slots) {
-    for (int part = 0; part < MOST_PARTS; part++) {
+    for (int part = 0; part < MAX_PARTS; part++) {
       long first = (long) part * PART_SLOTS;
       ByteString body = body(slots.selectRange(first, first + PART_SLOTS));
       clusterState.edit(

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The records of the cluster state that say who the members are and which mounts are bypassed. */
+/** The records of the cluster state that say who the members are and which volumes are bypassed. */
 record MemberRecords(ClusterState clusterState) {
   static final String MEMBER = "member";
   static final String BYPASS = "bypass";
@@ -97,7 +97,7 @@ record MemberRecords(ClusterState clusterState) {
             && !members.contains(HeldRecords.member(record)));
   }
 
-  /** Mounts with the wall-clock time until which they are bypassed; ended ones are left out. */
+  /** Volumes with the wall-clock time until which they are bypassed; ended ones are left out. */
   Map<String, Long> bypasses(long nowEpochMillis) {
     SortedMap<String, Long> bypasses = new TreeMap<>();
     for (StateRecord record : clusterState.living(BYPASS)) {
@@ -113,10 +113,10 @@ record MemberRecords(ClusterState clusterState) {
     return bypasses;
   }
 
-  void setBypass(String mount, long untilEpochMillis) {
+  void setBypass(String volume, long untilEpochMillis) {
     ByteString body =
         BypassRecord.newBuilder().setUntilEpochMillis(untilEpochMillis).build().toByteString();
-    clusterState.put(new RecordKey(BYPASS, mount), body);
+    clusterState.put(new RecordKey(BYPASS, volume), body);
   }
 
   static RecordKey key(String id) {

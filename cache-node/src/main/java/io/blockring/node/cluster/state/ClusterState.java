@@ -255,16 +255,16 @@ public final class ClusterState implements AutoCloseable {
    * have, word for word: a member that was away adopts this state when it returns.
    *
    * @param fingerprint of that cluster state; nothing happens when this one is another by now
-   * @param isLetGo also of what nobody will ever write again
+   * @param isReleased also of what nobody will ever write again
    * @return how many went
    */
-  public int clear(String fingerprint, Predicate<StateRecord> isLetGo, long nowEpochMillis) {
+  public int clear(String fingerprint, Predicate<StateRecord> isReleased, long nowEpochMillis) {
     int before;
     TreeMap<RecordKey, StateRecord> left;
     synchronized (writeLock) {
       before = size();
       left = new TreeMap<>(contents.records);
-      if (!fingerprint.equals(fingerprint()) || !left.values().removeIf(isLetGo)) {
+      if (!fingerprint.equals(fingerprint()) || !left.values().removeIf(isReleased)) {
         return 0;
       }
       long version = Math.max(nowEpochMillis, clearedEpochMillis() + 1);

@@ -5,7 +5,7 @@ import java.util.Comparator;
 /**
  * Names one record.
  *
- * @param kind what the body is: {@code member}, {@code held}, {@code bypass}, {@code mount}
+ * @param kind what the body is: {@code member}, {@code held}, {@code bypass}, {@code volume}
  * @param id unique in its kind
  */
 public record RecordKey(String kind, String id) implements Comparable<RecordKey> {

@@ -11,7 +11,7 @@ import io.blockring.wire.v1.DeclaredRecord;
 import io.blockring.wire.v1.IndexRecord;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
-import io.blockring.wire.v1.MountRecord;
+import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
 import org.roaringbitmap.RoaringBitmap;
@@ -51,7 +51,7 @@ final class RecordRules {
       case "warm-up" -> WarmSets.checked(WarmSetRecord.parseFrom(body).getSet());
       case "warm-up-state" -> WarmSetState.parseFrom(body);
       case "bypass" -> BypassRecord.parseFrom(body);
-      case "mount" -> MountRecord.parseFrom(body); // Each node judges the settings by its own.
+      case "mount" -> VolumeRecord.parseFrom(body); // Each node judges the settings by its own.
       case "declared" -> DeclaredRecord.parseFrom(body);
       case "mirror" -> MirrorStatus.parseFrom(body);
       default -> {} // A kind of a newer release is passed on, and nothing here reads it.

@@ -47,7 +47,7 @@ public final class StateExchanger implements AutoCloseable {
   private static final long NOT_AGAIN_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final ClusterState clusterState;
-  private final StateAnswers answers;
+  private final StateService answers;
   private final String nodeId;
   private final Supplier<Collection<ControlAddress>> peers;
   private final Courier courier;
@@ -89,7 +89,7 @@ public final class StateExchanger implements AutoCloseable {
       LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.clusterState = clusterState;
-    this.answers = new StateAnswers(clusterState, cluster, ringFingerprint);
+    this.answers = new StateService(clusterState, cluster, ringFingerprint);
     this.ringFingerprint = ringFingerprint;
     this.nodeId = clusterState.nodeId();
     this.peers = peers;

@@ -14,7 +14,7 @@ import java.util.List;
  * @param accessKeyId for S3 signatures; empty when it has none
  * @param secretAccessKey belongs to {@code accessKeyId}
  * @param token for the admin port; not given when it has none
- * @param paths folders {@code /mount/a/b/} below which it may read, each with a slash at its end;
+ * @param paths folders {@code /volume/a/b/} below which it may read, each with a slash at its end;
  *     empty: everything
  */
 public record ApiKey(
@@ -37,7 +37,7 @@ public record ApiKey(
     return !paths.isEmpty();
   }
 
-  /** Whether it may write what it may read, in mounts that are writable. */
+  /** Whether it may write what it may read, in volumes that are writable. */
   public boolean mayWrite() {
     return role != RoleName.READER;
   }
@@ -49,7 +49,7 @@ public record ApiKey(
   /**
    * Whether it may read this, and list what begins with this.
    *
-   * @param path {@code /mount/key}. A segment {@code ..} lies outside all paths. Origins refuse
+   * @param path {@code /volume/key}. A segment {@code ..} lies outside all paths. Origins refuse
    *     that segment too, but a node of an earlier release may fetch or have cached such a key.
    */
   public boolean mayRead(String path) {
@@ -57,8 +57,8 @@ public record ApiKey(
         || (paths.stream().anyMatch(path::startsWith) && !ObjectName.hasParentSegment(path));
   }
 
-  /** Whether it may read anything in a mount. */
-  public boolean maySee(String mount) {
-    return !isLimited() || paths.stream().anyMatch(path -> path.startsWith("/" + mount + "/"));
+  /** Whether it may read anything in a volume. */
+  public boolean maySee(String volume) {
+    return !isLimited() || paths.stream().anyMatch(path -> path.startsWith("/" + volume + "/"));
   }
 }

@@ -17,7 +17,7 @@ public final class EventSecret {
   public static final String PLAIN = "secret=";
 
   private static final String SCHEME = "sha256=";
-  private static final int LEAST_LENGTH = 32;
+  private static final int MIN_LENGTH = 32;
 
   /** Without a file: nothing is signed. */
   public static final EventSecret NONE = new EventSecret(() -> "");
@@ -39,9 +39,9 @@ public final class EventSecret {
 
   private static String read(Path file) throws IOException {
     String text = SecretFile.read(file).strip();
-    if (text.length() < LEAST_LENGTH) {
+    if (text.length() < MIN_LENGTH) {
       throw new IOException(
-          file + " has " + text.length() + " characters, a secret has at least " + LEAST_LENGTH);
+          file + " has " + text.length() + " characters, a secret has at least " + MIN_LENGTH);
     }
     return text;
   }

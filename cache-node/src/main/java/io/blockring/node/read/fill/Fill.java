@@ -122,7 +122,7 @@ final class Fill {
     return null;
   }
 
-  void letGo() {
+  void release() {
     if (references.decrementAndGet() == 0) {
       ByteBudget.Loan borrowed = loan;
       if (borrowed != null) {
@@ -213,7 +213,7 @@ final class Fill {
       if (!isClosed) {
         isClosed = true;
         mine.forEach(arriving::removeListener);
-        letGo();
+        release();
       }
     }
   }

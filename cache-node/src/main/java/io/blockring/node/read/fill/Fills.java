@@ -3,8 +3,8 @@ package io.blockring.node.read.fill;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
@@ -224,7 +224,7 @@ public final class Fills {
     fill.begin(loan, room);
     if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
       try (room) {
-        fill.letGo();
+        fill.release();
       }
       return join(mapOf(fill), block.key(), scope);
     }
@@ -341,7 +341,7 @@ public final class Fills {
                 inFlight + " fills in flight, limit " + limits.maxFills(), limits.bufferWait());
         fresh.arriving().finish(busy);
         fresh.end().complete(new FillEnd(busy, false));
-        fresh.letGo();
+        fresh.release();
         return view;
       }
       if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
@@ -351,7 +351,7 @@ public final class Fills {
         return view;
       }
       view.close();
-      fresh.letGo();
+      fresh.release();
     }
   }
 
@@ -434,10 +434,10 @@ public final class Fills {
   /** Before the first byte is asked for: what the store will not take is not waited for later. */
   private BlockStore.@Nullable Reservation reserve(Fill fill) {
     BlockRange block = fill.block();
-    MountId mount = block.version().name().mount();
+    VolumeId volume = block.version().name().volume();
     return !fill.fillers().isEmpty() && store.keepsCopies() && !tiers.isOwner(block)
-        ? store.reserveCopy(block.key(), mount, block.placementHash(), block.length())
-        : store.reserve(block.key(), mount, block.placementHash(), block.length());
+        ? store.reserveCopy(block.key(), volume, block.placementHash(), block.length())
+        : store.reserve(block.key(), volume, block.placementHash(), block.length());
   }
 
   private void notifyListeners(Fill fill, Answer answer) {
@@ -573,7 +573,7 @@ public final class Fills {
   private void end(Fill fill, Answer answer) {
     mapOf(fill).remove(fill.block().key(), fill);
     fill.end().complete(new FillEnd(answer, store.contains(fill.block().key())));
-    fill.letGo();
+    fill.release();
   }
 
   /**

@@ -3,7 +3,7 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.read.ReadLog;
-import io.blockring.node.read.BlockService;
+import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
 import io.blockring.node.serve.http.HttpPort;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 
 /**
  * The server side of the block port. Bind it once; it answers until it is closed. What it serves is
- * the {@link BlockService}'s business.
+ * the {@link ServedBlocks}'s business.
  */
 public final class BlockPort implements AutoCloseable {
   private final BlockPortSettings settings;
@@ -41,7 +41,7 @@ public final class BlockPort implements AutoCloseable {
   public BlockPort(
       BlockPortSettings settings,
       PeerAdmission admission,
-      BlockService service,
+      ServedBlocks service,
       Supplier<String> ringFingerprint,
       Consumer<String> otherRing) {
     this(
@@ -57,7 +57,7 @@ public final class BlockPort implements AutoCloseable {
   BlockPort(
       BlockPortSettings settings,
       PeerAdmission admission,
-      BlockService service,
+      ServedBlocks service,
       Supplier<String> ringFingerprint,
       Consumer<String> otherRing,
       boolean isEpoll,

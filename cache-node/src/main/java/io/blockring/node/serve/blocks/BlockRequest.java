@@ -84,23 +84,23 @@ record BlockRequest(
 
   private static NamedBlock block(String target, HttpHead head, @Nullable NamedVersion previous)
       throws RefusedException, HttpHead.MalformedHeadException {
-    int mountEnd = target.indexOf('/', BlockWire.PATH.length());
-    int indexEnd = target.indexOf('/', mountEnd + 1);
+    int volumeEnd = target.indexOf('/', BlockWire.PATH.length());
+    int indexEnd = target.indexOf('/', volumeEnd + 1);
     if (!target.startsWith(BlockWire.PATH)
-        || mountEnd < 0
+        || volumeEnd < 0
         || indexEnd < 0
         || indexEnd == target.length() - 1) {
       throw new RefusedException(
-          Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.PATH + "<mount>/<block>/<key>");
+          Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.PATH + "<volume>/<block>/<key>");
     }
     NamedVersion named =
         NamedVersion.of(
             previous,
-            target.substring(BlockWire.PATH.length(), mountEnd),
+            target.substring(BlockWire.PATH.length(), volumeEnd),
             target.substring(indexEnd + 1),
             identity(head.value(BlockWire.IDENTITY)),
             size(head));
-    return new NamedBlock(named, blockIndex(target.substring(mountEnd + 1, indexEnd)));
+    return new NamedBlock(named, blockIndex(target.substring(volumeEnd + 1, indexEnd)));
   }
 
   private static NamedBlock held(String target, HttpHead head)

@@ -2,9 +2,9 @@ package io.blockring.node.serve.blocks;
 
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.WireText;
@@ -18,33 +18,33 @@ import org.jspecify.annotations.Nullable;
  * SHA-256) would cost more than all else in a small hit. Used on one event loop.
  */
 final class NamedVersion {
-  private final String mountText;
+  private final String volumeText;
   private final String escapedKey;
   private final String escapedIdentity;
   private final long size;
-  private final MountId mount;
+  private final VolumeId volume;
   private final String key;
   private final Identity identity;
   private @Nullable Version version;
   private String digest = "";
 
-  private NamedVersion(String mountText, String escapedKey, String escapedIdentity, long size)
+  private NamedVersion(String volumeText, String escapedKey, String escapedIdentity, long size)
       throws RefusedException {
-    this.mountText = mountText;
+    this.volumeText = volumeText;
     this.escapedKey = escapedKey;
     this.escapedIdentity = escapedIdentity;
     this.size = size;
-    this.mount = MountId.parse(mountText);
+    this.volume = VolumeId.parse(volumeText);
     this.key = key(escapedKey);
     this.identity = Identity.parse(WireText.unescape(escapedIdentity));
   }
 
   private NamedVersion(Version held) {
-    this.mountText = "";
+    this.volumeText = "";
     this.escapedKey = "";
     this.escapedIdentity = "";
     this.size = held.size();
-    this.mount = held.name().mount();
+    this.volume = held.name().volume();
     this.key = held.name().key();
     this.identity = held.identity();
     this.version = held;
@@ -62,7 +62,7 @@ final class NamedVersion {
 
   /** Whether it is asked for by the digest of its version. */
   boolean isHeld() {
-    return mountText.isEmpty();
+    return volumeText.isEmpty();
   }
 
   /**
@@ -71,7 +71,7 @@ final class NamedVersion {
    */
   static NamedVersion of(
       @Nullable NamedVersion previous,
-      String mountText,
+      String volumeText,
       String escapedKey,
       String escapedIdentity,
       long size)
@@ -80,10 +80,10 @@ final class NamedVersion {
         && previous.size == size
         && previous.escapedIdentity.equals(escapedIdentity)
         && previous.escapedKey.equals(escapedKey)
-        && previous.mountText.equals(mountText)) {
+        && previous.volumeText.equals(volumeText)) {
       return previous;
     }
-    return new NamedVersion(mountText, escapedKey, escapedIdentity, size);
+    return new NamedVersion(volumeText, escapedKey, escapedIdentity, size);
   }
 
   private static String key(String escaped) throws RefusedException {
@@ -99,8 +99,8 @@ final class NamedVersion {
     return key;
   }
 
-  MountId mount() {
-    return mount;
+  VolumeId volume() {
+    return volume;
   }
 
   /**
@@ -111,7 +111,7 @@ final class NamedVersion {
   Version version(int blockBytes) {
     Version known = version;
     if (known == null || (known.blockBytes() != blockBytes && !isHeld())) {
-      known = new Version(new ObjectName(mount, key), identity, size, blockBytes);
+      known = new Version(new ObjectName(volume, key), identity, size, blockBytes);
       version = known;
       digest = known.digest().toString();
     }
@@ -125,6 +125,6 @@ final class NamedVersion {
 
   @Override
   public String toString() {
-    return isHeld() ? digest : escapedKey + "@" + escapedIdentity + " of mount " + mountText;
+    return isHeld() ? digest : escapedKey + "@" + escapedIdentity + " of volume " + volumeText;
   }
 }

@@ -2,7 +2,7 @@ package io.blockring.node.serve.blocks;
 
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.read.ReadLog;
-import io.blockring.node.read.BlockService;
+import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.serve.http.ConnectionLimit;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 record PortContext(
     BlockPortSettings settings,
     PeerAdmission admission,
-    BlockService service,
+    ServedBlocks service,
     BlockPortCounters counters,
     Executor verifier,
     SendQueue queue,

@@ -60,12 +60,12 @@ final class PortExchange {
       reset();
       return;
     }
-    letGo();
+    release();
     refuse(new Trouble(Refusal.FAILED, "internal error: " + e));
   }
 
   /** The reply in the making is not to be sent. */
-  private void letGo() {
+  private void release() {
     Body given = reply;
     reply = null;
     if (given != null) {
@@ -123,15 +123,15 @@ final class PortExchange {
     }
   }
 
-  /** The mount's block size. A request by digest needs none. */
+  /** The volume's block size. A request by digest needs none. */
   private int blockBytes() throws RefusedException {
     if (request.named().isHeld()) {
       return 0;
     }
-    int blockBytes = port.service().blockBytes(request.named().mount());
+    int blockBytes = port.service().blockBytes(request.named().volume());
     if (blockBytes < 0) {
       throw new RefusedException(
-          Refusal.UNKNOWN_MOUNT, "this node does not know mount " + request.named().mount());
+          Refusal.UNKNOWN_VOLUME, "this node does not know volume " + request.named().volume());
     }
     return blockBytes;
   }
@@ -161,7 +161,7 @@ final class PortExchange {
 
   /**
    * The first byte is not there yet. A verified reader gets keep-alives from now on; a plain one
-   * has its own patience, and may not know what a 102 is.
+   * has its own timeout, and may not know what a 102 is.
    */
   void waits() {
     if (deadline != null) {
@@ -214,7 +214,7 @@ final class PortExchange {
                 + (System.nanoTime() - startedNanos) / 1_000_000
                 + " ms after the request, when its deadline passed");
     if (!isHeadSent) {
-      letGo();
+      release();
       refuse(trouble);
     } else if (reply != null) {
       reply.breakOff(trouble);

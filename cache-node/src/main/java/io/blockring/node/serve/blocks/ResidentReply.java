@@ -89,8 +89,8 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   private void loaded() {
-    if (!isProvedHere()
-        || (!request.isSuspect() && lease.isProved(range.offset(), range.length()))) {
+    if (!isVerifiedHere()
+        || (!request.isSuspect() && lease.isVerified(range.offset(), range.length()))) {
       sendInOrder();
       return;
     }
@@ -139,7 +139,7 @@ final class ResidentReply implements PortExchange.Body {
     try {
       for (int offset = range.offset(); offset < end; offset += buffer.limit()) {
         buffer.clear().limit(Math.min(buffer.capacity(), end - offset));
-        if (!lease.readAtOnce(offset, buffer, true)) {
+        if (!lease.readNonBlocking(offset, buffer, true)) {
           lease.readVerified(offset, buffer);
         }
       }
@@ -149,7 +149,7 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   /** A reader that proves the bytes itself spares us that, until it says that they were wrong. */
-  private boolean isProvedHere() {
+  private boolean isVerifiedHere() {
     return !request.isVerified() || request.isSuspect();
   }
 
@@ -221,7 +221,7 @@ final class ResidentReply implements PortExchange.Body {
               exchange.connection(),
               lease,
               this::nextChunkBytes,
-              isProvedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
+              isVerifiedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
               this::chunkSent,
               this::transferred)
           .send(range.offset(), range.length());
@@ -262,7 +262,7 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   private boolean copy(ByteBuffer target, boolean isLoaded) throws IOException {
-    boolean isRead = lease.readAtOnce(range.offset(), target, isProvedHere());
+    boolean isRead = lease.readNonBlocking(range.offset(), target, isVerifiedHere());
     if (!isRead && isLoaded) {
       throw new IOException("block " + range.key() + " left the page cache right after its load");
     }

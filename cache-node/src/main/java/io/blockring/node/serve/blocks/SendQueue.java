@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * network link. The port's connection limit bounds the queue. See ADR 0028. Safe for many threads.
  */
 final class SendQueue {
-  static final int AT_ONCE = 16;
+  static final int MAX_CONCURRENT = 16;
 
   /** A reply waits this many permit timeouts at most, however many slow readers are ahead of it. */
   private static final int LONGEST_WAIT = 20;
@@ -90,7 +90,7 @@ final class SendQueue {
   }
 
   private synchronized boolean tryAcquire(Ticket ticket) {
-    if (sending.size() < AT_ONCE) {
+    if (sending.size() < MAX_CONCURRENT) {
       return sending.add(ticket);
     }
     waiting.add(ticket);

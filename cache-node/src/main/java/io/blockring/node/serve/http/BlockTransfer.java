@@ -54,16 +54,16 @@ public record BlockTransfer(
   }
 
   /** The same for a caller that has just found these bytes fit for sendfile, on this event loop. */
-  public void sendProved(int offset, int length) {
+  public void sendVerified(int offset, int length) {
     send(offset, length, true, false);
   }
 
-  private void send(int offset, int length, boolean isProved, boolean isLoaded) {
+  private void send(int offset, int length, boolean isVerified, boolean isLoaded) {
     int wanted = Math.min(chunkBytes.getAsInt(), length);
     int bytes;
     Object chunk;
     try {
-      if (isProved || isForSendfile(offset, wanted)) {
+      if (isVerified || isForSendfile(offset, wanted)) {
         bytes = wanted;
         chunk = new BlockRegion(lease.channel(), lease.position() + offset, bytes);
       } else {
@@ -90,7 +90,7 @@ public record BlockTransfer(
     // Asked for every client: a missing page must end the proof before sendfile reads the page.
     return lease.isPlain()
         && !connection.isEncrypted()
-        && (lease.isProved(offset, bytes) || mode == Mode.UNPROVED);
+        && (lease.isVerified(offset, bytes) || mode == Mode.UNPROVED);
   }
 
   /** Returns null when the bytes have left the page cache, or must not be copied. */
@@ -100,7 +100,7 @@ public record BlockTransfer(
     }
     ByteBuf copy = connection.channel().alloc().directBuffer(bytes);
     try {
-      boolean isRead = lease.readAtOnce(offset, copy.nioBuffer(0, bytes), mode == Mode.PROVED);
+      boolean isRead = lease.readNonBlocking(offset, copy.nioBuffer(0, bytes), mode == Mode.PROVED);
       return isRead ? copy.writerIndex(bytes).retain() : null;
     } finally {
       copy.release();

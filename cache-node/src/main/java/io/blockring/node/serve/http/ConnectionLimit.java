@@ -38,7 +38,7 @@ public final class ConnectionLimit {
   public static final int RESERVE = 64;
 
   /** The port pauses accepting while this many displaced connections still hold a descriptor. */
-  private static final int MOST_CLOSING = 32;
+  private static final int MAX_CLOSING = 32;
 
   /** The limit of the S3 port. No setting changes it. */
   public static final int OF_S3 = 1024;
@@ -74,7 +74,7 @@ public final class ConnectionLimit {
 
   /** How many file descriptors a port with this limit holds under a flood. */
   public static long descriptors(int limit) {
-    return (long) limit + RESERVE + MOST_CLOSING;
+    return (long) limit + RESERVE + MAX_CLOSING;
   }
 
   /** Returns a factory of listening sockets whose connections count against this limit. */
@@ -108,14 +108,14 @@ public final class ConnectionLimit {
         channel.remoteAddress() instanceof InetSocketAddress remote
             ? remote.getAddress().getHostAddress()
             : "");
-    listener.config().setAutoRead(closing < MOST_CLOSING);
+    listener.config().setAutoRead(closing < MAX_CLOSING);
   }
 
   private synchronized void closed(Channel listener, Ends ends, Channel channel) {
     channels.remove(ends, channel);
     if (pending.remove(channel) == null && admitted.remove(channel) == null) {
       closing--;
-      listener.config().setAutoRead(closing < MOST_CLOSING && listener.isOpen());
+      listener.config().setAutoRead(closing < MAX_CLOSING && listener.isOpen());
     }
   }
 

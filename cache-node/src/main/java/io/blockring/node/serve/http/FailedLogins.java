@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * length of secrets keeps guessing hopeless. Safe for many threads.
  */
 public final class FailedLogins {
-  public static final int AT_ONCE = 20;
+  public static final int MAX_CONCURRENT = 20;
   public static final Duration ONE_PER = Duration.ofSeconds(6);
   private static final int MAX_ADDRESSES = 10_000;
   private static final Logger LOG = LoggerFactory.getLogger(FailedLogins.class);
@@ -38,10 +38,11 @@ public final class FailedLogins {
   public synchronized Duration add(String address) {
     long now = nanoClock.getAsLong();
     long debt = Math.max(0, clearAtNanos.getOrDefault(address, now) - now);
-    long excess = debt - (AT_ONCE - 1) * ONE_PER.toNanos();
+    long excess = debt - (MAX_CONCURRENT - 1) * ONE_PER.toNanos();
     if (excess > 0) {
       if (warnings.isDue(address)) {
-        LOG.warn("more than {} failed logins at the {} port from {}", AT_ONCE, port, address);
+        LOG.warn(
+            "more than {} failed logins at the {} port from {}", MAX_CONCURRENT, port, address);
       }
       return Duration.ofNanos(excess);
     }

@@ -29,15 +29,14 @@ public final class HttpPort<C extends HttpConnection> {
   public static final int BACKLOG = 1024;
 
   /** A smaller buffer would need two reads for a head. */
-  private static final int LEAST_READ_BYTES = 4096;
+  private static final int MIN_READ_BYTES = 4096;
 
-  private static final int MOST_READ_BYTES = 64 * 1024;
+  private static final int MAX_READ_BYTES = 64 * 1024;
 
-  private static final int MOST_CLOSED_TRACES = 1024;
+  private static final int MAX_CLOSED_TRACES = 1024;
 
   private final Set<C> connections = ConcurrentHashMap.newKeySet();
-  private final BlockingQueue<ReadTrace> closedTraces =
-      new ArrayBlockingQueue<>(MOST_CLOSED_TRACES);
+  private final BlockingQueue<ReadTrace> closedTraces = new ArrayBlockingQueue<>(MAX_CLOSED_TRACES);
   private final EventLoops loops;
   private final ServerBootstrap bootstrap;
   private @Nullable Channel listener;
@@ -67,8 +66,7 @@ public final class HttpPort<C extends HttpConnection> {
             .childOption(ChannelOption.SO_SNDBUF, sendBufferBytes)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(
-                        LEAST_READ_BYTES, LEAST_READ_BYTES, MOST_READ_BYTES)
+                new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES)
                     .maxMessagesPerRead(1))
             .childOption(
                 ChannelOption.WRITE_BUFFER_WATER_MARK,

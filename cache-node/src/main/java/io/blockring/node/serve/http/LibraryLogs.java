@@ -58,7 +58,7 @@ public final class LibraryLogs extends TurboFilter {
 
   /** Moves gRPC's records into the node's log, without their stack traces. */
   private static final class OneLine extends Handler {
-    private static final int MOST_CHARACTERS = 300;
+    private static final int MAX_CHARACTERS = 300;
     private final SimpleFormatter formatter = new SimpleFormatter();
 
     @Override
@@ -66,7 +66,7 @@ public final class LibraryLogs extends TurboFilter {
       String text =
           formatter.formatMessage(record)
               + (record.getThrown() == null ? "" : ": " + record.getThrown());
-      String line = text.substring(0, Math.min(text.length(), MOST_CHARACTERS));
+      String line = text.substring(0, Math.min(text.length(), MAX_CHARACTERS));
       LoggerFactory.getLogger(GRPC.getName()).warn("{}", line.replaceAll("\\p{Cntrl}", "?"));
     }
 

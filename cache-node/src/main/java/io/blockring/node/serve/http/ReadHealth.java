@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * checks as it delays the heartbeat, so it does not look frozen.
  */
 public final class ReadHealth implements AutoCloseable {
-  static final int MOST_MISSED_CHECKS = 6;
+  static final int MAX_MISSED_CHECKS = 6;
   private static final int CHECK_SECONDS = 5;
 
   /**
@@ -64,7 +64,7 @@ public final class ReadHealth implements AutoCloseable {
   public @Nullable String problem() {
     for (Heartbeat heartbeat : heartbeats) {
       int missed = heartbeat.age.get() - 1;
-      if (missed >= MOST_MISSED_CHECKS) {
+      if (missed >= MAX_MISSED_CHECKS) {
         return "requests to the %s port have found no thread for %d s"
             .formatted(heartbeat.port, missed * CHECK_SECONDS);
       }

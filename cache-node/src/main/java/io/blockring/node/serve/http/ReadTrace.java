@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadTrace {
   /** Between two samples. Further reads are only counted. */
-  static final int MOST_READS = 32;
+  static final int MAX_READS = 32;
 
   /**
    * Who reads.
@@ -160,7 +160,7 @@ public final class ReadTrace {
   private void begin(ObjectName name, @Nullable Version version) {
     ended();
     step = new Step(name, version, blockOf(version), epochMillis.getAsLong());
-    if (begun.size() < MOST_READS) {
+    if (begun.size() < MAX_READS) {
       begun.add(step);
     }
     begunCount++;
@@ -213,7 +213,7 @@ public final class ReadTrace {
       }
       who = reader;
       reads = List.copyOf(begun);
-      weight = Math.max(1, (double) begunCount / MOST_READS);
+      weight = Math.max(1, (double) begunCount / MAX_READS);
       last = step;
       isWaiting = step.isRunning();
       begun.clear();

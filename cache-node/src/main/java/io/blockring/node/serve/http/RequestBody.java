@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A read throws an {@link IOException} when the body is cut off, malformed or stalled.
  */
 public final class RequestBody extends InputStream {
-  private static final int MOST_WAITING_BYTES = 64 * 1024;
+  private static final int MAX_WAITING_BYTES = 64 * 1024;
   private static final int MAX_LINE_BYTES = 4096;
   private static final Pattern CHUNK_SIZE = Pattern.compile("(\\p{XDigit}{1,15})(;.*)?\r\n");
   private static final byte[] CONTINUE =
@@ -90,7 +90,7 @@ public final class RequestBody extends InputStream {
     int at = 0;
     while (at < length
         && isWanted
-        && waitingBytes < MOST_WAITING_BYTES
+        && waitingBytes < MAX_WAITING_BYTES
         && failure == null
         && !isComplete()) {
       if (dueBytes == 0) {
@@ -153,9 +153,9 @@ public final class RequestBody extends InputStream {
     if (!first.get(target, offset, bytes).hasRemaining()) {
       waiting.remove();
     }
-    boolean wasFull = waitingBytes >= MOST_WAITING_BYTES;
+    boolean wasFull = waitingBytes >= MAX_WAITING_BYTES;
     waitingBytes -= bytes;
-    if (wasFull && waitingBytes < MOST_WAITING_BYTES) {
+    if (wasFull && waitingBytes < MAX_WAITING_BYTES) {
       connection.onLoop(connection::serve);
     }
     return bytes;

@@ -4,12 +4,12 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.Opens;
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.BucketDetails.Owner;
 import io.blockring.client.read.BucketDetails.Part;
 import io.blockring.client.read.Namespace;
-import io.blockring.client.read.Namespace.Mount;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -25,11 +25,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
 /**
- * Asks a mount's bucket for details, and remembers parts, checksums and owners. Safe for many
+ * Asks a volume's bucket for details, and remembers parts, checksums and owners. Safe for many
  * threads.
  */
 final class Details {
-  /** Owns the mounts, and the files of directories. */
+  /** Owns the volumes, and the files of directories. */
   static final Owner BLOCKRING = new Owner("blockring", "blockring");
 
   private static final int MAX_PART_NUMBER = 10_000;
@@ -51,25 +51,25 @@ final class Details {
       Caffeine.newBuilder().maximumSize(MAX_KNOWN_PARTS).build();
   private final Cache<Digest, Future<Map<String, String>>> checksums =
       Caffeine.newBuilder().maximumSize(MAX_KNOWN_CHECKSUMS).build();
-  private final Cache<MountId, Future<Owner>> owners =
+  private final Cache<VolumeId, Future<Owner>> owners =
       Caffeine.newBuilder().expireAfterWrite(Duration.ofHours(1)).build();
 
   Details(Namespace namespace) {
     this.namespace = namespace;
   }
 
-  boolean hasBucket(Mount mount) {
+  boolean hasBucket(VolumeInfo volume) {
     try {
-      return namespace.details(mount) != null;
+      return namespace.details(volume) != null;
     } catch (ReadException outage) {
       return true;
     }
   }
 
-  /** Only for a mount that {@linkplain #hasBucket has a bucket}. */
-  <T> T ask(Mount mount, String key, Question<T> question) throws S3Exception, ReadException {
+  /** Only for a volume that {@linkplain #hasBucket has a bucket}. */
+  <T> T ask(VolumeInfo volume, String key, Question<T> question) throws S3Exception, ReadException {
     try {
-      return question.ask(Objects.requireNonNull(namespace.details(mount)));
+      return question.ask(Objects.requireNonNull(namespace.details(volume)));
     } catch (BucketDetails.Rejection e) {
       S3Code code =
           Arrays.stream(S3Code.values())
@@ -80,7 +80,7 @@ final class Details {
     } catch (OriginException e) {
       throw e.kind() == OriginException.Kind.CHANGED
           ? new ReadException(ReadException.Kind.CHANGED, String.valueOf(e.getMessage()))
-          : Opens.refusal(mount, key, e);
+          : Opens.refusal(volume, key, e);
     }
   }
 
@@ -88,8 +88,8 @@ final class Details {
    * The given ETag, or one for a file: some clients refuse bytes without an ETag. A file's ETag
    * looks like that of a multipart upload, so that no client takes it for an MD5.
    */
-  String etag(Mount mount, String given, long size, long modifiedEpochMillis) {
-    return given.isEmpty() && !hasBucket(mount)
+  String etag(VolumeInfo volume, String given, long size, long modifiedEpochMillis) {
+    return given.isEmpty() && !hasBucket(volume)
         ? "\""
             + HexFormat.of().toHexDigits(modifiedEpochMillis)
             + HexFormat.of().toHexDigits(size)
@@ -103,9 +103,9 @@ final class Details {
       return object;
     }
     long modified = object.lastModifiedEpochMillis();
-    String etag = etag(object.mount(), "", object.size(), modified);
+    String etag = etag(object.volume(), "", object.size(), modified);
     return new OpenObject(
-        object.mount(),
+        object.volume(),
         object.name(),
         object.version(),
         object.size(),
@@ -115,15 +115,15 @@ final class Details {
         object.versionId());
   }
 
-  /** The owner of a mount's objects, judged by one of its keys. */
-  Owner owner(Mount mount, String key) {
-    if (!hasBucket(mount)) {
+  /** The owner of a volume's objects, judged by one of its keys. */
+  Owner owner(VolumeInfo volume, String key) {
+    if (!hasBucket(volume)) {
       return BLOCKRING;
     }
     long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
     try {
       return once(
-          owners, mount.id(), () -> ask(mount, key, bucket -> bucket.owner(key, deadlineNanos)));
+          owners, volume.id(), () -> ask(volume, key, bucket -> bucket.owner(key, deadlineNanos)));
     } catch (S3Exception | ReadException e) {
       return Owner.UNKNOWN;
     }
@@ -131,20 +131,20 @@ final class Details {
 
   /** The checksum headers of a whole object; none when the bucket does not give them in time. */
   Map<String, String> checksums(OpenObject object) {
-    Mount mount = object.mount();
-    if (object.etag().isEmpty() || !hasBucket(mount)) {
+    VolumeInfo volume = object.volume();
+    if (object.etag().isEmpty() || !hasBucket(volume)) {
       return Map.of();
     }
     String key = object.name().key();
     // The same bytes can be written again with another kind of checksum.
     String written = object.versionId() + "@" + object.lastModifiedEpochMillis();
-    Digest version = Digest.of("checksums", mount.id().toString(), key, object.etag(), written);
+    Digest version = Digest.of("checksums", volume.id().toString(), key, object.etag(), written);
     long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
     try {
       return once(
           checksums,
           version,
-          () -> ask(mount, key, bucket -> bucket.checksums(key, object.etag(), deadlineNanos)));
+          () -> ask(volume, key, bucket -> bucket.checksums(key, object.etag(), deadlineNanos)));
     } catch (S3Exception | ReadException e) {
       return Map.of();
     }
@@ -164,7 +164,7 @@ final class Details {
           partNumber,
           "Part number must be an integer between 1 and " + MAX_PART_NUMBER);
     }
-    boolean isMultipart = object.etag().matches("\".*-\\d+\"") && hasBucket(object.mount());
+    boolean isMultipart = object.etag().matches("\".*-\\d+\"") && hasBucket(object.volume());
     Part first = isMultipart ? knownPart(object, 1, scope) : new Part(0, object.size(), 0);
     int count = Math.max(1, first.count());
     if (number > count) {
@@ -206,12 +206,12 @@ final class Details {
             return new Part(0, object.size(), 0); // This bucket has no part numbers.
           }
         };
-    Digest version = Digest.of("parts", object.mount().id().toString(), key, object.etag());
+    Digest version = Digest.of("parts", object.volume().id().toString(), key, object.etag());
     try {
-      return once(parts, new PartKey(version, number), () -> ask(object.mount(), key, question));
+      return once(parts, new PartKey(version, number), () -> ask(object.volume(), key, question));
     } catch (ReadException e) {
       if (e.kind() == ReadException.Kind.CHANGED) {
-        namespace.openAnew(object.mount(), key, scope);
+        namespace.openAnew(object.volume(), key, scope);
       }
       throw e;
     }

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the mounts of a namespace as S3 buckets over HTTP/1.1. {@link RequestHandler} says which
+ * Serves the volumes of a namespace as S3 buckets over HTTP/1.1. {@link RequestHandler} says which
  * thread answers a request.
  *
  * <p>Bounds: connections and requests at once as {@link S3Settings.Limits} says (and so send

@@ -46,7 +46,7 @@ final class S3Reply implements LeaseSink {
   static final int WINDOW = 4;
 
   /** The largest copy on the event loop. It takes no permit, so every connection may hold one. */
-  private static final int AT_ONCE_COPY_BYTES = 64 * 1024;
+  private static final int NON_BLOCKING_COPY_BYTES = 64 * 1024;
 
   /** Up to this size, one write of a proved copy is cheaper than a head and a sendfile. */
   private static final int COPY_BYTES = 16 * 1024;
@@ -360,7 +360,7 @@ final class S3Reply implements LeaseSink {
   private boolean isForSendfile(BlockLease lease, BlockRange range) {
     return length > COPY_BYTES
         && !connection.isEncrypted()
-        && lease.isProved(range.offset(), range.length());
+        && lease.isVerified(range.offset(), range.length());
   }
 
   @Override
@@ -378,7 +378,8 @@ final class S3Reply implements LeaseSink {
 
   private BlockTransfer transferOf(
       BlockLease lease, TierName tier, Mode mode, Consumer<Boolean> end) {
-    int chunkBytes = mode == Mode.PROVED ? AT_ONCE_COPY_BYTES : BlockTransfer.LARGE_CHUNK_BYTES;
+    int chunkBytes =
+        mode == Mode.PROVED ? NON_BLOCKING_COPY_BYTES : BlockTransfer.LARGE_CHUNK_BYTES;
     return new BlockTransfer(
         connection, lease, () -> chunkBytes, mode, bytes -> sent(bytes, tier), end);
   }
@@ -416,15 +417,15 @@ final class S3Reply implements LeaseSink {
   }
 
   @Override
-  public void sendAtOnce(Leases leases) {
+  public void sendNonBlocking(Leases leases) {
     BlockRange range = leases.range();
     BlockLease lease = leases.lease();
     if (lease != null && isForSendfile(lease, range)) {
-      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendProved(range.offset(), range.length());
+      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendVerified(range.offset(), range.length());
       return;
     }
     try (lease) {
-      if (lease != null && range.length() == length && length <= AT_ONCE_COPY_BYTES) {
+      if (lease != null && range.length() == length && length <= NON_BLOCKING_COPY_BYTES) {
         copyOnLoop(lease, leases);
       }
     }
@@ -434,7 +435,7 @@ final class S3Reply implements LeaseSink {
     BlockRange range = leases.range();
     ByteBuf copy = connection.channel().alloc().directBuffer(range.length());
     try {
-      if (lease.readAtOnce(range.offset(), copy.nioBuffer(0, range.length()), true)) {
+      if (lease.readNonBlocking(range.offset(), copy.nioBuffer(0, range.length()), true)) {
         TierName tier = leases.begin();
         header("x-cache", tier.label());
         sent(range.length(), tier);
@@ -476,7 +477,7 @@ final class S3Reply implements LeaseSink {
     BlockLease lease = leases.lease();
     boolean isShortEnd = committed + range.length() == length && range.length() < SMALL_BLOCK_BYTES;
     if (lease != null && isForSendfile(lease, range)) {
-      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendProved(range.offset(), range.length());
+      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendVerified(range.offset(), range.length());
     } else if (lease != null && isShortEnd && lease.isInPageCache(range.offset(), range.length())) {
       transferOnLoop(lease, leases, Mode.PROVED).send(range.offset(), range.length());
     } else {

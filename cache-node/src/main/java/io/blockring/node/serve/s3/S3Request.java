@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param path decoded, as sent: what the signature covers
  * @param parameters of the query, decoded, in the order they were sent
- * @param bucket a mount's name; empty when the whole service is meant
+ * @param bucket a volume's name; empty when the whole service is meant
  * @param key empty when the bucket itself is meant
  */
 record S3Request(

@@ -1,7 +1,7 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
-import io.blockring.client.read.Namespace.Mount;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
@@ -58,10 +58,10 @@ final class S3Service {
   private final HostNames hostNames;
   private final ConnectionLimit connections;
   private final Namespace namespace;
-  private final DetailAnswers detailAnswers;
-  private final BucketAnswers buckets;
-  private final ObjectAnswers objects;
-  private final WriteAnswers writes;
+  private final DetailHandler detailAnswers;
+  private final BucketHandler buckets;
+  private final ObjectHandler objects;
+  private final WriteHandler writes;
 
   S3Service(
       S3Settings settings,
@@ -69,16 +69,16 @@ final class S3Service {
       ConnectionLimit connections,
       S3Counters counters,
       @Nullable Writes writes) {
-    this.writes = new WriteAnswers(writes, counters);
+    this.writes = new WriteHandler(writes, counters);
     this.hostNames = settings.hostNames();
     this.connections = connections;
     this.keys = settings.keys();
     this.namespace = namespace;
     Duration deadline = settings.limits().requestDeadline();
     Details details = new Details(namespace);
-    this.detailAnswers = new DetailAnswers(namespace, details, deadline);
-    this.buckets = new BucketAnswers(namespace, details, settings.region(), deadline);
-    this.objects = new ObjectAnswers(namespace, details, deadline);
+    this.detailAnswers = new DetailHandler(namespace, details, deadline);
+    this.buckets = new BucketHandler(namespace, details, settings.region(), deadline);
+    this.objects = new ObjectHandler(namespace, details, deadline);
   }
 
   /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
@@ -102,11 +102,11 @@ final class S3Service {
     if (!known.isEmpty()) {
       requireAllowed(request, asker);
     }
-    Mount mount = namespace.mount(request.bucket());
-    if (mount == null) {
+    VolumeInfo volume = namespace.volume(request.bucket());
+    if (volume == null) {
       throw new S3Exception(
               S3Code.NO_SUCH_BUCKET,
-              "The specified bucket does not exist: no mount is called '" + request.bucket() + "'")
+              "The specified bucket does not exist: no volume is called '" + request.bucket() + "'")
           .detail("BucketName", request.bucket());
     }
     for (S3Request.Parameter parameter : request.parameters()) {
@@ -119,12 +119,12 @@ final class S3Service {
       }
     }
     try {
-      if (!isPlainRead && DetailAnswers.takes(request)) {
-        detailAnswers.answer(mount, request, reply);
+      if (!isPlainRead && DetailHandler.takes(request)) {
+        detailAnswers.answer(volume, request, reply);
       } else if (request.key().isEmpty()) {
-        buckets.answer(mount, request, reply);
+        buckets.answer(volume, request, reply);
       } else {
-        objects.answer(mount, request, reply);
+        objects.answer(volume, request, reply);
       }
     } catch (ReadException e) {
       throw S3Exception.of(e, request);
@@ -156,14 +156,14 @@ final class S3Service {
     }
   }
 
-  /** Runs first: a caller without access must not learn whether a mount or key exists. */
+  /** Runs first: a caller without access must not learn whether a volume or key exists. */
   private static void requireAllowed(S3Request request, ApiKey asker) throws S3Exception {
     boolean isOfBucket = request.key().isEmpty();
     boolean isListing =
         isOfBucket
             && !request.isHead()
             && request.parameter("location") == null
-            && !DetailAnswers.takes(request);
+            && !DetailHandler.takes(request);
     String name = isListing ? request.parameterOr("prefix", "") : request.key();
     String path = "/" + request.bucket() + "/" + name;
     boolean isAllowed =

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * @param keys who may read what, as it is now; without any, requests are not authenticated and the
  *     endpoint stays on loopback unless {@code isInsecure}
  * @param isInsecure whether to serve beyond loopback without keys
- * @param domain where {@code <mount>.<domain>} is a virtual host, without a port; empty for path
+ * @param domain where {@code <volume>.<domain>} is a virtual host, without a port; empty for path
  *     style only
  * @param region what HeadBucket and GetBucketLocation say; signatures of any region are accepted
  * @param hostNames checked while there are no keys

@@ -4,7 +4,7 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.node.config.security.ApiKey;
-import io.blockring.node.volumes.BucketMount;
+import io.blockring.node.volumes.BucketVolume;
 import io.blockring.node.write.CacheOnWrite;
 import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One write: checks its keys against the writer's paths, marks them, sends the request with the
- * bucket's names, and returns the bucket's answer with the mount's names.
+ * bucket's names, and returns the bucket's answer with the volume's names.
  */
 final class Write {
   private static final String COPY_SOURCE = "x-amz-copy-source";
@@ -42,7 +42,7 @@ final class Write {
   private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
 
   private final Writes writes;
-  private final BucketMount mount;
+  private final BucketVolume volume;
   private final S3Request request;
   private final ApiKey writer;
   private final WriteOperation operation;
@@ -58,9 +58,9 @@ final class Write {
   /**
    * @throws S3Exception when the head of the request is reason enough to refuse it
    */
-  Write(Writes writes, BucketMount mount, S3Request request, ApiKey writer) throws S3Exception {
+  Write(Writes writes, BucketVolume volume, S3Request request, ApiKey writer) throws S3Exception {
     this.writes = writes;
-    this.mount = mount;
+    this.volume = volume;
     this.request = request;
     this.writer = writer;
     this.operation = WriteOperation.of(request);
@@ -68,14 +68,14 @@ final class Write {
     this.headers = WriteOperation.headers(request);
     switch (operation) {
       case PUT_OBJECT, DELETE_OBJECT, COMPLETE_UPLOAD, PUT_TAGS, DELETE_TAGS ->
-          changed.add(allowed(mount.name(), request.key()));
+          changed.add(allowed(volume.name(), request.key()));
       case CREATE_UPLOAD, UPLOAD_PART, ABORT_UPLOAD, LIST_PARTS ->
-          allowed(mount.name(), request.key());
+          allowed(volume.name(), request.key());
       case LIST_UPLOADS -> {
         query.put(
-            "prefix", mount.inBucket(allowed(mount.name(), query.getOrDefault("prefix", ""))));
+            "prefix", volume.inBucket(allowed(volume.name(), query.getOrDefault("prefix", ""))));
         query.computeIfPresent(
-            "key-marker", (_, key) -> key.isEmpty() ? null : mount.inBucket(key));
+            "key-marker", (_, key) -> key.isEmpty() ? null : volume.inBucket(key));
       }
       case DELETE_OBJECTS -> {} // The keys are in the body.
     }
@@ -98,14 +98,14 @@ final class Write {
     if (operation == WriteOperation.DELETE_OBJECTS) {
       document = deletionInBucket(document);
     }
-    boolean isCached = mount.settings().cacheOnWrite();
+    boolean isCached = volume.settings().cacheOnWrite();
     spooled = isCached && request.isUpload() ? writes.spool().begin(body.length()) : null;
     try {
       WriteResult answer = send(body, document);
       if (isCached && answer.isSuccess()) {
         cache(answer, document);
       }
-      answer.passOn(mount, request, reply);
+      answer.passOn(volume, request, reply);
       return answer;
     } finally {
       takeSpooled().forEach(UploadSpool.Body::discard);
@@ -118,9 +118,9 @@ final class Write {
     try {
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
-      String key = operation.isOfBucket() ? "" : mount.inBucket(request.key());
+      String key = operation.isOfBucket() ? "" : volume.inBucket(request.key());
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
-      WriteResult answer = WriteResult.of(Objects.requireNonNull(mount.relay()).send(sent));
+      WriteResult answer = WriteResult.of(Objects.requireNonNull(volume.relay()).send(sent));
       if (answer.isFinal()) {
         mark.end();
       }
@@ -147,7 +147,7 @@ final class Write {
     }
     try {
       long deadlineNanos = System.nanoTime() + HEAD_DEADLINE.toNanos();
-      String etag = mount.bound().origin().head(request.key(), deadlineNanos).etag();
+      String etag = volume.bound().origin().head(request.key(), deadlineNanos).etag();
       return mustBeNew || !wanted.equals(etag.replace("\"", ""))
           ? new S3Exception(S3Code.PRECONDITION_FAILED, "The key exists with the ETag " + etag)
           : notDone(cause);
@@ -158,12 +158,12 @@ final class Write {
 
   private WriteMarks.Mark mark() throws S3Exception {
     // A write that cannot succeed must not take the last known version from readers.
-    OriginException outage = mount.bound().health().totalOutage();
+    OriginException outage = volume.bound().health().totalOutage();
     if (outage != null) {
       throw notDone(outage);
     }
     try {
-      return writes.marks().begin(writes.names(mount, changed));
+      return writes.marks().begin(writes.names(volume, changed));
     } catch (IOException e) {
       throw notDone(e);
     }
@@ -195,7 +195,7 @@ final class Write {
         .cache()
         .keep(
             new CacheOnWrite.Written(
-                mount.bound().mount(), request.key(), answer.etag(), answer.versionId(), bodies));
+                volume.bound().volume(), request.key(), answer.etag(), answer.versionId(), bodies));
   }
 
   private List<UploadSpool.Body> takeSpooled() {
@@ -206,7 +206,7 @@ final class Write {
 
   private UploadSpool.Upload upload() {
     return new UploadSpool.Upload(
-        new ObjectName(mount.bound().mount().id(), request.key()),
+        new ObjectName(volume.bound().volume().id(), request.key()),
         request.parameterOr("uploadId", ""));
   }
 
@@ -263,8 +263,8 @@ final class Write {
             "The key of object %d is not 1 to %d characters of XML 1.0"
                 .formatted(changed.size() + 1, S3Request.MAX_KEY_BYTES));
       }
-      changed.add(allowed(mount.name(), key));
-      xml.open("Object").element("Key", mount.inBucket(key));
+      changed.add(allowed(volume.name(), key));
+      xml.open("Object").element("Key", volume.inBucket(key));
       for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
         for (XmlElement given : object.all(field)) {
           xml.element(field, withoutDotSegment(field, given.text()));
@@ -292,16 +292,16 @@ final class Write {
           COPY_SOURCE, source, "A copy source is BUCKET/KEY, optionally with ?versionId=ID");
     }
     String key = allowed(path[0], path[1]);
-    BucketMount from = writes.mount(path[0]);
+    BucketVolume from = writes.volume(path[0]);
     if (from == null) {
       throw new S3Exception(
-          S3Code.NO_SUCH_BUCKET, "No mount of a bucket is called '" + path[0] + "'");
+          S3Code.NO_SUCH_BUCKET, "No volume of a bucket is called '" + path[0] + "'");
     }
-    if (!from.sharesStore(mount)) {
+    if (!from.sharesStore(volume)) {
       throw new S3Exception(
           S3Code.NOT_IMPLEMENTED,
-          "Mounts %s and %s have different endpoints: download the object and upload it"
-              .formatted(from.name(), mount.name()));
+          "Volumes %s and %s have different endpoints: download the object and upload it"
+              .formatted(from.name(), volume.name()));
     }
     String version =
         given.group(2) == null

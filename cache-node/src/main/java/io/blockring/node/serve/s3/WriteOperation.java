@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The requests that a writable mount passes on, and what of them. The bucket sees the node's
+ * The requests that a writable volume passes on, and what of them. The bucket sees the node's
  * credentials, so only the parameters and headers named here reach it.
  */
 enum WriteOperation {
@@ -90,7 +90,7 @@ enum WriteOperation {
     if (request.method().equals("PUT") && request.key().isEmpty() && names.isEmpty()) {
       // Tools such as rclone create the bucket before they write, and go on after this answer.
       throw new S3Exception(
-          S3Code.BUCKET_ALREADY_OWNED_BY_YOU, "Mount " + request.bucket() + " exists already");
+          S3Code.BUCKET_ALREADY_OWNED_BY_YOU, "Volume " + request.bucket() + " exists already");
     }
     throw notPassedOn(request.method() + " " + request.path() + " with the parameters " + names);
   }
@@ -157,6 +157,6 @@ enum WriteOperation {
   private static S3Exception notPassedOn(String what) {
     return new S3Exception(
         S3Code.NOT_IMPLEMENTED,
-        what + " is not passed on. Send the request to the bucket behind the mount.");
+        what + " is not passed on. Send the request to the bucket behind the volume.");
   }
 }

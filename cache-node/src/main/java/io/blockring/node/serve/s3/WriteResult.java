@@ -1,6 +1,6 @@
 package io.blockring.node.serve.s3;
 
-import io.blockring.node.volumes.BucketMount;
+import io.blockring.node.volumes.BucketVolume;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.util.Map;
@@ -54,8 +54,8 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
     return headers.getOrDefault("x-amz-version-id", "");
   }
 
-  /** Gives this answer to the client, with the mount's names in place of the bucket's. */
-  void passOn(BucketMount mount, S3Request request, S3Reply reply) throws IOException {
+  /** Gives this answer to the client, with the volume's names in place of the bucket's. */
+  void passOn(BucketVolume volume, S3Request request, S3Reply reply) throws IOException {
     reply.begin(status).header("ETag", headers.getOrDefault("etag", ""));
     headers.forEach(
         (name, value) -> {
@@ -64,17 +64,17 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
           }
         });
     if (document != null) {
-      reply.end(document.toBytes(element -> textForClient(element, mount, request)));
+      reply.end(document.toBytes(element -> textForClient(element, volume, request)));
     } else {
       reply.header("Content-Length", status == 204 ? "" : "0").end();
     }
   }
 
-  private static String textForClient(XmlElement element, BucketMount mount, S3Request request) {
+  private static String textForClient(XmlElement element, BucketVolume volume, S3Request request) {
     String text = element.text();
-    String prefix = mount.location().prefix();
+    String prefix = volume.location().prefix();
     return switch (element.name()) {
-      case "Bucket", "BucketName" -> mount.name();
+      case "Bucket", "BucketName" -> volume.name();
       case "Key", "Prefix", "KeyMarker", "NextKeyMarker" ->
           text.startsWith(prefix) ? text.substring(prefix.length()) : text;
       case "Location", "Resource" -> PercentCoding.encodeKey(request.path());

@@ -17,14 +17,14 @@ record XmlElement(String name, String text, List<XmlElement> children) {
   private static final int MAX_DEPTH = 8;
 
   /** S3's documents have more bytes for each element. The limit bounds the memory of a tree. */
-  private static final int LEAST_ELEMENT_BYTES = 12;
+  private static final int MIN_ELEMENT_BYTES = 12;
 
   /** Returns the root; null when the bytes are no well-formed document without a DTD. */
   static @Nullable XmlElement parse(byte[] document) {
     // Buckets send blanks while they work.
     String text = new String(document, StandardCharsets.UTF_8).strip();
     long elements = Pattern.compile("<[^/]").matcher(text).results().count();
-    if (elements == 0 || elements > 100 + document.length / LEAST_ELEMENT_BYTES) {
+    if (elements == 0 || elements > 100 + document.length / MIN_ELEMENT_BYTES) {
       return null;
     }
     XMLInputFactory factory = XMLInputFactory.newDefaultFactory();

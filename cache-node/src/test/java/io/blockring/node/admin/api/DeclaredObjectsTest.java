@@ -7,7 +7,7 @@ import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.Declarable;
 import io.blockring.node.config.Settings;
-import io.blockring.node.volumes.DeclaredMounts;
+import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.DeclaredObject.Kind;
@@ -33,9 +33,9 @@ class DeclaredObjectsTest {
   }
 
   private static DeclaredObjects declaredIn(ClusterState clusterState) throws Exception {
-    var own = Settings.read(List.of("--mounts.own.origin.url=s3://own"), Map.of());
+    var own = Settings.read(List.of("--volumes.own.origin.url=s3://own"), Map.of());
     return new DeclaredObjects(
-        clusterState, Map.of(Kind.MOUNT, new DeclaredMounts(clusterState, own)));
+        clusterState, Map.of(Kind.VOLUME, new DeclaredVolumes(clusterState, own)));
   }
 
   private static Map<String, String> settings(String replicas) {
@@ -43,11 +43,11 @@ class DeclaredObjectsTest {
   }
 
   private Change put(String owner, Map<String, String> settings) throws OperationException {
-    return declared.put(Kind.MOUNT, "models", owner, settings, false).getChange();
+    return declared.put(Kind.VOLUME, "models", owner, settings, false).getChange();
   }
 
   private DeclaredObject models() throws OperationException {
-    return declared.one(Kind.MOUNT, "models");
+    return declared.one(Kind.VOLUME, "models");
   }
 
   @Test
@@ -62,7 +62,7 @@ class DeclaredObjectsTest {
   @Test
   void a_dry_run_says_the_same_and_writes_nothing() throws Exception {
     String before = clusterState.fingerprint();
-    var would = declared.put(Kind.MOUNT, "models", "platform", TWO, true);
+    var would = declared.put(Kind.VOLUME, "models", "platform", TWO, true);
     assertThat(would.getChange()).isEqualTo(Change.CREATED);
     assertThat(would.getDifferencesList())
         .containsExactly(
@@ -81,7 +81,7 @@ class DeclaredObjectsTest {
         .containsExactly(Declarable.difference("replicas", "2", "3"));
     assertThat(declared.drifted()).isEqualTo(1);
 
-    declared.remove(Kind.MOUNT, "models", "", false);
+    declared.remove(Kind.VOLUME, "models", "", false);
     assertThat(models().getState()).isEqualTo(State.MISSING);
     assertThat(models().getOwner()).isEqualTo("platform");
     assertThat(put("platform", TWO)).isEqualTo(Change.CREATED);
@@ -95,22 +95,22 @@ class DeclaredObjectsTest {
       assertThat(
               catchThrowableOfType(
                       OperationException.class,
-                      () -> declared.put(Kind.MOUNT, "models", "team-b", TWO, isDryRun))
+                      () -> declared.put(Kind.VOLUME, "models", "team-b", TWO, isDryRun))
                   .kind())
           .isEqualTo(OperationException.Kind.CONFLICT);
     }
     assertThat(
             catchThrowableOfType(
                 OperationException.class,
-                () -> declared.remove(Kind.MOUNT, "models", "team-b", false)))
+                () -> declared.remove(Kind.VOLUME, "models", "team-b", false)))
         .hasMessageContaining("declared by platform, not by team-b");
-    declared.remove(Kind.MOUNT, "models", "platform", false);
+    declared.remove(Kind.VOLUME, "models", "platform", false);
     assertThat(declared.all()).isEmpty();
     assertThat(put("team-b", TWO)).isEqualTo(Change.CREATED);
   }
 
   @Test
-  void a_mount_that_does_not_get_on_with_others_is_refused() {
+  void a_volume_that_does_not_get_on_with_others_is_refused() {
     OperationException shared =
         catchThrowableOfType(
             OperationException.class,

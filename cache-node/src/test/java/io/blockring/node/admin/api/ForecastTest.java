@@ -124,7 +124,7 @@ class ForecastTest {
     assertThat(plan.getBytesToMove()).isLessThan(GIB);
     assertThat(plan.getBytesToFetch()).isCloseTo(30 * GIB, Offset.offset(GIB));
     assertThat(share(plan, "b").getFillPercentAfter()).isBetween(43.0, 47.0);
-    assertThat(share(plan, "a").hasFigures()).isFalse();
+    assertThat(share(plan, "a").hasStats()).isFalse();
   }
 
   private static PlannedShare share(RingPlan plan, String id) {

@@ -16,8 +16,8 @@ import io.blockring.node.config.security.EventSecret;
 import io.blockring.node.config.security.NodeSecurity;
 import io.blockring.wire.v1.DoctorReport;
 import io.blockring.wire.v1.Examination;
-import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.Stats;
 import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -49,8 +49,8 @@ class DoctorTest {
         IntStream.range(0, nodes)
             .mapToObj(i -> new Gatherer.Node("n" + i, "", ControlAddress.SELF))
             .toList();
-    return new DoctorApi(
-            new Gatherer(() -> all, (_, _, _) -> Figures.getDefaultInstance()), examine)
+    return new DoctorHandler(
+            new Gatherer(() -> all, (_, _, _) -> Stats.getDefaultInstance()), examine)
         .report(LONG);
   }
 
@@ -130,8 +130,8 @@ class DoctorTest {
   @Test
   void a_hung_check_is_a_finding_and_is_not_started_again() {
     Semaphore disk = new Semaphore(0);
-    OwnChecks checks =
-        new OwnChecks(
+    LocalChecks checks =
+        new LocalChecks(
             Map.of(
                 "hung",
                 () -> {

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.TlsIdentity;
-import io.blockring.node.admin.api.StatusApi;
+import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import io.blockring.node.config.security.ApiKey;
@@ -194,16 +194,16 @@ class AdminAccessTest {
   void a_key_with_paths_is_told_no_names_outside_of_them() throws Exception {
     node.problems.addAll(
         List.of(
-            StatusApi.problem(
+            StatusHandler.problem(
                 Health.READERS_AFFECTED, "reads_failing", "gpu-01", "/hidden/secret.bin"),
-            StatusApi.problem(Health.DEGRADED, "mount_bypassed", "hidden", "for 5 s more"),
-            StatusApi.problem(Health.DEGRADED, "mount_bypassed", "models", "for 5 s more")));
+            StatusHandler.problem(Health.DEGRADED, "volume_bypassed", "hidden", "for 5 s more"),
+            StatusHandler.problem(Health.DEGRADED, "volume_bypassed", "models", "for 5 s more")));
     assertThat(as(READER, "GET", "/api/v1/status").body()).contains("/hidden/secret.bin");
     JsonNode told = new ObjectMapper().readTree(as(LIMITED, "GET", "/api/v1/status").body());
     assertThat(told.toString()).doesNotContain("hidden").doesNotContain("5 s");
     assertThat(told.path("health").asText()).isEqualTo("readers_affected");
     assertThat(told.path("problems").findValuesAsText("code"))
-        .endsWith("reads_failing", "mount_bypassed", "mount_bypassed");
+        .endsWith("reads_failing", "volume_bypassed", "volume_bypassed");
     assertThat(told.path("problems").findValuesAsText("subject")).endsWith("", "", "models");
 
     keys = ApiKeys.of(READER, key("limited", RoleName.READER, List.of("/gone/a")));
@@ -236,7 +236,7 @@ class AdminAccessTest {
   @Test
   void probes_are_answered_when_a_key_holds_every_connection() throws Exception {
     byte[] request =
-        "GET /api/v1/mounts HTTP/1.1\r\nhost: x\r\nauthorization: Bearer reader's-token\r\n\r\n"
+        "GET /api/v1/volumes HTTP/1.1\r\nhost: x\r\nauthorization: Bearer reader's-token\r\n\r\n"
             .getBytes(StandardCharsets.US_ASCII);
     List<Socket> held = new ArrayList<>();
     try {
@@ -245,7 +245,7 @@ class AdminAccessTest {
         held.getLast().getOutputStream().write(request);
         assertThat(held.getLast().getInputStream().read()).isPositive();
       }
-      assertRefused(as(READER, "GET", "/api/v1/mounts"), 503, "busy");
+      assertRefused(as(READER, "GET", "/api/v1/volumes"), 503, "busy");
       assertThat(ask("GET", "/healthz").statusCode()).isEqualTo(200);
       assertThat(as(READER, "GET", "/metrics").statusCode()).isEqualTo(200);
     } finally {
@@ -272,7 +272,7 @@ class AdminAccessTest {
 
   @Test
   void guessing_is_slowed_down() throws Exception {
-    for (int i = 0; i < FailedLogins.AT_ONCE; i++) {
+    for (int i = 0; i < FailedLogins.MAX_CONCURRENT; i++) {
       assertRefused(
           ask("GET", "/api/v1/status", "authorization", "Bearer guess-" + i), 401, "unauthorized");
     }

@@ -130,14 +130,14 @@ class AdminServerTest {
         continue;
       }
       // An endpoint before this one may have removed them.
-      put("/api/v1/mounts/models", "{\"settings\": {\"origin.url\": \"s3://acme-models/prod\"}}");
+      put("/api/v1/volumes/models", "{\"settings\": {\"origin.url\": \"s3://acme-models/prod\"}}");
       post("/api/v1/warmups", "{\"name\": \"sd\", \"paths\": [\"/models/sd\"]}");
       String method = endpoint.substring(0, endpoint.indexOf(' '));
       String path =
           endpoint
               .substring(method.length() + 1)
               .replace("{node}", "gpu-01")
-              .replace("{mount}", "models")
+              .replace("{volume}", "models")
               .replace("imports/{id}", "imports/i-1")
               .replaceAll("\\{(id|name)}", "sd");
       path +=
@@ -209,11 +209,12 @@ class AdminServerTest {
   void a_declaration_is_refused_with_the_keys_that_are_wrong() throws Exception {
     JsonNode error =
         error(
-            put("/api/v1/mounts/models", "{\"settings\": {\"replicas\": [2]}}"), 400, "bad_input");
+            put("/api/v1/volumes/models", "{\"settings\": {\"replicas\": [2]}}"), 400, "bad_input");
     assertThat(error.path("input").asText()).isEqualTo("settings.replicas");
-    error(put("/api/v1/mounts/models", "{\"owner\": \"a b\", \"settings\": {}}"), 400, "bad_input");
-    error(put("/api/v1/mounts/models?dry-run=yes", "{\"settings\": {}}"), 400, "bad_input");
-    error(put("/api/v1/mounts/models", "{\"settings\": {\"replicas\": 9}}"), 400, "invalid");
+    error(
+        put("/api/v1/volumes/models", "{\"owner\": \"a b\", \"settings\": {}}"), 400, "bad_input");
+    error(put("/api/v1/volumes/models?dry-run=yes", "{\"settings\": {}}"), 400, "bad_input");
+    error(put("/api/v1/volumes/models", "{\"settings\": {\"replicas\": 9}}"), 400, "invalid");
   }
 
   private HttpResponse<String> put(String path, String body) throws Exception {
@@ -314,7 +315,7 @@ class AdminServerTest {
         .contains("| a path | " + AdminLimits.MAX_PATH_BYTES + " bytes |")
         .contains(AdminLimits.MAX_LIST_ENTRIES + " (" + AdminLimits.DEFAULT_LIST_ENTRIES + " when")
         .contains("| `depth` of a usage | " + AdminLimits.MAX_DEPTH + " |")
-        .contains("| `paths` of one warm-up | " + WarmSets.MOST_PATHS + " |")
+        .contains("| `paths` of one warm-up | " + WarmSets.MAX_PATHS + " |")
         .contains("| " + AdminLimits.MAX_WARMUPS_SHOWN + "; ")
         .contains("| `seconds` of history | " + AdminLimits.MAX_HISTORY.toSeconds() + " |")
         .contains("| a weight | " + AdminLimits.MAX_WEIGHT + " |")
@@ -353,8 +354,9 @@ class AdminServerTest {
 
   @Test
   void refuses_times_paths_and_parameters_that_are_out_of_range() throws Exception {
-    error(post("/api/v1/mounts/models/bypass", "{\"on\":true}"), 400, "bad_input");
-    error(post("/api/v1/mounts/models/bypass", "{\"on\":true,\"forSeconds\":0}"), 400, "bad_input");
+    error(post("/api/v1/volumes/models/bypass", "{\"on\":true}"), 400, "bad_input");
+    error(
+        post("/api/v1/volumes/models/bypass", "{\"on\":true,\"forSeconds\":0}"), 400, "bad_input");
     error(post("/api/v1/nodes/gpu-01/maintenance", "{\"forSeconds\":604801}"), 400, "bad_input");
     error(post("/api/v1/warmups", "{\"paths\":[]}"), 400, "invalid");
     error(post("/api/v1/warmups", "{\"paths\":[\"models\"]}"), 400, "bad_input");
@@ -382,10 +384,10 @@ class AdminServerTest {
   }
 
   @Test
-  void an_unknown_mount_is_told_with_those_that_are_known() throws Exception {
+  void an_unknown_volume_is_told_with_those_that_are_known() throws Exception {
     JsonNode error = error(get("/api/v1/stat?path=/modles/x"), 404, "not_found");
     assertThat(error.path("message").asText())
-        .isEqualTo("no mount is called 'modles'; there is: models");
+        .isEqualTo("no volume is called 'modles'; there is: models");
   }
 
   @Test
@@ -613,7 +615,7 @@ class AdminServerTest {
   }
 
   @Test
-  void the_root_lists_the_mounts() throws Exception {
+  void the_root_lists_the_volumes() throws Exception {
     JsonNode listing = JSON.readTree(get("/api/v1/list?path=/").body());
     assertThat(listing.path("entries").get(0).path("path").asText()).isEqualTo("/models/");
   }

@@ -1,7 +1,7 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.names.ListPage;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.admin.http.BucketEvents.ChangedObject;
 import io.blockring.node.config.security.EventSecret;
 import io.blockring.wire.v1.Import;
@@ -30,8 +30,8 @@ final class FakeListings implements ListingOperations {
   volatile boolean isKnown = true;
 
   @Override
-  public Import startImport(Namespace.Mount mount) {
-    asked.add("import " + mount.name());
+  public Import startImport(VolumeInfo volume) {
+    asked.add("import " + volume.name());
     return STARTED;
   }
 
@@ -60,7 +60,7 @@ final class FakeListings implements ListingOperations {
 
   @Override
   public @Nullable ListPage list(
-      Namespace.Mount mount, String prefix, String delimiter, String startAfter, int limit) {
+      VolumeInfo volume, String prefix, String delimiter, String startAfter, int limit) {
     List<ListPage.Entry> entries =
         List.of(
             new ListPage.Entry("sd/text/a.json", false, 1_024, "\"1\"", NOW),

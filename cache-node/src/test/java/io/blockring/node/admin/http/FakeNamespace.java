@@ -2,15 +2,16 @@ package io.blockring.node.admin.http;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.wire.v1.Volume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -18,12 +19,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** One mount with one object, whose bytes follow from their offsets. */
+/** One volume with one object, whose bytes follow from their offsets. */
 final class FakeNamespace implements Namespace {
   static final String KEY = "sd/unet.safetensors";
 
-  private final Mount models =
-      new Mount("models", MountId.parse("0123456789abcdef0123456789abcdef"), 4 << 20);
+  private final Volume models =
+      new Volume("models", VolumeId.parse("0123456789abcdef0123456789abcdef"), 4 << 20);
 
   volatile long size = 10_485_760;
 
@@ -49,27 +50,27 @@ final class FakeNamespace implements Namespace {
   }
 
   @Override
-  public List<Mount> mounts() {
+  public List<Volume> volumes() {
     return List.of(models);
   }
 
   @Override
-  public @Nullable Mount mount(String name) {
+  public @Nullable Volume volume(String name) {
     return name.equals("models") ? models : null;
   }
 
   @Override
-  public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+  public OpenObject open(Volume volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
     if (!key.equals(KEY)) {
       throw new ReadException(ReadException.Kind.NOT_FOUND, "no such key: /models/" + key);
     }
-    ObjectName name = new ObjectName(mount.id(), key);
+    ObjectName name = new ObjectName(volume.id(), key);
     Identity identity = new Identity(Identity.Kind.ETAG, "\"9b2cf5\"");
     Version version =
-        isWithoutIdentity ? null : new Version(name, identity, size, mount.blockBytes());
+        isWithoutIdentity ? null : new Version(name, identity, size, volume.blockBytes());
     return new OpenObject(
-        mount,
+        volume,
         name,
         version,
         size,
@@ -102,7 +103,12 @@ final class FakeNamespace implements Namespace {
 
   @Override
   public ListPage list(
-      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      Volume volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope)
       throws ReadException {
     if (!prefix.equals("sd/")) {
       return new ListPage(List.of(), "");

@@ -1,16 +1,16 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.cluster.ControlClient;
-import io.blockring.node.admin.api.BlocksApi;
+import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.admin.api.EmptyCluster;
-import io.blockring.node.admin.api.MountsApi;
-import io.blockring.node.admin.api.NodesApi;
-import io.blockring.node.admin.api.RingApi;
-import io.blockring.node.admin.api.StatusApi;
-import io.blockring.node.admin.doctor.DoctorApi;
+import io.blockring.node.admin.api.NodesHandler;
+import io.blockring.node.admin.api.RingHandler;
+import io.blockring.node.admin.api.StatusHandler;
+import io.blockring.node.admin.api.VolumesHandler;
+import io.blockring.node.admin.doctor.DoctorHandler;
 import io.blockring.node.admin.stats.Gatherer;
-import io.blockring.node.admin.why.ReadsApi;
+import io.blockring.node.admin.why.ReadsHandler;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
@@ -24,12 +24,12 @@ import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.serve.http.HostNames;
-import io.blockring.node.volumes.DeclaredMounts;
+import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.Mirrors;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
-import io.blockring.node.warm.OwnerCalls;
+import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
 import io.blockring.origin.IdentityMode;
@@ -96,52 +96,52 @@ final class LoneNode implements AutoCloseable {
     NodeSettings own =
         Settings.read(
             List.of(
-                "--mounts.own.origin.url=s3://own",
+                "--volumes.own.origin.url=s3://own",
                 "--security.declaredOrigins=s3://,file://" + folder),
             Map.of());
     Origin origin =
         new FileOrigin(folder, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
-    MountTable mounts =
-        new MountTable(
-            List.of(MountTable.bind(namespace.mounts().getFirst(), origin, Duration.ZERO)));
-    OwnerCalls owners =
-        new OwnerCalls(cluster, control, namespace, new ChecksumComparison(namespace, mounts));
-    RingApi ring = new RingApi(cluster, gatherer, 1_000_000_000);
+    VolumeTable volumes =
+        new VolumeTable(
+            List.of(VolumeTable.bind(namespace.volumes().getFirst(), origin, Duration.ZERO)));
+    OwnerClient owners =
+        new OwnerClient(cluster, control, namespace, new ChecksumComparison(namespace, volumes));
+    RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
     routes =
         Stream.of(
                 List.of(
-                    new DoctorApi(
+                    new DoctorHandler(
                             gatherer,
                             (_, _) ->
                                 Examination.newBuilder()
                                     .addFindings(Finding.getDefaultInstance())
                                     .build())
                         .route()),
-                new StatusApi(
+                new StatusHandler(
                         "models",
                         cluster,
                         gatherer,
                         FigureSample::getDefaultInstance,
                         List.of(() -> problems))
                     .routes(),
-                new NodesApi(cluster, gatherer, ring).routes(),
+                new NodesHandler(cluster, gatherer, ring).routes(),
                 ring.routes(),
-                new ReadsApi(gatherer, namespace).routes(),
-                new MountsApi(
-                        cluster, mounts, name -> own.mounts().get("own"), new AllowedOrigins(own))
+                new ReadsHandler(gatherer, namespace).routes(),
+                new VolumesHandler(
+                        cluster, volumes, name -> own.volumes().get("own"), new AllowedOrigins(own))
                     .routes(),
                 List.of(
                     new Mirrors(cluster, clusterState).route(), AdminServer.readiness(() -> true)),
                 new DeclaredObjects(
                         clusterState,
                         Map.of(
-                            DeclaredObject.Kind.MOUNT,
-                            new DeclaredMounts(clusterState, own),
+                            DeclaredObject.Kind.VOLUME,
+                            new DeclaredVolumes(clusterState, own),
                             DeclaredObject.Kind.WARM_SET,
                             new DeclaredWarmSets(sets)))
                     .routes(),
-                new BlocksApi(cluster, namespace, control, owners, listings).routes(),
-                new ListingApi(listings, namespace).routes(),
+                new BlocksHandler(cluster, namespace, control, owners, listings).routes(),
+                new ListingHandler(listings, namespace).routes(),
                 warmups.routes(namespace))
             .flatMap(List::stream)
             .toList();

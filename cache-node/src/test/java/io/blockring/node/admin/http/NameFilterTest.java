@@ -3,7 +3,7 @@ package io.blockring.node.admin.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.ListPage;
-import io.blockring.node.admin.http.ListingApi.NameFilter;
+import io.blockring.node.admin.http.ListingHandler.NameFilter;
 import org.junit.jupiter.api.Test;
 
 class NameFilterTest {

@@ -7,15 +7,15 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -28,15 +28,15 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
-import io.blockring.node.config.MountSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.metadata.VersionHandover;
-import io.blockring.node.read.BlockService;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
+import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
@@ -47,7 +47,7 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.serve.s3.S3Counters;
 import io.blockring.node.volumes.Mirrors;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
@@ -131,7 +131,7 @@ class MetricsTest {
                 new EmptyCluster()));
         ClusterRoutes routes = new ClusterRoutes(cluster::view, SECOND, System::nanoTime);
         try (ReplicaCopies copies =
-            new ReplicaCopies(new MountTable(List.of()), routes, client::fill)) {
+            new ReplicaCopies(new VolumeTable(List.of()), routes, client::fill)) {
           PeerMeters.bindReplicas(metrics, copies);
         }
         try (LocalCopies copies =
@@ -151,31 +151,31 @@ class MetricsTest {
   }
 
   private static Mirrors mirrors(Cluster cluster, ClusterState clusterState) throws Exception {
-    MountSettings set =
+    VolumeSettings set =
         Objects.requireNonNull(
-            Settings.read(List.of("--mounts.models.source.url=file:///far"), Map.of())
-                .mounts()
+            Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of())
+                .volumes()
                 .get("models"));
 
-    Namespace.Mount mount = new Namespace.Mount("models", set.id(), 1 << 22);
+    VolumeInfo volume = new VolumeInfo("models", set.id(), 1 << 22);
     Mirrors mirrors = new Mirrors(cluster, clusterState);
-    mirrors.add(MountTable.bind(mount, new FakeOrigin(), Duration.ZERO), set);
+    mirrors.add(VolumeTable.bind(volume, new FakeOrigin(), Duration.ZERO), set);
     return mirrors;
   }
 
   private void bindListings(ClusterState clusterState, Cluster cluster, ControlClient client)
       throws Exception {
-    MountTable mounts = new MountTable(List.of());
+    VolumeTable volumes = new VolumeTable(List.of());
     ListingIndexes indexes =
         new ListingIndexes(
-            directory.resolve("indexes"), 1 << 20, clusterState, mounts, cluster, client);
-    OriginMeters.bindOutage(metrics, "models", mounts);
+            directory.resolve("indexes"), 1 << 20, clusterState, volumes, cluster, client);
+    OriginMeters.bindOutage(metrics, "models", volumes);
     WarmupMeters.bindListings(
         metrics,
         indexes,
-        new Imports(indexes, mounts, cluster, name -> null),
+        new Imports(indexes, volumes, cluster, name -> null),
         new VersionHandover(
-            new KnownVersions(_ -> {}, System::nanoTime), mounts, client, cluster::view));
+            new KnownVersions(_ -> {}, System::nanoTime), volumes, client, cluster::view));
   }
 
   @Test
@@ -304,9 +304,9 @@ class MetricsTest {
   }
 
   /** A node without blocks. */
-  private static final class NoBlocks implements BlockService {
+  private static final class NoBlocks implements ServedBlocks {
     @Override
-    public int blockBytes(MountId mount) {
+    public int blockBytes(VolumeId volume) {
       return -1;
     }
 

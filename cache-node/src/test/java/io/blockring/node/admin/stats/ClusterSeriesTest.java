@@ -3,7 +3,7 @@ package io.blockring.node.admin.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.wire.v1.FigureSample;
-import io.blockring.wire.v1.Figures;
+import io.blockring.wire.v1.Stats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 class ClusterSeriesTest {
   private static final long NOW = 1_795_000_002_000L;
 
-  private static Figures node(long... agesAndSsdBytes) {
-    Figures.Builder figures = Figures.newBuilder();
+  private static Stats node(long... agesAndSsdBytes) {
+    Stats.Builder stats = Stats.newBuilder();
     for (int i = 0; i < agesAndSsdBytes.length; i += 2) {
       long bytes = agesAndSsdBytes[i + 1];
-      figures.addSamples(
+      stats.addSamples(
           FigureSample.newBuilder()
               .setEpochMillis(1_000_000 - agesAndSsdBytes[i]) // by a clock of its own
               .setDeliveredBytes(bytes)
@@ -27,12 +27,12 @@ class ClusterSeriesTest {
               .setStoreBytes(bytes)
               .setStoreCapacityBytes(1000));
     }
-    return figures.build();
+    return stats.build();
   }
 
-  private static List<FigureSample> points(int seconds, Figures... nodes) {
-    Map<String, Figures> byNode = new java.util.TreeMap<>();
-    for (Figures node : nodes) {
+  private static List<FigureSample> points(int seconds, Stats... nodes) {
+    Map<String, Stats> byNode = new java.util.TreeMap<>();
+    for (Stats node : nodes) {
       byNode.put("node-" + byNode.size(), node);
     }
     return ClusterSeries.points(
@@ -61,7 +61,7 @@ class ClusterSeriesTest {
         .containsExactly(NOW - 7_000, NOW - 2_000);
     assertThat(points).extracting(FigureSample::getDeliveredBytes).containsExactly(200L, 500L);
     assertThat(points(30)).isEmpty();
-    assertThat(points(30, Figures.getDefaultInstance())).isEmpty();
+    assertThat(points(30, Stats.getDefaultInstance())).isEmpty();
   }
 
   @Test

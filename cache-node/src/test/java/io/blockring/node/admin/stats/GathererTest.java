@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.wire.v1.Figures;
-import io.blockring.wire.v1.FiguresRequest;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class GathererTest {
-  private static final Figures SOME = Figures.newBuilder().build();
+  private static final Stats SOME = Stats.newBuilder().build();
   private final AtomicInteger asked = new AtomicInteger();
-  private final AtomicInteger atOnce = new AtomicInteger();
-  private final AtomicInteger mostAtOnce = new AtomicInteger();
+  private final AtomicInteger maxConcurrent = new AtomicInteger();
+  private final AtomicInteger maxConcurrent = new AtomicInteger();
   private final CountDownLatch never = new CountDownLatch(1);
 
   private static Gatherer.Node node(String id, String absence) {
@@ -31,10 +31,10 @@ class GathererTest {
   }
 
   /** Nodes called silent say nothing until the deadline, those called broken say that. */
-  private Figures ask(ControlAddress node, FiguresRequest request, Duration deadline)
+  private Stats ask(ControlAddress node, StatsRequest request, Duration deadline)
       throws ControlException {
     asked.incrementAndGet();
-    mostAtOnce.accumulateAndGet(atOnce.incrementAndGet(), Math::max);
+    maxConcurrent.accumulateAndGet(maxConcurrent.incrementAndGet(), Math::max);
     try {
       if (node.host().startsWith("silent")
           && !never.await(deadline.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -48,7 +48,7 @@ class GathererTest {
       Thread.currentThread().interrupt();
       throw failure("interrupted");
     } finally {
-      atOnce.decrementAndGet();
+      maxConcurrent.decrementAndGet();
     }
   }
 
@@ -80,13 +80,13 @@ class GathererTest {
   }
 
   @Test
-  void two_hundred_silent_nodes_cost_one_patience_and_not_two_hundred() throws Exception {
+  void two_hundred_silent_nodes_cost_one_timeout_and_not_two_hundred() throws Exception {
     List<Gatherer.Node> nodes = new ArrayList<>();
     IntStream.range(0, 200).forEach(i -> nodes.add(node("silent-" + i, "")));
     long begin = System.nanoTime();
     Gatherer.Gathered gathered = new Gatherer(() -> nodes, this::ask).recent();
     assertThat(gathered.unanswered()).hasSize(200);
-    assertThat(mostAtOnce.get()).isLessThanOrEqualTo(32);
+    assertThat(maxConcurrent.get()).isLessThanOrEqualTo(32);
     assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
     assertThat(gathered.unanswered())
         .anySatisfy(last -> assertThat(last.getReason()).startsWith("not asked"));

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.TierName;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
@@ -29,12 +29,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** From the traces of connections to one node's report. */
 class ReadHistoryTest {
   private static final int BLOCK = 4096;
-  private static final Namespace.Mount MOUNT =
-      new Namespace.Mount("models", MountId.of("s3://models", "", BLOCK, "auto"), BLOCK);
+  private static final VolumeInfo VOLUME =
+      new VolumeInfo("models", VolumeId.of("s3://models", "", BLOCK, "auto"), BLOCK);
 
   private long now = 1_000_000;
   private int socketCalls;
-  private final ReadHistory history = new ReadHistory("a", () -> List.of(MOUNT), () -> now);
+  private final ReadHistory history = new ReadHistory("a", () -> List.of(VOLUME), () -> now);
   private final List<ReadTrace> traces = new ArrayList<>();
 
   private ReadTrace connect(int number) {
@@ -50,7 +50,7 @@ class ReadHistoryTest {
 
   private static Version file(String key) {
     return new Version(
-        new ObjectName(MOUNT.id(), key), new Identity(Identity.Kind.ETAG, "1"), 3 * BLOCK, BLOCK);
+        new ObjectName(VOLUME.id(), key), new Identity(Identity.Kind.ETAG, "1"), 3 * BLOCK, BLOCK);
   }
 
   private static void hit(ReadTrace trace, Version file) {
@@ -123,7 +123,7 @@ class ReadHistoryTest {
     for (int i = 0; i < Window.TICKS; i++) {
       flood.forEach(trace -> IntStream.range(0, hits).forEach(_ -> hit(trace, hot)));
       tick(Wait.READER);
-      assertThat(history.size() * ReadHistory.EVENT_BYTES).isLessThan(ReadHistory.MOST_BYTES);
+      assertThat(history.size() * ReadHistory.EVENT_BYTES).isLessThan(ReadHistory.MAX_BYTES);
     }
 
     long bytes = (long) Window.TICKS * flood.size() * hits * BLOCK;

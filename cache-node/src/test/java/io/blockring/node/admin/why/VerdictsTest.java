@@ -15,13 +15,13 @@ import com.google.protobuf.ByteString;
 import io.blockring.node.admin.http.ReferencePage;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.wire.v1.BlockRead;
-import io.blockring.wire.v1.Figures;
 import io.blockring.wire.v1.PathTraffic;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReadReport;
 import io.blockring.wire.v1.SampledReader;
 import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.SampledWait;
+import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.TimeShare;
 import io.blockring.wire.v1.Unanswered;
 import java.io.IOException;
@@ -34,9 +34,8 @@ import org.junit.jupiter.api.Test;
 class VerdictsTest {
   private static final String JOB = "10.0.0.7";
 
-  private final Figures.Builder a =
-      Figures.newBuilder().setReads(SampledReads.getDefaultInstance());
-  private final Figures.Builder b = a.clone();
+  private final Stats.Builder a = Stats.newBuilder().setReads(SampledReads.getDefaultInstance());
+  private final Stats.Builder b = a.clone();
   private long ageMillis;
 
   private static ByteString ticks(int from, int to) {
@@ -46,7 +45,7 @@ class VerdictsTest {
   }
 
   /** A reader that got 10 MiB in the whole window. */
-  private static SampledReader.Builder reader(Figures.Builder node, String client) {
+  private static SampledReader.Builder reader(Stats.Builder node, String client) {
     return node.getReadsBuilder()
         .addReadersBuilder()
         .setClient(client)
@@ -65,7 +64,7 @@ class VerdictsTest {
   }
 
   private ReadReport report(Unanswered... unanswered) {
-    Map<String, Figures> byNode = Map.of("a", a.build(), "b", b.build());
+    Map<String, Stats> byNode = Map.of("a", a.build(), "b", b.build());
     return Reports.of(
         "/models/sd", new Gatherer.Gathered(0, byNode, List.of(unanswered)), ageMillis);
   }
@@ -135,7 +134,7 @@ class VerdictsTest {
   }
 
   @Test
-  void a_mount_that_waits_at_one_node_is_not_idle_because_of_the_others() {
+  void a_volume_that_waits_at_one_node_is_not_idle_because_of_the_others() {
     reader(a, JOB);
     reader(b, JOB).addWaits(waiting(SLOW_LINK, "b").setDetail(JOB));
     assertThat(report().getVerdict()).isEqualTo("The network from b to 10.0.0.7 is slow.");
@@ -206,7 +205,7 @@ class VerdictsTest {
   }
 
   @Test
-  void a_mount_that_failed_over_from_a_silent_node_is_not_blamed_for_its_pauses() {
+  void a_volume_that_failed_over_from_a_silent_node_is_not_blamed_for_its_pauses() {
     reader(a, JOB).addWaits(waiting(SLOW_NODE, "c").setTicks(ticks(0, 10)));
     reader(b, JOB);
     assertThat(report().getVerdict()).isEqualTo("The node c is slow.");

@@ -6,14 +6,14 @@ import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ByteBudget;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -22,7 +22,7 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
-import io.blockring.node.read.BlockService;
+import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
@@ -30,9 +30,9 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
-import io.blockring.store.MountKeeping;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreSettings;
+import io.blockring.store.VolumeKeeping;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,9 +50,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandoffNode implements AutoCloseable {
   static final int BLOCK_BYTES = 4 << 20;
-  static final MountId MOUNT = MountId.of("s3://b/p", "", BLOCK_BYTES, "etag");
-  static final MountId TWICE = MountId.of("s3://b/twice", "", BLOCK_BYTES, "etag");
-  static final MountId PACKING = MountId.of("s3://b/packed", "", BLOCK_BYTES, "etag");
+  static final VolumeId VOLUME = VolumeId.of("s3://b/p", "", BLOCK_BYTES, "etag");
+  static final VolumeId TWICE = VolumeId.of("s3://b/twice", "", BLOCK_BYTES, "etag");
+  static final VolumeId PACKING = VolumeId.of("s3://b/packed", "", BLOCK_BYTES, "etag");
 
   /**
    * What a test makes of a node.
@@ -65,7 +65,7 @@ final class HandoffNode implements AutoCloseable {
     }
   }
 
-  volatile List<Namespace.Mount> mounts = mounts();
+  volatile List<VolumeInfo> volumes = volumes();
   final Plan plan;
   final SsdBlockStore store;
   final FakeMember service = new FakeMember();
@@ -109,7 +109,7 @@ final class HandoffNode implements AutoCloseable {
         new Handoff(
             cluster,
             store,
-            () -> mounts,
+            () -> volumes,
             (member, blocks) ->
                 client.offer(member.address().control(), plan.id(), blocks, Duration.ofSeconds(10)),
             view -> {},
@@ -119,7 +119,7 @@ final class HandoffNode implements AutoCloseable {
         new Takeover(
             cluster::view,
             withRoom(store, plan.room()),
-            () -> mounts,
+            () -> volumes,
             (previousOwner, key, length, sink, scope) ->
                 peers.readHeld(
                     new PeerAddress(previousOwner.host(), previousOwner.blockPort()),
@@ -145,8 +145,8 @@ final class HandoffNode implements AutoCloseable {
             List.of(
                 new StoreSettings.DiskSettings(
                     folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)))
-        .withMounts(
-            Map.of(PACKING, MountKeeping.DEFAULT.withCompression(MountKeeping.Compression.LZ4)));
+        .withVolumes(
+            Map.of(PACKING, VolumeKeeping.DEFAULT.withCompression(VolumeKeeping.Compression.LZ4)));
   }
 
   /** A store that takes so many blocks, then none. */
@@ -162,11 +162,11 @@ final class HandoffNode implements AutoCloseable {
                     : method.invoke(store, arguments));
   }
 
-  static List<Namespace.Mount> mounts() {
+  static List<VolumeInfo> volumes() {
     return List.of(
-        new Namespace.Mount("plain", MOUNT, BLOCK_BYTES),
-        new Namespace.Mount("packing", PACKING, BLOCK_BYTES),
-        new Namespace.Mount("twice", TWICE, BLOCK_BYTES, 2));
+        new VolumeInfo("plain", VOLUME, BLOCK_BYTES),
+        new VolumeInfo("packing", PACKING, BLOCK_BYTES),
+        new VolumeInfo("twice", TWICE, BLOCK_BYTES, 2));
   }
 
   String id() {
@@ -183,14 +183,14 @@ final class HandoffNode implements AutoCloseable {
   }
 
   /** Serves what its store holds, to whoever takes it over. */
-  private record HeldBlocks(BlockStore store) implements BlockService {
+  private record HeldBlocks(BlockStore store) implements ServedBlocks {
     @Override
     public @Nullable BlockLease held(BlockKey key) {
       return store.lease(key);
     }
 
     @Override
-    public int blockBytes(MountId mount) {
+    public int blockBytes(VolumeId volume) {
       return -1;
     }
 

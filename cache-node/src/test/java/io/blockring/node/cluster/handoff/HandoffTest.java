@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.ring.Ring;
@@ -55,14 +55,14 @@ class HandoffTest {
   /** A block of its own version. */
   private record Block(Version version) {
     static Block of(int number) {
-      return of(number % 4 == 3 ? HandoffNode.PACKING : HandoffNode.MOUNT, number);
+      return of(number % 4 == 3 ? HandoffNode.PACKING : HandoffNode.VOLUME, number);
     }
 
-    static Block of(MountId mount, int number) {
+    static Block of(VolumeId volume, int number) {
       int size = number % 4 == 1 ? SMALL + number : LARGE + number;
       return new Block(
           new Version(
-              new ObjectName(mount, "k" + number),
+              new ObjectName(volume, "k" + number),
               new Identity(Identity.Kind.ETAG, "\"e\""),
               size,
               HandoffNode.BLOCK_BYTES));
@@ -70,7 +70,7 @@ class HandoffTest {
 
     ByteBuffer bytes() {
       ByteBuffer bytes = ByteBuffer.allocateDirect((int) version.size());
-      boolean isPacking = version.name().mount().equals(HandoffNode.PACKING);
+      boolean isPacking = version.name().volume().equals(HandoffNode.PACKING);
       for (int i = 0; bytes.remaining() >= Long.BYTES; i++) {
         bytes.putLong(isPacking ? i / 90 : version.digest().low() * (i + 1));
       }
@@ -85,7 +85,7 @@ class HandoffTest {
       try (Reservation room =
           Objects.requireNonNull(
               node.store.reserve(
-                  version.block(0), version.name().mount(), hash(), (int) version.size()))) {
+                  version.block(0), version.name().volume(), hash(), (int) version.size()))) {
         assertThat(room.commit(bytes()).get(60, TimeUnit.SECONDS)).isTrue();
       }
     }
@@ -245,7 +245,7 @@ class HandoffTest {
     List<Block> its = blocks.stream().filter(block -> owner(block) == leaving).toList();
     List<Block> pinned = its.subList(0, 4);
     for (Block block : pinned) {
-      leaving.store.keep(KeepAction.PIN, block.version().block(0), block.version().name().mount());
+      leaving.store.keep(KeepAction.PIN, block.version().block(0), block.version().name().volume());
     }
     nodes.get(1).cluster.setDraining("a", true, 0);
     eventually(() -> isSafeToStop(leaving));
@@ -265,10 +265,10 @@ class HandoffTest {
   }
 
   @Test
-  void blocks_of_a_removed_mount_are_not_left_behind() throws Exception {
+  void blocks_of_a_removed_volume_are_not_left_behind() throws Exception {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     HandoffNode staying = start(HandoffNode.Plan.of("b", 10));
-    MountId removed = MountId.of("s3://b/removed", "", HandoffNode.BLOCK_BYTES, "etag");
+    VolumeId removed = VolumeId.of("s3://b/removed", "", HandoffNode.BLOCK_BYTES, "etag");
     Block orphan = Block.of(removed, 1);
     orphan.putInto(leaving);
 
@@ -476,7 +476,7 @@ class HandoffTest {
   }
 
   @Test
-  void a_copy_becomes_owned_when_its_mount_gets_more_replicas() throws Exception {
+  void a_copy_becomes_owned_when_its_volume_gets_more_replicas() throws Exception {
     HandoffNode a = start(HandoffNode.Plan.of("a", 10));
     HandoffNode b = start(HandoffNode.Plan.of("b", 10));
     awaitNothingHeld();
@@ -484,8 +484,8 @@ class HandoffTest {
     HandoffNode other = owner(block) == a ? b : a;
     block.putInto(other);
     other.store.setCopy(block.version().block(0), true);
-    other.mounts =
-        List.of(new Namespace.Mount("plain", HandoffNode.MOUNT, HandoffNode.BLOCK_BYTES, 2));
+    other.volumes =
+        List.of(new VolumeInfo("plain", HandoffNode.VOLUME, HandoffNode.BLOCK_BYTES, 2));
     eventually(() -> !block.isCopyAt(other));
   }
 

@@ -123,20 +123,20 @@ class TakeoverTest {
   }
 
   private static OfferedBlock block(int number) {
-    long mount = HandoffNode.MOUNT.digest().high();
+    long volume = HandoffNode.VOLUME.digest().high();
     return ControlWire.offered(new BlockKey(Digest.of("version", "k" + number), 0))
         .setLength(LENGTH)
         .setPlacementHash(number)
-        .setMount(mount)
+        .setVolume(volume)
         .build();
   }
 
   /** Its previous owner has every block, and gives them after the gate. */
-  private Takeover takeover(Duration patience) {
+  private Takeover takeover(Duration timeout) {
     return new Takeover(
         receiver.cluster::view,
         store,
-        HandoffNode::mounts,
+        HandoffNode::volumes,
         (from, key, length, sink, scope) -> {
           reads.incrementAndGet();
           awaitGate();
@@ -146,7 +146,7 @@ class TakeoverTest {
         },
         new ByteBudget(16L * HandoffNode.BLOCK_BYTES, HandoffNode.BLOCK_BYTES),
         new Handoff.Counters(),
-        patience);
+        timeout);
   }
 
   private void awaitGate() {

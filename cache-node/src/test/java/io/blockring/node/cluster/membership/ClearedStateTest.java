@@ -37,31 +37,31 @@ class ClearedStateTest {
     cluster.pass(CONVERGED);
   }
 
-  private void put(String mount, String body) {
-    cluster.any().clusterState.put(new RecordKey("note", mount), ByteString.copyFromUtf8(body));
+  private void put(String volume, String body) {
+    cluster.any().clusterState.put(new RecordKey("note", volume), ByteString.copyFromUtf8(body));
     cluster.pass(CONVERGED);
   }
 
-  private void remove(String mount) {
+  private void remove(String volume) {
     ClusterState.Content none = new ClusterState.Content(true, ByteString.EMPTY);
-    cluster.any().clusterState.edit(new RecordKey("note", mount), _ -> none);
+    cluster.any().clusterState.edit(new RecordKey("note", volume), _ -> none);
   }
 
   private void removeMany() {
     List<StateRecord> many = new ArrayList<>();
-    for (int i = 0; i < Cluster.MOST_TOMBSTONES; i++) {
+    for (int i = 0; i < Cluster.MAX_TOMBSTONES; i++) {
       RecordKey key = new RecordKey("member", "gone-" + i);
       many.add(new StateRecord(key, 2, "a~1", true, ByteString.EMPTY));
     }
     cluster.any().clusterState.merge(many);
   }
 
-  private static TreeMap<String, String> mounts(SimulatedCluster.Node node) {
-    TreeMap<String, String> mounts = new TreeMap<>();
+  private static TreeMap<String, String> volumes(SimulatedCluster.Node node) {
+    TreeMap<String, String> volumes = new TreeMap<>();
     for (StateRecord record : node.clusterState.living("note")) {
-      mounts.put(record.key().id(), record.body().toStringUtf8());
+      volumes.put(record.key().id(), record.body().toStringUtf8());
     }
-    return mounts;
+    return volumes;
   }
 
   @Test
@@ -86,7 +86,7 @@ class ClearedStateTest {
     assertThat(cluster.running())
         .as("seed %d", seed)
         .hasSize(6)
-        .allSatisfy(node -> assertThat(mounts(node)).hasToString("{anew=new}"))
+        .allSatisfy(node -> assertThat(volumes(node)).hasToString("{anew=new}"))
         .allSatisfy(node -> assertThat(node.members()).contains("z"));
     assertThat(cluster.agrees()).as("seed %d", seed).isTrue();
   }
@@ -97,7 +97,7 @@ class ClearedStateTest {
     cluster.pass(CONVERGED.multipliedBy(2));
     removeMany();
     cluster.pass(CONVERGED.multipliedBy(2));
-    assertThat(cluster.any().clusterState.tombstones()).isEqualTo(Cluster.MOST_TOMBSTONES);
+    assertThat(cluster.any().clusterState.tombstones()).isEqualTo(Cluster.MAX_TOMBSTONES);
 
     lost.restart();
     cluster.pass(CONVERGED);
@@ -119,6 +119,6 @@ class ClearedStateTest {
     int all = written;
     assertThat(cluster.running())
         .as("seed %d", seed)
-        .allSatisfy(node -> assertThat(mounts(node)).hasSize(all));
+        .allSatisfy(node -> assertThat(volumes(node)).hasSize(all));
   }
 }

@@ -78,7 +78,7 @@ class ClusterViewTest {
             Map.of(),
             List.of(rack),
             Map.of());
-    assertThat(view.candidates(1)).hasSize(Routes.MOST_CANDIDATES).doesNotHaveDuplicates();
+    assertThat(view.candidates(1)).hasSize(Routes.MAX_CANDIDATES).doesNotHaveDuplicates();
   }
 
   @Test

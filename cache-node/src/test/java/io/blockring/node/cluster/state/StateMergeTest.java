@@ -149,8 +149,8 @@ class StateMergeTest {
     }
   }
 
-  private static StateAnswers answers(ClusterState clusterState) {
-    return new StateAnswers(clusterState, "test", () -> "ring");
+  private static StateService answers(ClusterState clusterState) {
+    return new StateService(clusterState, "test", () -> "ring");
   }
 
   private ClusterState emptyState() {

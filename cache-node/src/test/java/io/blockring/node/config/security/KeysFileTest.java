@@ -72,7 +72,7 @@ class KeysFileTest {
         .contains("keys.b2.accessKeyId: key b has the same")
         .contains("keys.d.token: key c has the same")
         .contains("keys.c.paths: they are for readers")
-        .contains("keys.d.paths: 'm' is not /MOUNT")
+        .contains("keys.d.paths: 'm' is not /VOLUME")
         .contains("'admin' is not one of [reader, writer, operator]")
         .contains("keys.e.accessKeyId: is not set, but secretAccessKey is")
         .contains("keys.yaml:8: keys.f.tokn is not a setting; the nearest is keys.f.token")

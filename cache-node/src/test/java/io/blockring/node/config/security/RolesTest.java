@@ -22,7 +22,7 @@ import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
@@ -98,14 +98,14 @@ class RolesTest {
   static void start() throws Exception {
     Files.writeString(Files.createDirectory(folder.resolve("bucket")).resolve("model"), "true");
     Files.createDirectories(folder.resolve("token/state"));
-    String mount = "--mounts.models.origin.url=file://" + folder.resolve("bucket");
+    String volume = "--volumes.models.origin.url=file://" + folder.resolve("bucket");
     tokens = new TokenAuthority(folder);
     Path token = tokens.init();
     byToken =
         new Secured(
             new RunningNode(
                 folder.resolve("token"),
-                mount,
+                volume,
                 "--security.cluster.tokenFile=" + token,
                 "--security.hostNames=balancer:443"),
             PeerCredentials.ofToken(token),
@@ -120,7 +120,7 @@ class RolesTest {
         new Secured(
             new RunningNode(
                 folder.resolve("tls"),
-                mount,
+                volume,
                 "--security.mtls.certificate=" + member,
                 "--security.mtls.key=" + authority.key("node"),
                 "--security.mtls.ca=" + ca),
@@ -250,11 +250,11 @@ class RolesTest {
   void a_reader_reads_blocks_and_cannot_ask_for_them_as_a_member(Secured mode) throws Exception {
     String block;
     try (ControlClient control = new ControlClient(mode.reader, DEADLINE)) {
-      String mount = control.topology(mode.node.control(), DEADLINE).getMounts(0).getId();
+      String volume = control.topology(mode.node.control(), DEADLINE).getVolumes(0).getId();
       var version =
           control.open(
               mode.node.control(),
-              MountId.parse(mount),
+              VolumeId.parse(volume),
               "model",
               Namespace.Intent.STAT,
               false,
@@ -262,7 +262,7 @@ class RolesTest {
               ReadScope.forReader(60_000));
       block =
           "GET /v1/blocks/%s/0/model HTTP/1.1\r\nx-blockring-identity: %s\r\n"
-              .formatted(mount, version.metadata().identity());
+              .formatted(volume, version.metadata().identity());
     }
     assertThat(ask(mode.node, mode.reader, block)).startsWith("HTTP/1.1 200").endsWith("true");
 

@@ -1,7 +1,7 @@
 package io.blockring.node.read.fill;
 
 import io.blockring.client.names.BlockKey;
-import io.blockring.client.names.MountId;
+import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import io.blockring.store.BlockStore.KeepAction;
@@ -49,13 +49,13 @@ public final class FakeStore implements BlockStore {
 
   @Override
   public @Nullable Reservation reserve(
-      BlockKey key, MountId mount, long placementHash, int length) {
+      BlockKey key, VolumeId volume, long placementHash, int length) {
     return reserve(key, false);
   }
 
   @Override
   public @Nullable Reservation reserveCopy(
-      BlockKey key, MountId mount, long placementHash, int length) {
+      BlockKey key, VolumeId volume, long placementHash, int length) {
     return reserve(key, true);
   }
 
@@ -131,7 +131,7 @@ public final class FakeStore implements BlockStore {
   }
 
   @Override
-  public KeepCounts keep(KeepAction action, BlockKey key, MountId mount) {
+  public KeepCounts keep(KeepAction action, BlockKey key, VolumeId volume) {
     byte[] block = blocks.get(key);
     return block == null
         ? new KeepCounts(0, 0, 1, 0, "")
@@ -144,7 +144,7 @@ public final class FakeStore implements BlockStore {
   }
 
   @Override
-  public long roomFor(Set<MountId> mounts, boolean isPinned) {
+  public long roomFor(Set<VolumeId> volumes, boolean isPinned) {
     return isRefusing ? 0 : 1L << 40;
   }
 
@@ -214,7 +214,7 @@ public final class FakeStore implements BlockStore {
     }
 
     @Override
-    public boolean readAtOnce(int offset, ByteBuffer target, boolean isProved) {
+    public boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified) {
       readVerified(offset, target);
       return true;
     }

@@ -3,9 +3,9 @@ package io.blockring.node.read.fill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class FillsTest {
   private static final int BLOCK = 16 * 4_096;
-  private final ObjectName name = new ObjectName(MountId.of("s3://b/", "", BLOCK, "auto"), "k");
+  private final ObjectName name = new ObjectName(VolumeId.of("s3://b/", "", BLOCK, "auto"), "k");
   private final byte[] content = FakeOrigin.content(1, 3 * BLOCK + 77);
   private final FakeOrigin origin = new FakeOrigin();
   private final FakeStore store = new FakeStore();
@@ -211,7 +211,7 @@ class FillsTest {
     CountDownLatch gate = new CountDownLatch(1);
     byte[] large = FakeOrigin.content(3, 12 * BLOCK);
     origin.put("large", "\"1\"", large);
-    Version other = origin.version(new ObjectName(name.mount(), "large"), BLOCK);
+    Version other = origin.version(new ObjectName(name.volume(), "large"), BLOCK);
     Fills asking = fillsThatAskAnother(gate);
     List<Filling> waiting = new ArrayList<>();
     for (int block = 0; block < 7; block++) {

@@ -3,9 +3,9 @@ package io.blockring.node.read.fill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 class FollowersTest {
   private static final int BLOCK = 4 * Fills.MID_BLOCK_BYTES;
   private static final int MIDDLE = 2 * Fills.MID_BLOCK_BYTES + 4_096;
-  private final ObjectName name = new ObjectName(MountId.of("s3://b/", "", BLOCK, "auto"), "k");
+  private final ObjectName name = new ObjectName(VolumeId.of("s3://b/", "", BLOCK, "auto"), "k");
   private final byte[] content = FakeOrigin.content(5, BLOCK + 77);
   private final FakeOrigin origin = new FakeOrigin();
   private final FakeStore store = new FakeStore();

@@ -156,8 +156,8 @@ class BlockPortWireTest {
       expect(reader.get("/elsewhere", fields), 404, "unknown-path");
     }
     try (RawReader reader = fixture.reader()) {
-      String other = path.replace(OBJECT.name().mount().toString(), "0".repeat(32));
-      expect(reader.get(other, fields), 404, "unknown-mount");
+      String other = path.replace(OBJECT.name().volume().toString(), "0".repeat(32));
+      expect(reader.get(other, fields), 404, "unknown-volume");
       expect(get(reader, "range: bytes=300001-"), 416, "out-of-range");
       expect(reader.get(PortFixture.target(OBJECT, 1), fields), 416, "out-of-range");
       expect(
@@ -243,13 +243,13 @@ class BlockPortWireTest {
         assertThat(reader.isAtEnd()).as(request).isTrue();
       }
     }
-    expectRefusedAtOnce(good.replaceFirst("GET", "POST"), 405);
-    expectRefusedAtOnce(good.replaceFirst("GET", "HEAD"), 405);
-    expectRefusedAtOnce(good.replaceFirst("HTTP/1.1", "HTTP/1.0"), 505);
+    expectRefusedImmediately(good.replaceFirst("GET", "POST"), 405);
+    expectRefusedImmediately(good.replaceFirst("GET", "HEAD"), 405);
+    expectRefusedImmediately(good.replaceFirst("HTTP/1.1", "HTTP/1.0"), 505);
     assertThat(fixture.blocks.leases).isEmpty();
   }
 
-  private void expectRefusedAtOnce(String request, int status) throws IOException {
+  private void expectRefusedImmediately(String request, int status) throws IOException {
     try (RawReader reader = fixture.reader()) {
       assertThat(reader.send(request).reply(false).status()).as(request).isEqualTo(status);
       assertThat(reader.isAtEnd()).isTrue();

@@ -3,14 +3,14 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.read.BlockService;
+import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.store.BlockLease;
 import java.io.IOException;
@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  * A node that has what a test gives it. Content is a function of the version and the position, so
  * that each returned byte can be checked.
  */
-final class FakeBlocks implements BlockService, AutoCloseable {
+final class FakeBlocks implements ServedBlocks, AutoCloseable {
   /** Bytes for readers that are no members. */
   final AtomicLong delivered = new AtomicLong();
 
   static final int BLOCK_BYTES = 1 << 20;
-  static final MountId MOUNT = MountId.of("s3://bucket/prefix", "", BLOCK_BYTES, "etag");
+  static final VolumeId VOLUME = VolumeId.of("s3://bucket/prefix", "", BLOCK_BYTES, "etag");
   // Blocks do not start at the file's start, as in a real store.
   private static final int SLOT_OFFSET = 12_288;
 
@@ -57,7 +57,7 @@ final class FakeBlocks implements BlockService, AutoCloseable {
 
   static Version version(String key, long size) {
     return new Version(
-        new ObjectName(MOUNT, key),
+        new ObjectName(VOLUME, key),
         new Identity(Identity.Kind.ETAG, "\"" + key.length() + "-" + size + "\""),
         size,
         BLOCK_BYTES);
@@ -84,8 +84,8 @@ final class FakeBlocks implements BlockService, AutoCloseable {
   }
 
   @Override
-  public int blockBytes(MountId mount) {
-    return mount.equals(MOUNT) ? BLOCK_BYTES : -1;
+  public int blockBytes(VolumeId volume) {
+    return volume.equals(VOLUME) ? BLOCK_BYTES : -1;
   }
 
   @Override

@@ -130,11 +130,12 @@ final class FakeLease implements BlockLease {
   }
 
   @Override
-  public boolean readAtOnce(int offset, ByteBuffer target, boolean isProved) throws IOException {
+  public boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified)
+      throws IOException {
     if (!isInPageCache(offset, target.remaining()) || script.isDropped) {
       return false;
     }
-    if (isProved || script.isPacked) {
+    if (isVerified || script.isPacked) {
       readVerified(offset, target);
       return true;
     }

@@ -99,7 +99,7 @@ final class PortFixture implements AutoCloseable {
 
   static String target(Version version, int blockIndex) {
     return BlockWire.PATH
-        + version.name().mount()
+        + version.name().volume()
         + "/"
         + blockIndex
         + "/"

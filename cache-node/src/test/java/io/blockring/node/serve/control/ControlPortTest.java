@@ -14,10 +14,11 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Namespace;
@@ -36,7 +37,7 @@ import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.Certificates;
 import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.metadata.OwnResolver;
+import io.blockring.node.metadata.LocalResolver;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.fill.FakeOrigin;
@@ -45,19 +46,19 @@ import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
 import io.blockring.node.volumes.BucketHealth;
-import io.blockring.node.volumes.MountTable;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginSource;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import io.blockring.wire.v1.FigureSample;
-import io.blockring.wire.v1.Figures;
-import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
 import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.Warmup;
 import java.io.IOException;
@@ -89,11 +90,10 @@ import org.roaringbitmap.RoaringBitmap;
 
 class ControlPortTest {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
-  private static final Namespace.Mount MOUNT = FakeMember.MOUNT;
+  private static final VolumeInfo VOLUME = FakeMember.VOLUME;
 
   /** Another name of the same bytes. */
-  private static final Namespace.Mount ALIAS =
-      new Namespace.Mount("alias", MOUNT.id(), MOUNT.blockBytes());
+  private static final VolumeInfo ALIAS = new VolumeInfo("alias", VOLUME.id(), VOLUME.blockBytes());
 
   @TempDir Path directory;
   private final FakeOrigin origin = new FakeOrigin();
@@ -130,7 +130,7 @@ class ControlPortTest {
   }
 
   private ControlServer newServer(int port, PeerAdmission admission) {
-    ByteBudget buffers = new ByteBudget(8L * MOUNT.blockBytes(), MOUNT.blockBytes());
+    ByteBudget buffers = new ByteBudget(8L * VOLUME.blockBytes(), VOLUME.blockBytes());
     Fills fills =
         new Fills(
             buffers,
@@ -150,17 +150,18 @@ class ControlPortTest {
             System::nanoTime);
     BucketHealth health =
         new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
-    MountTable mounts =
-        new MountTable(
+    VolumeTable volumes =
+        new VolumeTable(
             List.of(
-                MountTable.bind(MOUNT, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
-                MountTable.bind(ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
-    OwnResolver keys = new OwnResolver(mounts, resolver, cluster::view);
+                VolumeTable.bind(VOLUME, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
+                VolumeTable.bind(
+                    ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
+    LocalResolver keys = new LocalResolver(volumes, resolver, cluster::view);
     Takeover takeover =
         new Takeover(
             cluster::view,
             store,
-            mounts::mounts,
+            volumes::volumes,
             (previousOwner, key, length, sink, scope) -> {
               throw new AssertionError("nobody offers blocks");
             },
@@ -172,15 +173,15 @@ class ControlPortTest {
         port,
         admission,
         new ControlServer.Limits(4, 8, handshakeTimeout),
-        new ControlCalls(
+        new ControlService(
             "test",
             cluster,
             keys,
-            new VersionHandover(resolver.versions(), mounts, client, cluster::view),
-            request -> figures(Duration.ofMillis(request.getWindowMillis())),
-            MountTable.Bound::list,
+            new VersionHandover(resolver.versions(), volumes, client, cluster::view),
+            request -> stats(Duration.ofMillis(request.getWindowMillis())),
+            VolumeTable.Bound::list,
             _ -> Warmup.getDefaultInstance()),
-        new BlockCalls(
+        new BlockService(
             keys,
             store,
             fills,
@@ -190,11 +191,11 @@ class ControlPortTest {
   }
 
   /** One sample whose time is the window; a window of 0 breaks it. */
-  private static Figures figures(Duration window) {
+  private static Stats stats(Duration window) {
     if (window.isZero()) {
       throw new IllegalStateException("broken");
     }
-    return Figures.newBuilder()
+    return Stats.newBuilder()
         .addSamples(FigureSample.newBuilder().setEpochMillis(window.toMillis()))
         .build();
   }
@@ -317,7 +318,7 @@ class ControlPortTest {
   }
 
   @Test
-  void topology_names_members_mounts_and_the_same_ring() throws Exception {
+  void topology_names_members_volumes_and_the_same_ring() throws Exception {
     cluster.setBypass("models", Long.MAX_VALUE);
     Topology topology = client.topology(address, DEADLINE);
 
@@ -328,11 +329,11 @@ class ControlPortTest {
     assertThat(member.getWeight()).isEqualTo(5);
     assertThat(member.getControlPort()).isEqualTo(address.port());
     assertThat(member.getAlive()).isTrue();
-    assertThat(topology.getMountsList())
-        .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(MOUNT, Long.MAX_VALUE));
+    assertThat(topology.getVolumesList())
+        .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(VOLUME, Long.MAX_VALUE));
     try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null)) {
       assertThat(watch.ring().fingerprint()).isEqualTo(topology.getRingFingerprint());
-      assertThat(watch.mounts()).containsExactly(ALIAS, MOUNT);
+      assertThat(watch.volumes()).containsExactly(ALIAS, VOLUME);
     }
   }
 
@@ -341,14 +342,14 @@ class ControlPortTest {
     origin.put("k", "\"1\"", new byte[7]);
     ReadScope scope = ReadScope.forReader(5000);
     ControlClient.LastAnswer answer =
-        client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
+        client.open(address, VOLUME.id(), "k", Namespace.Intent.STAT, false, null, scope);
     ObjectMetadata metadata = answer.metadata();
     assertThat(answer.reuse()).isEqualTo(Duration.ofSeconds(1));
     assertThat(metadata.identity()).isEqualTo(new Identity(Identity.Kind.ETAG, "\"1\""));
     assertThat(metadata.size()).isEqualTo(7);
-    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, false, null, scope);
+    client.open(address, VOLUME.id(), "k", Namespace.Intent.STAT, false, null, scope);
     assertThat(origin.heads).as("known by now").hasValue(1);
-    client.open(address, MOUNT.id(), "k", Namespace.Intent.STAT, true, null, scope);
+    client.open(address, VOLUME.id(), "k", Namespace.Intent.STAT, true, null, scope);
     assertThat(origin.heads).hasValue(2);
     assertThat(origin.gets).hasValue(0);
 
@@ -363,14 +364,14 @@ class ControlPortTest {
         ControlWire.offered(version(9 << 20).block(1))
             .setLength(4 << 20)
             .setPlacementHash(-5)
-            .setMount(-7)
+            .setVolume(-7)
             .setPinned(false)
             .build();
     OfferedBlock last =
         ControlWire.offered(version(5 << 20).block(0))
             .setLength(1)
             .setPlacementHash(5)
-            .setMount(7)
+            .setVolume(7)
             .setPinned(true)
             .build();
     FakeMember member = new FakeMember();
@@ -391,10 +392,10 @@ class ControlPortTest {
 
   private static Version version(long size) {
     return new Version(
-        new ObjectName(MOUNT.id(), "k" + size),
+        new ObjectName(VOLUME.id(), "k" + size),
         new Identity(Identity.Kind.ETAG, "\"e\""),
         size,
-        MOUNT.blockBytes());
+        VOLUME.blockBytes());
   }
 
   @Test
@@ -405,7 +406,7 @@ class ControlPortTest {
     Thread.ofVirtual()
         .start(
             () -> {
-              // Real time, because what it outlasts is: the caller's patience with a silent node.
+              // Real time, because what it outlasts is: the caller's timeout with a silent node.
               LockSupport.parkNanos(Duration.ofMillis(3_500).toNanos());
               gate.countDown();
             });
@@ -413,7 +414,7 @@ class ControlPortTest {
         client
             .open(
                 address,
-                MOUNT.id(),
+                VOLUME.id(),
                 "slow",
                 Namespace.Intent.READ,
                 false,
@@ -433,7 +434,7 @@ class ControlPortTest {
           catchThrowableOfType(
               ControlException.class,
               () ->
-                  client.open(nobody, MOUNT.id(), "k", Namespace.Intent.READ, false, null, scope));
+                  client.open(nobody, VOLUME.id(), "k", Namespace.Intent.READ, false, null, scope));
       assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT);
       assertThat(e).hasMessageContaining("no keep-alive");
       assertThat(scope.remainingMillis()).isGreaterThan(30_000);
@@ -448,7 +449,7 @@ class ControlPortTest {
       ControlException e =
           catchThrowableOfType(
               ControlException.class,
-              () -> client.open(slow, MOUNT.id(), "k", Namespace.Intent.READ, false, null, scope));
+              () -> client.open(slow, VOLUME.id(), "k", Namespace.Intent.READ, false, null, scope));
       assertThat(e.kind()).isEqualTo(ControlException.Kind.GIVEN_UP);
     }
   }
@@ -470,42 +471,42 @@ class ControlPortTest {
   @Test
   void wrong_requests_are_refused_with_the_reason_and_crashes_are_not_the_callers_fault() {
     ReadScope scope = ReadScope.forReader(5000);
-    MountId stranger = MountId.of("s3://other", "", 4 << 20, "auto");
+    VolumeId stranger = VolumeId.of("s3://other", "", 4 << 20, "auto");
     ControlException refused =
         catchThrowableOfType(
             ControlException.class,
             () -> client.open(address, stranger, "k", Namespace.Intent.READ, false, null, scope));
     assertThat(refused.kind()).isEqualTo(ControlException.Kind.REFUSED);
-    assertThat(refused).hasMessageContaining("no mount with id " + stranger);
+    assertThat(refused).hasMessageContaining("no volume with id " + stranger);
 
     ControlException crashed =
         catchThrowableOfType(
             ControlException.class,
-            () -> client.figures(address, FiguresRequest.getDefaultInstance(), DEADLINE));
+            () -> client.stats(address, StatsRequest.getDefaultInstance(), DEADLINE));
     assertThat(crashed.kind()).isEqualTo(ControlException.Kind.UNAVAILABLE);
     assertThat(crashed).hasMessageContaining(address.toString());
   }
 
   @Test
-  void a_mount_is_listed_as_its_bucket_says() throws Exception {
+  void a_volume_is_listed_as_its_bucket_says() throws Exception {
     ReadScope scope = ReadScope.forReader(5000);
     origin.put("p/a", "\"1\"", new byte[7]);
     origin.put("q", "\"1\"", new byte[7]);
-    ListPage page = client.list(address, MOUNT.id(), "p/", "", "", 10, scope);
+    ListPage page = client.list(address, VOLUME.id(), "p/", "", "", 10, scope);
     assertThat(page.entries()).extracting(ListPage.Entry::name).containsExactly("p/a");
-    assertThatThrownBy(() -> client.list(address, MOUNT.id(), "", "", "", 10_001, scope))
+    assertThatThrownBy(() -> client.list(address, VOLUME.id(), "", "", "", 10_001, scope))
         .isInstanceOf(ControlException.class)
         .hasMessageContaining("10001");
     origin.refusal = OriginException.Kind.DENIED;
-    assertThatThrownBy(() -> client.list(address, MOUNT.id(), "", "", "", 10, scope))
+    assertThatThrownBy(() -> client.list(address, VOLUME.id(), "", "", "", 10, scope))
         .isInstanceOf(OriginException.class);
   }
 
   @Test
   void blocks_are_brought_in_kept_and_forgotten() throws Exception {
     ReadScope scope = ReadScope.forReader(20_000);
-    origin.put("k", "\"1\"", new byte[MOUNT.blockBytes() + 7]);
-    Version version = origin.version(new ObjectName(MOUNT.id(), "k"), MOUNT.blockBytes());
+    origin.put("k", "\"1\"", new byte[VOLUME.blockBytes() + 7]);
+    Version version = origin.version(new ObjectName(VOLUME.id(), "k"), VOLUME.blockBytes());
 
     List<FillResult> filled = Collections.synchronizedList(new ArrayList<>());
     client.fill(address, version, List.of(0), scope, filled::add);
@@ -526,7 +527,7 @@ class ControlPortTest {
     KeepBlocksReply kept =
         client.keepBlocks(address, version, both, KeepBlocksRequest.Action.PIN, DEADLINE);
     assertThat(kept.getDone()).isEqualTo(1);
-    assertThat(kept.getDoneBytes()).isEqualTo(MOUNT.blockBytes());
+    assertThat(kept.getDoneBytes()).isEqualTo(VOLUME.blockBytes());
     assertThat(kept.getAbsent()).isEqualTo(1);
     assertThatThrownBy(
             () ->
@@ -535,7 +536,7 @@ class ControlPortTest {
         .hasMessageContaining("PIN, UNPIN, EVICT");
 
     open("k");
-    assertThat(client.forgetKnown(address, MOUNT.id(), "", Duration.ZERO, scope))
+    assertThat(client.forgetKnown(address, VOLUME.id(), "", Duration.ZERO, scope))
         .containsExactly(version);
     assertThat(client.purge(address, List.of(version), scope).getDone()).isEqualTo(1);
     assertThat(client.residency(address, version, DEADLINE).isEmpty()).isTrue();
@@ -550,7 +551,7 @@ class ControlPortTest {
 
     List<FillResult> filled = client.fillObjects(address, listed, scope);
 
-    Version newer = origin.version(listed.get(1).name(), MOUNT.blockBytes());
+    Version newer = origin.version(listed.get(1).name(), VOLUME.blockBytes());
     assertThat(ControlWire.version(filled.get(1).getVersion())).isEqualTo(newer);
     assertThat(filled.get(2).hasVersion()).isFalse();
     assertThat(ControlWire.version(filled.getFirst().getVersion())).isEqualTo(listed.getFirst());
@@ -559,7 +560,7 @@ class ControlPortTest {
 
   private static Version listed(String key) {
     Identity etag = new Identity(Identity.Kind.ETAG, "\"e\"");
-    return new Version(new ObjectName(MOUNT.id(), key), etag, 7, MOUNT.blockBytes());
+    return new Version(new ObjectName(VOLUME.id(), key), etag, 7, VOLUME.blockBytes());
   }
 
   @Test
@@ -584,7 +585,13 @@ class ControlPortTest {
   private ObjectMetadata open(String key) throws Exception {
     return client
         .open(
-            address, MOUNT.id(), key, Namespace.Intent.READ, false, null, ReadScope.forReader(5000))
+            address,
+            VOLUME.id(),
+            key,
+            Namespace.Intent.READ,
+            false,
+            null,
+            ReadScope.forReader(5000))
         .metadata();
   }
 
@@ -594,8 +601,8 @@ class ControlPortTest {
 
   @Test
   void figures_carry_the_window_there_and_the_samples_back() throws Exception {
-    FiguresRequest request = FiguresRequest.newBuilder().setWindowMillis(30_000).build();
-    assertThat(client.figures(address, request, DEADLINE).getSamplesList())
+    StatsRequest request = StatsRequest.newBuilder().setWindowMillis(30_000).build();
+    assertThat(client.stats(address, request, DEADLINE).getSamplesList())
         .containsExactly(FigureSample.newBuilder().setEpochMillis(30_000).build());
   }
 
@@ -609,7 +616,7 @@ class ControlPortTest {
             client
                 .open(
                     address,
-                    MOUNT.id(),
+                    VOLUME.id(),
                     "k",
                     Namespace.Intent.READ,
                     false,

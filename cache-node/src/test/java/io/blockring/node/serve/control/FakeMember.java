@@ -2,9 +2,9 @@ package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.credentials.PeerAdmission;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.wire.v1.AdmitReply;
 import io.blockring.wire.v1.AdmitRequest;
@@ -13,8 +13,6 @@ import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.FigureSample;
-import io.blockring.wire.v1.Figures;
-import io.blockring.wire.v1.FiguresRequest;
 import io.blockring.wire.v1.ForgetKnownRequest;
 import io.blockring.wire.v1.HeldObjects;
 import io.blockring.wire.v1.KeepBlocksReply;
@@ -24,6 +22,8 @@ import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.VersionOffer;
 import io.blockring.wire.v1.VersionOfferReply;
 import io.grpc.BindableService;
@@ -34,12 +34,12 @@ import java.util.function.BiFunction;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * The control port of a member that has a cluster state, one mount, and of every object the blocks
+ * The control port of a member that has a cluster state, one volume, and of every object the blocks
  * 0, 2 and 100000.
  */
 public class FakeMember {
-  public static final Namespace.Mount MOUNT =
-      new Namespace.Mount("models", MountId.of("s3://b", "", 4 << 20, "auto"), 4 << 20);
+  public static final VolumeInfo VOLUME =
+      new VolumeInfo("models", VolumeId.of("s3://b", "", 4 << 20, "auto"), 4 << 20);
 
   /** What becomes of offered blocks; by default all are taken. */
   public volatile BiFunction<String, List<OfferedBlock>, BlockOfferReply> taking =
@@ -74,17 +74,17 @@ public class FakeMember {
     return new ControlGrpc.ControlImplBase() {
       @Override
       public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
-        ControlCalls.answer(reply, () -> cluster.answer(request));
+        ControlService.answer(reply, () -> cluster.answer(request));
       }
 
       @Override
       public void admitConnection(AdmitRequest request, StreamObserver<AdmitReply> reply) {
-        ControlCalls.answer(reply, () -> ControlCalls.admit(cluster, request));
+        ControlService.answer(reply, () -> ControlService.admit(cluster, request));
       }
 
       @Override
       public void offerVersions(VersionOffer request, StreamObserver<VersionOfferReply> reply) {
-        ControlCalls.answer(
+        ControlService.answer(
             reply,
             () -> {
               learn(request.getFromMember(), request.getVersions().toByteArray());
@@ -93,15 +93,14 @@ public class FakeMember {
       }
 
       @Override
-      public void getFigures(FiguresRequest request, StreamObserver<Figures> reply) {
-        ControlCalls.answer(
-            reply,
-            () -> Figures.newBuilder().addSamples(FigureSample.getDefaultInstance()).build());
+      public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
+        ControlService.answer(
+            reply, () -> Stats.newBuilder().addSamples(FigureSample.getDefaultInstance()).build());
       }
 
       @Override
       public void forgetKnown(ForgetKnownRequest request, StreamObserver<ObjectList> reply) {
-        ControlCalls.answer(reply, ObjectList::getDefaultInstance);
+        ControlService.answer(reply, ObjectList::getDefaultInstance);
       }
     };
   }
@@ -110,7 +109,7 @@ public class FakeMember {
     return new BlocksGrpc.BlocksImplBase() {
       @Override
       public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
-        ControlCalls.answer(
+        ControlService.answer(
             reply,
             () ->
                 ResidencyReply.newBuilder()
@@ -121,7 +120,7 @@ public class FakeMember {
 
       @Override
       public void getHeldObjects(ObjectList request, StreamObserver<HeldObjects> reply) {
-        ControlCalls.answer(
+        ControlService.answer(
             reply,
             () ->
                 HeldObjects.newBuilder()
@@ -131,17 +130,17 @@ public class FakeMember {
 
       @Override
       public void keepBlocks(KeepBlocksRequest request, StreamObserver<KeepBlocksReply> reply) {
-        ControlCalls.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
+        ControlService.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
       }
 
       @Override
       public void purgeVersions(ObjectList request, StreamObserver<KeepBlocksReply> reply) {
-        ControlCalls.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
+        ControlService.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
       }
 
       @Override
       public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
-        ControlCalls.answer(
+        ControlService.answer(
             reply, () -> taking.apply(request.getFromMember(), request.getBlocksList()));
       }
     };

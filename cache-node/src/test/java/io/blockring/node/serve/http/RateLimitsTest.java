@@ -12,7 +12,7 @@ class RateLimitsTest {
   @Test
   void one_more_guess_is_free_after_a_while() {
     FailedLogins logins = new FailedLogins("admin", () -> now);
-    for (int i = 0; i < FailedLogins.AT_ONCE; i++) {
+    for (int i = 0; i < FailedLogins.MAX_CONCURRENT; i++) {
       assertThat(logins.add("a")).isZero();
     }
     assertThat(logins.add("a")).isEqualTo(FailedLogins.ONE_PER);
@@ -26,7 +26,7 @@ class RateLimitsTest {
   void a_bounded_number_of_addresses_get_one_line_a_minute_each() {
     OncePerMinute lines = new OncePerMinute(() -> now);
     for (int minute = 0; minute < 2; minute++) {
-      for (int i = 0; i < OncePerMinute.MOST_SOURCES; i++) {
+      for (int i = 0; i < OncePerMinute.MAX_SOURCES; i++) {
         assertThat(lines.isDue("address " + i)).isTrue();
         assertThat(lines.isDue("address " + i)).isFalse();
       }

@@ -23,7 +23,7 @@ class ReadHealthTest {
   private void freezeAndThaw(Executor loop, Executor requestThreads) {
     try (ReadHealth health = new ReadHealth(requestThreads)) {
       health.watch("S3", List.of(Runnable::run, loop));
-      for (int i = 0; i < ReadHealth.MOST_MISSED_CHECKS; i++) {
+      for (int i = 0; i < ReadHealth.MAX_MISSED_CHECKS; i++) {
         health.check();
         assertThat(health.problem()).as("merely busy").isNull();
       }

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Content that says what it is: every 32-byte cell is a hash of (mount, key, version, offset), so
+ * Content that says what it is: every 32-byte cell is a hash of (volume, key, version, offset), so
  * one returned cell proves which bytes it is.
  */
 final class Cells {
@@ -13,8 +13,8 @@ final class Cells {
 
   private final Digest seed;
 
-  Cells(String mount, String key, String version) {
-    this.seed = Digest.of("cells", mount, key, version);
+  Cells(String volume, String key, String version) {
+    this.seed = Digest.of("cells", volume, key, version);
   }
 
   /** Fills what remains of the buffer with the content from this offset on. */

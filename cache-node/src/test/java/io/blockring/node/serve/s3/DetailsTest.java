@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.blockring.client.read.Namespace;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginCredentials;
@@ -32,8 +32,8 @@ class DetailsTest {
   private record Answer(int status, Map<String, String> headers, String body) {}
 
   private final FakeNamespace namespace = new FakeNamespace();
-  private final Namespace.Mount models = namespace.addMount("models");
-  private final Namespace.Mount files = namespace.addMount("files");
+  private final VolumeInfo models = namespace.addVolume("models");
+  private final VolumeInfo files = namespace.addVolume("files");
   private final Queue<Answer> script = new ConcurrentLinkedQueue<>();
   private final List<String> asked = new CopyOnWriteArrayList<>();
   private HttpServer bucket;
@@ -222,7 +222,7 @@ class DetailsTest {
   }
 
   @Test
-  void versions_are_listed_without_the_mounts_prefix() throws IOException {
+  void versions_are_listed_without_the_volumes_prefix() throws IOException {
     script.add(
         new Answer(
             200,

@@ -3,9 +3,9 @@ package io.blockring.node.serve.s3;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.MountId;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
@@ -14,6 +14,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.wire.v1.Volume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Mounts in memory whose objects are generated, and which fail as a script says. */
+/** Volumes in memory whose objects are generated, and which fail as a script says. */
 final class FakeNamespace implements Namespace {
 
   /** 2026-10-21T07:28:00.123Z. */
@@ -58,8 +59,8 @@ final class FakeNamespace implements Namespace {
 
   private record Stored(long size, String version, Map<String, String> headers) {}
 
-  private final Map<String, Mount> mounts = new TreeMap<>();
-  private final Map<Mount, TreeMap<String, Stored>> objects = new ConcurrentHashMap<>();
+  private final Map<String, Volume> volumes = new TreeMap<>();
+  private final Map<Volume, TreeMap<String, Stored>> objects = new ConcurrentHashMap<>();
   private final Queue<Fault> script = new ConcurrentLinkedQueue<>();
   final List<String> calls = Collections.synchronizedList(new ArrayList<>());
 
@@ -73,49 +74,49 @@ final class FakeNamespace implements Namespace {
   /** Bytes a read puts into the sink at a time, at most. */
   volatile int pieceBytes = 64 * 1024;
 
-  Mount addMount(String name) {
-    Mount mount =
-        new Mount(
+  Volume addVolume(String name) {
+    Volume volume =
+        new Volume(
             name,
-            MountId.of("s3://bucket/" + name, "", Blocks.DEFAULT_BLOCK_BYTES, "etag"),
+            VolumeId.of("s3://bucket/" + name, "", Blocks.DEFAULT_BLOCK_BYTES, "etag"),
             Blocks.DEFAULT_BLOCK_BYTES);
-    mounts.put(name, mount);
-    objects.put(mount, new TreeMap<>(FakeNamespace::compareUtf8));
-    return mount;
+    volumes.put(name, volume);
+    objects.put(volume, new TreeMap<>(FakeNamespace::compareUtf8));
+    return volume;
   }
 
-  Cells put(String mount, String key, long size) {
-    return put(mount, key, size, "v1", "");
+  Cells put(String volume, String key, long size) {
+    return put(volume, key, size, "v1", "");
   }
 
-  Cells put(String mount, String key, long size, String version, String contentType) {
+  Cells put(String volume, String key, long size, String version, String contentType) {
     return put(
-        mount,
+        volume,
         key,
         size,
         version,
         contentType.isEmpty() ? Map.of() : Map.of("content-type", contentType));
   }
 
-  Cells put(String mount, String key, long size, String version, Map<String, String> headers) {
+  Cells put(String volume, String key, long size, String version, Map<String, String> headers) {
     synchronized (this) {
-      Objects.requireNonNull(objects.get(mounts.get(mount)))
+      Objects.requireNonNull(objects.get(volumes.get(volume)))
           .put(key, new Stored(size, version, headers));
     }
-    return new Cells(mount, key, version);
+    return new Cells(volume, key, version);
   }
 
-  /** The buckets behind mounts, by the mount's name. Other mounts act as directories. */
+  /** The buckets behind volumes, by the volume's name. Other volumes act as directories. */
   final Map<String, BucketDetails> buckets = new ConcurrentHashMap<>();
 
   volatile boolean isInOutage;
 
   @Override
-  public @Nullable BucketDetails details(Mount mount) throws ReadException {
+  public @Nullable BucketDetails details(Volume volume) throws ReadException {
     if (isInOutage) {
       throw new ReadException(ReadException.Kind.UNAVAILABLE, "the bucket is away");
     }
-    return buckets.get(mount.name());
+    return buckets.get(volume.name());
   }
 
   /** The next call that this fault fits meets it. */
@@ -128,17 +129,17 @@ final class FakeNamespace implements Namespace {
   }
 
   @Override
-  public List<Mount> mounts() {
-    return List.copyOf(mounts.values());
+  public List<Volume> volumes() {
+    return List.copyOf(volumes.values());
   }
 
   @Override
-  public @Nullable Mount mount(String name) {
-    return mounts.get(name);
+  public @Nullable Volume volume(String name) {
+    return volumes.get(name);
   }
 
   @Override
-  public OpenObject open(Mount mount, String key, Intent intent, ReadScope scope)
+  public OpenObject open(Volume volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
     calls.add("open " + intent + " " + key);
     lastScope.set(scope);
@@ -148,17 +149,17 @@ final class FakeNamespace implements Namespace {
     }
     Stored stored;
     synchronized (this) {
-      stored = Objects.requireNonNull(objects.get(mount)).get(key);
+      stored = Objects.requireNonNull(objects.get(volume)).get(key);
     }
     if (stored == null) {
-      throw new ReadException(Kind.NOT_FOUND, "no key '" + key + "' in mount " + mount.name());
+      throw new ReadException(Kind.NOT_FOUND, "no key '" + key + "' in volume " + volume.name());
     }
-    ObjectName name = new ObjectName(mount.id(), key);
+    ObjectName name = new ObjectName(volume.id(), key);
     Identity identity = new Identity(Identity.Kind.ETAG, etag(stored.version()));
     return new OpenObject(
-        mount,
+        volume,
         name,
-        new Version(name, identity, stored.size(), mount.blockBytes()),
+        new Version(name, identity, stored.size(), volume.blockBytes()),
         stored.size(),
         LAST_MODIFIED,
         etag(stored.version()),
@@ -177,7 +178,7 @@ final class FakeNamespace implements Namespace {
       script.poll();
     }
     String version = object.etag().replace("\"", "");
-    Cells cells = new Cells(object.mount().name(), object.name().key(), version);
+    Cells cells = new Cells(object.volume().name(), object.name().key(), version);
     try {
       long faultAt = faultAt(fault, length);
       deliver(cells, offset, 0, faultAt, sink);
@@ -232,7 +233,12 @@ final class FakeNamespace implements Namespace {
 
   @Override
   public ListPage list(
-      Mount mount, String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      Volume volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope)
       throws ReadException {
     calls.add("list " + prefix + " " + delimiter + " " + startAfter + " " + maxKeys);
     if (script.peek() instanceof Fault.OpenFails(ReadException cause)) {
@@ -243,7 +249,7 @@ final class FakeNamespace implements Namespace {
     TreeSet<String> prefixes = new TreeSet<>();
     TreeMap<String, Stored> all;
     synchronized (this) {
-      all = new TreeMap<>(Objects.requireNonNull(objects.get(mount)));
+      all = new TreeMap<>(Objects.requireNonNull(objects.get(volume)));
     }
     String last = "";
     for (Map.Entry<String, Stored> each : all.entrySet()) {

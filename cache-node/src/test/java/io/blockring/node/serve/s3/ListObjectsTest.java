@@ -21,8 +21,8 @@ class ListObjectsTest {
 
   @BeforeEach
   void start() throws IOException {
-    namespace.addMount("models");
-    namespace.addMount("data");
+    namespace.addVolume("models");
+    namespace.addVolume("data");
     for (String key : new String[] {"a", "dir/1", "dir/2", "dir/sub/3", "z"}) {
       namespace.put("models", key, 10);
     }
@@ -62,7 +62,7 @@ class ListObjectsTest {
   }
 
   @Test
-  void names_the_mounts_as_buckets() throws Exception {
+  void names_the_volumes_as_buckets() throws Exception {
     Document document = list("/");
     assertThat(texts(document, "Name", "Bucket")).containsExactly("data", "models");
     assertThat(texts(document, "CreationDate", "Bucket")).hasSize(2);

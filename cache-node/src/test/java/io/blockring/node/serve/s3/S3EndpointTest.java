@@ -18,7 +18,7 @@ class S3EndpointTest {
 
   @BeforeEach
   void start() throws IOException {
-    namespace.addMount("models");
+    namespace.addVolume("models");
     endpoint = new S3Endpoint(S3Settings.loopback(), null, namespace);
     http = new RawHttp(endpoint.listen("127.0.0.1", 0));
   }
@@ -137,7 +137,7 @@ class S3EndpointTest {
   }
 
   @Test
-  void a_missing_key_and_a_missing_mount_have_names() throws IOException {
+  void a_missing_key_and_a_missing_volume_have_names() throws IOException {
     RawHttp.Response key = http.get("/models/none", "x-blockring-trace: t1");
     assertThat(key.status()).isEqualTo(404);
     assertThat(key.text())
@@ -146,9 +146,9 @@ class S3EndpointTest {
         .contains("<Resource>/models/none</Resource>")
         .contains("<TraceId>t1</TraceId>")
         .contains("<RequestId>" + key.header("x-amz-request-id") + "</RequestId>");
-    RawHttp.Response mount = http.get("/none/k");
-    assertThat(mount.status()).isEqualTo(404);
-    assertThat(mount.text())
+    RawHttp.Response volume = http.get("/none/k");
+    assertThat(volume.status()).isEqualTo(404);
+    assertThat(volume.text())
         .contains("<Code>NoSuchBucket</Code>")
         .contains("<BucketName>none</BucketName>");
   }

@@ -33,7 +33,7 @@ class S3FaultsTest {
 
   @BeforeEach
   void start() throws IOException {
-    namespace.addMount("models");
+    namespace.addVolume("models");
     restart(limits(256, 1024, Duration.ofSeconds(30), Duration.ofSeconds(30)));
   }
 

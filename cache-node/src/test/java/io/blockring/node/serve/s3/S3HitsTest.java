@@ -50,9 +50,9 @@ class S3HitsTest {
         new RunningNode(
             folder,
             "--config=" + settings,
-            "--mounts.m.origin.url=" + bucket.toUri(),
+            "--volumes.m.origin.url=" + bucket.toUri(),
             "--memory.size=0",
-            "--mounts.m.freshness=immutable");
+            "--volumes.m.freshness=immutable");
   }
 
   @AfterAll

@@ -74,7 +74,7 @@ class S3SdkTest {
 
   @BeforeEach
   void start() throws IOException {
-    namespace.addMount("models");
+    namespace.addVolume("models");
     endpoint =
         new S3Endpoint(
             new S3Settings(
@@ -210,7 +210,7 @@ class S3SdkTest {
   /** What others have read, and so is in memory, is refused all the same. */
   @Test
   void a_key_with_paths_reads_lists_and_sees_these_only() {
-    namespace.addMount("hidden");
+    namespace.addVolume("hidden");
     for (String key : List.of("sd/a", "sdxl/a", "sd", "sd/../sdxl/a")) {
       namespace.put("models", key, 10);
       s3.getObjectAsBytes(get -> get.bucket("models").key(key));
@@ -237,9 +237,9 @@ class S3SdkTest {
           .extracting(Bucket::name)
           .containsExactly("models");
       assertThat(limited.headBucket(h -> h.bucket("models")).bucketRegion()).isNotEmpty();
-      for (String mount : List.of("hidden", "nowhere")) {
-        assertCode(403, "AccessDenied", () -> limited.getBucketLocation(l -> l.bucket(mount)));
-        assertCode(403, "AccessDenied", () -> limited.getObject(g -> g.bucket(mount).key("k")));
+      for (String volume : List.of("hidden", "nowhere")) {
+        assertCode(403, "AccessDenied", () -> limited.getBucketLocation(l -> l.bucket(volume)));
+        assertCode(403, "AccessDenied", () -> limited.getObject(g -> g.bucket(volume).key("k")));
       }
     }
   }

@@ -36,7 +36,7 @@ class S3ToolsIT {
 
   @BeforeEach
   void start() throws IOException {
-    namespace.addMount("models");
+    namespace.addVolume("models");
     namespace.tier = TierName.PEER;
     big = namespace.put("models", "big.bin", BIG);
     namespace.put("models", "empty", 0);

@@ -62,14 +62,14 @@ import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * docs/operate/writes.md, with two nodes, a real S3 server and the AWS SDK. All mounts are
+ * docs/operate/writes.md, with two nodes, a real S3 server and the AWS SDK. All volumes are
  * immutable, so only a write's mark makes a node ask the bucket again.
  */
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class S3WritesTest {
   private static final String SECRET = "secret-of-sixteen-characters";
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Deque<AutoCloseable> OPEN = new ArrayDeque<>();
   private static BucketLine line;
   private static RunningNode first;
@@ -125,7 +125,7 @@ class S3WritesTest {
         timeouts: {peer: 30s, control: 30s}
         store: {disks: [{path: %1$s/%2$s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
         credentials: {own: {file: %1$s/credentials}}
-        mounts:
+        volumes:
           data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
           all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
           kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: true,
@@ -151,7 +151,7 @@ class S3WritesTest {
   }
 
   @Test
-  void every_node_and_every_mount_of_the_key_has_a_write_at_the_next_open() {
+  void every_node_and_every_volume_of_the_key_has_a_write_at_the_next_open() {
     String key = "a b+c&ü%.bin";
     assertRefused("NoSuchKey", () -> get(two, "data", key));
     for (int size : new int[] {0, 7, CheckedBody.PIECE_BYTES, 1_100_000}) {
@@ -245,7 +245,7 @@ class S3WritesTest {
             one.putObject(p -> p.bucket("data").key("c").acl("public-read"), RequestBody.empty()));
     assertThatThrownBy(() -> put(one, "all", "c", content(1)))
         .hasMessageContaining("405")
-        .hasMessageContaining("mounts.all.writable");
+        .hasMessageContaining("volumes.all.writable");
     assertThat(line.requests).noneMatch(request -> request.matches("(PUT|POST|DELETE) .*"));
   }
 
@@ -362,7 +362,7 @@ class S3WritesTest {
     StringBuilder head = new StringBuilder("PUT " + request.encodedPath() + " HTTP/1.1\r\n");
     request.forEachHeader((name, values) -> head.append(name + ": " + values.getFirst() + "\r\n"));
     try (RawHttp http = new RawHttp(request.port())) {
-      http.socket.setSoTimeout((int) PATIENCE.toMillis());
+      http.socket.setSoTimeout((int) TIMEOUT.toMillis());
       http.socket.getOutputStream().write((head + "\r\n").getBytes(StandardCharsets.US_ASCII));
       http.socket.getOutputStream().write(body);
       return new String(http.receive(false).body(), StandardCharsets.UTF_8);
@@ -394,17 +394,17 @@ class S3WritesTest {
   @Test
   void a_write_that_a_member_does_not_mark_is_refused_before_it_is_sent() throws Exception {
     WriteMark.Builder mark = WriteMark.newBuilder();
-    WrittenKey other = WrittenKey.newBuilder().setMountId("0".repeat(32)).setKey("k").build();
+    WrittenKey other = WrittenKey.newBuilder().setVolumeId("0".repeat(32)).setKey("k").build();
     mark.addAllKeys(Collections.nCopies(9_999, other));
     try (ControlClient control = new ControlClient()) {
       for (int id = 0; id < 5; id++) { // Leaves room for 5 keys at most.
-        control.markWrite(second.control(), mark.setId("" + id).build(), PATIENCE);
+        control.markWrite(second.control(), mark.setId("" + id).build(), TIMEOUT);
       }
       line.requests.clear();
       Throwable refusal = catchThrowable(() -> delete(one, "u", "v", "w", "x", "y", "z"));
       for (int id = 0; id < 5; id++) {
         control.markWrite(
-            second.control(), mark.clearKeys().setId("" + id).setHasEnded(true).build(), PATIENCE);
+            second.control(), mark.clearKeys().setId("" + id).setHasEnded(true).build(), TIMEOUT);
       }
       assertThat(refusal).hasMessageContaining("503").hasMessageContaining("member two");
       assertThat(line.requests).noneMatch(request -> request.startsWith("POST"));
@@ -514,8 +514,8 @@ class S3WritesTest {
     return bytes;
   }
 
-  private static void put(S3Client s3, String mount, String key, byte[] bytes) {
-    s3.putObject(p -> p.bucket(mount).key(key), RequestBody.fromBytes(bytes));
+  private static void put(S3Client s3, String volume, String key, byte[] bytes) {
+    s3.putObject(p -> p.bucket(volume).key(key), RequestBody.fromBytes(bytes));
   }
 
   private static CompletedPart part(S3Client s3, String key, String id, int number, byte[] bytes) {
@@ -526,9 +526,9 @@ class S3WritesTest {
     return CompletedPart.builder().partNumber(number).eTag(answer.eTag()).build();
   }
 
-  private static void copy(S3Client s3, String mount, String from, String to) {
+  private static void copy(S3Client s3, String volume, String from, String to) {
     s3.copyObject(
-        c -> c.sourceBucket(mount).sourceKey(from).destinationBucket("data").destinationKey(to));
+        c -> c.sourceBucket(volume).sourceKey(from).destinationBucket("data").destinationKey(to));
   }
 
   private static List<String> delete(S3Client s3, String... keys) {
@@ -541,13 +541,13 @@ class S3WritesTest {
         .toList();
   }
 
-  private static byte[] get(S3Client s3, String mount, String key) {
-    return s3.getObjectAsBytes(g -> g.bucket(mount).key(key)).asByteArray();
+  private static byte[] get(S3Client s3, String volume, String key) {
+    return s3.getObjectAsBytes(g -> g.bucket(volume).key(key)).asByteArray();
   }
 
-  private static void assertEverywhere(String mount, String key, byte[] bytes) {
-    assertThat(Arrays.mismatch(get(two, mount, key), bytes)).isEqualTo(-1);
-    assertThat(Arrays.mismatch(get(one, mount, key), bytes)).isEqualTo(-1);
+  private static void assertEverywhere(String volume, String key, byte[] bytes) {
+    assertThat(Arrays.mismatch(get(two, volume, key), bytes)).isEqualTo(-1);
+    assertThat(Arrays.mismatch(get(one, volume, key), bytes)).isEqualTo(-1);
   }
 
   private static void assertListed(String prefix, long size) {
@@ -571,7 +571,7 @@ class S3WritesTest {
   }
 
   private static void await(RunningNode node, String metric) throws Exception {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!Pattern.compile(metric)
         .matcher(new String(node.get(node.address.adminPort(), "/metrics"), StandardCharsets.UTF_8))
         .find()) {

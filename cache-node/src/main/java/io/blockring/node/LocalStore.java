@@ -1,0 +1,71 @@
+package io.blockring.node;
+
+import io.blockring.client.names.VolumeId;
+import io.blockring.node.config.Amount;
+import io.blockring.node.config.LimitSettings.Pool;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.StartException;
+import io.blockring.node.config.VolumeSettings;
+import io.blockring.store.SsdBlockStore;
+import io.blockring.store.StoreSettings;
+import io.blockring.store.VolumeKeeping;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Opens the node's blocks on its disks, as its settings say. */
+final class LocalStore {
+  private LocalStore() {}
+
+  static SsdBlockStore open(NodeSettings settings) throws StartException {
+    List<StoreSettings.DiskSettings> disks =
+        settings.store().disksOr(settings.node()).stream()
+            .map(
+                disk ->
+                    new StoreSettings.DiskSettings(
+                        disk.path(), budget(disk.budget()), disk.freeSpaceFloor().bytes()))
+            .toList();
+    try {
+      return SsdBlockStore.open(
+          StoreSettings.of(
+                  disks,
+                  settings.limits().threads(Pool.DISK_READS),
+                  settings.limits().threads(Pool.DISK_WRITES),
+                  settings
+                      .store()
+                      .localCopies()
+                      .fractionOf(settings.store().budgetBytes(settings.node())))
+              .withVolumes(keepings(settings)));
+    } catch (IOException | IllegalArgumentException e) {
+      throw new StartException("store.disks: " + e.getMessage(), e);
+    }
+  }
+
+  /** Volumes with one id have equal settings: checked with the settings. */
+  static Map<VolumeId, VolumeKeeping> keepings(NodeSettings settings) {
+    long budget = settings.store().budgetBytes(settings.node());
+    Map<VolumeId, VolumeKeeping> keepings = new HashMap<>();
+    settings
+        .volumes()
+        .values()
+        .forEach(volume -> keepings.put(volume.id(), keeping(volume, budget)));
+    return keepings;
+  }
+
+  private static VolumeKeeping keeping(VolumeSettings volume, long budgetBytes) {
+    VolumeSettings.Share share = volume.store();
+    return new VolumeKeeping(
+        volume.compression(),
+        share.floor().fractionOf(budgetBytes),
+        share.ceiling().fractionOf(budgetBytes),
+        share.ttl(),
+        share.priority());
+  }
+
+  private static StoreSettings.Budget budget(Amount budget) {
+    return budget.unit() == Amount.Unit.PERCENT
+        ? new StoreSettings.Budget.Percent((int) budget.number())
+        : new StoreSettings.Budget.Bytes(budget.number());
+  }
+}

@@ -1,0 +1,508 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.ListingHandler;
+import io.blockring.node.admin.http.ListingOperations;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.admin.http.Percent;
+import io.blockring.node.admin.http.Reply;
+import io.blockring.node.admin.http.RequestLimit;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.http.VolumePath;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.serve.http.ByteRange;
+import io.blockring.node.warm.OwnerClient;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest.Action;
+import io.blockring.wire.v1.KeptPage;
+import io.blockring.wire.v1.ObjectStatus;
+import io.blockring.wire.v1.ResidencyEstimate;
+import io.blockring.wire.v1.Unanswered;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * What the nodes have of objects: shows it, reads it, and pins, unpins, evicts or purges it, a page
+ * of objects at a time. Pins are for the blocks' owners, the others for every node.
+ */
+public final class BlocksHandler {
+  /** Objects of one page: each may cost a request to the bucket. */
+  private static final int PAGE = 100;
+
+  private static final int MAX_CONCURRENT = 16;
+
+  /** An estimate lists one page of the bucket. */
+  private static final int ESTIMATED_NAMES = 1_000;
+
+  private final Cluster cluster;
+  private final Namespace namespace;
+  private final ControlClient control;
+  private final OwnerClient owners;
+  private final ListingOperations listings;
+
+  public BlocksHandler(
+      Cluster cluster,
+      Namespace namespace,
+      ControlClient control,
+      OwnerClient owners,
+      ListingOperations listings) {
+    this.cluster = cluster;
+    this.namespace = namespace;
+    this.control = control;
+    this.owners = owners;
+    this.listings = listings;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("GET", "stat", this::stat, "path"),
+        Route.of("GET", "residency", this::estimate, "path"),
+        new Route("GET", "/api/v1/object", Set.of("path"), RequestLimit.Kind.OBJECTS, this::object),
+        Route.of("POST", "blocks/pin", call -> keep(Action.PIN, call)),
+        Route.of("POST", "blocks/unpin", call -> keep(Action.UNPIN, call)),
+        Route.of("POST", "blocks/evict", call -> keep(Action.EVICT, call)),
+        Route.of("POST", "blocks/purge", this::purge));
+  }
+
+  private OpenObject open(Namespace.Intent intent, Call call)
+      throws OperationException, ReadException {
+    String path = call.parameter("path");
+    call.requireMayRead(path);
+    VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
+    if (found.key().isEmpty()) {
+      throw OperationException.badInput(
+          "path", path, "/VOLUME/KEY: it names a volume, not an object");
+    }
+    return namespace.open(found.volume(), found.key(), intent, call.scope());
+  }
+
+  private Reply object(Call call) throws OperationException, ReadException {
+    OpenObject object = open(Namespace.Intent.READ, call);
+    String asked = call.range();
+    return switch (ByteRange.of(asked, object.size())) {
+      case ByteRange.Part part -> new Reply.Bytes(namespace, object, part);
+      case ByteRange.Whole _ when asked == null -> new Reply.Bytes(namespace, object, null);
+      case ByteRange.Whole _ ->
+          throw OperationException.badInput(
+              "header Range", asked, "one range: bytes=FIRST-LAST, bytes=FIRST- or bytes=-COUNT");
+      case ByteRange.Unsatisfiable _ ->
+          throw new OperationException(
+              OperationException.Kind.RANGE,
+              "'" + asked + "' names no byte of an object of " + object.size() + " bytes");
+    };
+  }
+
+  private ObjectStatus stat(Call call) throws OperationException, ReadException {
+    OpenObject object = open(Namespace.Intent.STAT, call);
+    ObjectStatus.Builder status =
+        ObjectStatus.newBuilder()
+            .setPath(call.parameter("path"))
+            .setSizeBytes(object.size())
+            .setEtag(object.etag())
+            .setContentType(object.contentType())
+            .setLastModifiedEpochMillis(object.lastModifiedEpochMillis())
+            .setBlockBytes(object.volume().blockBytes());
+    Version version = object.version();
+    if (version != null) {
+      status.setIdentity(version.identity().toString()).setBlocks(version.blockCount());
+      addNodes(version, status, call.scope());
+    }
+    addListed(object, status);
+    return status.build();
+  }
+
+  /** The object as the last import listed it; its name comes first of all that begin with it. */
+  private void addListed(OpenObject object, ObjectStatus.Builder status) {
+    String key = object.name().key();
+    ListPage page = listings.list(object.volume(), key, "", "", 1);
+    if (page != null) {
+      List<ListPage.Entry> same =
+          page.entries().stream().filter(entry -> entry.name().equals(key)).toList();
+      status.setListed(
+          ListingHandler.message(
+              status.getPath(),
+              new VolumePath(object.volume(), key),
+              new ListPage(same, "", page.asOfEpochMillis())));
+    }
+  }
+
+  private void addNodes(Version version, ObjectStatus.Builder status, ReadScope scope) {
+    Tally tally = new Tally();
+    RoaringBitmap anywhere = new RoaringBitmap();
+    for (Member member : cluster.view().members()) {
+      RoaringBitmap held = tally.ask(member, node -> control.residency(node, version, left(scope)));
+      if (held != null) {
+        anywhere.or(held);
+        long bytes = bytes(version, held);
+        status.addNodes(
+            ObjectStatus.NodeShare.newBuilder()
+                .setNode(member.id())
+                .setBlocks(held.getCardinality())
+                .setBytes(bytes)
+                .setPercent(Percent.of(bytes, version.size())));
+      }
+    }
+    long bytes = bytes(version, anywhere);
+    status
+        .setResidentBlocks(anywhere.getCardinality())
+        .setResidentBytes(bytes)
+        .setResidentPercent(Percent.of(bytes, version.size()))
+        .addAllUnanswered(tally.unanswered());
+  }
+
+  /** Costs a bounded number of calls, however large the directory and the cluster are. */
+  private ResidencyEstimate estimate(Call call)
+      throws OperationException, ReadException, InterruptedException {
+    String path = call.parameter("path");
+    VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
+    ListPage page = firstNames(found, call.scope());
+    List<ListPage.Entry> objects =
+        page.entries().stream().filter(entry -> isObject(found, entry.name())).toList();
+    Tally tally = new Tally();
+    LongAdder held = new LongAdder();
+    List<ByteSample> samples = ByteSample.of(objects);
+    each(samples, sample -> held.add(held(found.volume(), sample, tally, call.scope())));
+    ResidencyEstimate.Builder estimate =
+        ResidencyEstimate.newBuilder()
+            .setPath(path)
+            .setObjects(objects.size())
+            .setSizeBytes(objects.stream().mapToLong(ListPage.Entry::size).sum())
+            .setIsListed(page.isLast())
+            .addAllUnanswered(tally.unanswered());
+    if (!samples.isEmpty()) {
+      estimate.setResidentPercent(Percent.of(held.sum(), ByteSample.COUNT));
+    }
+    return estimate.build();
+  }
+
+  /**
+   * Lists a directory with its slash, or names in {@code sd-xl} would fill the page of {@code sd}.
+   */
+  private ListPage firstNames(VolumePath path, ReadScope scope) throws ReadException {
+    String key = path.key();
+    String directory = key.isEmpty() || key.endsWith("/") ? key : key + "/";
+    ListPage below = namespace.list(path.volume(), directory, "", "", ESTIMATED_NAMES, scope);
+    if (directory.equals(key) || !below.entries().isEmpty() || !below.isLast()) {
+      return below;
+    }
+    // A file comes first among the names that begin like it.
+    return new ListPage(namespace.list(path.volume(), key, "", "", 1, scope).entries(), "");
+  }
+
+  /** How many of the sampled bytes are with their owners. */
+  private long held(VolumeInfo volume, ByteSample sample, Tally tally, ReadScope scope)
+      throws ReadException {
+    Version version =
+        ObjectName.hasParentSegment(sample.key()) ? null : current(volume, sample.key(), scope);
+    if (version == null) {
+      return 0;
+    }
+    Map<String, List<Integer>> byOwner =
+        sample.offsets().stream()
+            .filter(offset -> offset < version.size())
+            .map(offset -> (int) (offset / volume.blockBytes()))
+            .collect(Collectors.groupingBy(block -> owners.owner(version, block)));
+    long count = 0;
+    for (Member member : cluster.view().members()) {
+      List<Integer> blocks = byOwner.get(member.id());
+      if (blocks != null) {
+        RoaringBitmap held =
+            tally.ask(member, node -> control.residency(node, version, left(scope)));
+        count += held == null ? 0 : blocks.stream().filter(held::contains).count();
+      }
+    }
+    return count;
+  }
+
+  private static boolean isObject(VolumePath below, String key) {
+    return below.holds(key) && !key.endsWith("/");
+  }
+
+  private static long bytes(Version version, RoaringBitmap blocks) {
+    return blocks.stream()
+        .filter(block -> block < version.blockCount())
+        .mapToLong(version::blockLength)
+        .sum();
+  }
+
+  private static Duration left(ReadScope scope) {
+    return Duration.ofMillis(scope.remainingMillis());
+  }
+
+  private KeptPage keep(Action action, Call call)
+      throws OperationException, ReadException, InterruptedException {
+    Call.Fields fields = call.fields(Set.of("path", "startAfter"));
+    String path = fields.text("path");
+    Tally tally = new Tally();
+    if (action == Action.UNPIN && path.equals("/")) {
+      // Also the pins of versions that are not listed any more.
+      call.requireMayRead(path);
+      for (Member member : cluster.view().members()) {
+        tally.keep(member, node -> control.unpinAll(node, left(call.scope())));
+      }
+      return tally.page(path, 0, "");
+    }
+    VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
+    ListPage page = list(found, fields, call);
+    List<String> keys = keys(found, page);
+    each(keys, key -> keep(action, found.volume(), key, tally, call.scope()));
+    return tally.page(path, keys.size(), next(found, page));
+  }
+
+  private ListPage list(VolumePath path, Call.Fields fields, Call call)
+      throws OperationException, ReadException {
+    String after = fields.text("startAfter", "");
+    String key =
+        after.isEmpty() ? "" : VolumePath.of(namespace, call.asker(), "startAfter", after).key();
+    return namespace.list(path.volume(), path.key(), "", key, PAGE, call.scope());
+  }
+
+  private static List<String> keys(VolumePath path, ListPage page) {
+    return page.entries().stream()
+        .map(ListPage.Entry::name)
+        .filter(name -> isObject(path, name))
+        .toList();
+  }
+
+  private static String next(VolumePath path, ListPage page) {
+    return page.isLast() ? "" : path.pathOf(page.nextStartAfter());
+  }
+
+  private void keep(Action action, VolumeInfo volume, String key, Tally tally, ReadScope scope)
+      throws ReadException {
+    Version version = current(volume, key, scope);
+    if (version == null) {
+      return;
+    }
+    RoaringBitmap missing = new RoaringBitmap();
+    missing.add(0L, version.blockCount());
+    for (Member member : cluster.view().members()) {
+      RoaringBitmap blocks = new RoaringBitmap();
+      for (int block = 0; block < version.blockCount(); block++) {
+        if (action != Action.PIN || owners.owners(version, block).contains(member.id())) {
+          blocks.add(block);
+        }
+      }
+      if (blocks.isEmpty()) {
+        continue;
+      }
+      RoaringBitmap held = tally.ask(member, node -> control.residency(node, version, left(scope)));
+      if (held == null) {
+        continue;
+      }
+      held.and(blocks);
+      missing.andNot(held);
+      // Residency leaves local copies out, and an eviction must reach them too.
+      RoaringBitmap asked = action == Action.EVICT ? blocks : held;
+      if (!asked.isEmpty()) {
+        tally.keep(member, node -> control.keepBlocks(node, version, asked, action, left(scope)));
+      }
+    }
+    tally.absent(missing.getCardinality());
+  }
+
+  /** Null when the object is gone, or never stored. */
+  private @Nullable Version current(VolumeInfo volume, String key, ReadScope scope)
+      throws ReadException {
+    try {
+      return namespace.open(volume, key, Namespace.Intent.STAT, scope).version();
+    } catch (ReadException e) {
+      if (e.kind() == ReadException.Kind.NOT_FOUND) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Every node forgets the blocks, pinned or not, and which versions are current. After the last
+   * page also what nodes know below the path and the bucket does not list any more.
+   */
+  private KeptPage purge(Call call) throws OperationException, ReadException, InterruptedException {
+    Call.Fields fields = call.fields(Set.of("path", "startAfter"));
+    String path = fields.text("path");
+    VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
+    ListPage page = list(found, fields, call);
+    List<String> keys = keys(found, page);
+    Queue<Version> listed = new ConcurrentLinkedQueue<>();
+    each(
+        keys,
+        key -> {
+          Version version = current(found.volume(), key, call.scope());
+          if (version != null) {
+            listed.add(version);
+          }
+        });
+    Tally tally = new Tally();
+    purge(List.copyOf(listed), tally, call.scope());
+    long unlisted = page.isLast() ? purgeKnown(found, tally, call.scope()) : 0;
+    return tally.page(path, keys.size() + unlisted, next(found, page));
+  }
+
+  private void purge(List<Version> versions, Tally tally, ReadScope scope)
+      throws ReadException, InterruptedException {
+    each(
+        cluster.view().members(),
+        member -> tally.keep(member, node -> control.purge(node, versions, scope)));
+  }
+
+  /** Returns how many objects that were. */
+  private long purgeKnown(VolumePath path, Tally tally, ReadScope scope)
+      throws ReadException, InterruptedException {
+    long begunNanos = System.nanoTime();
+    long objects = 0;
+    for (Member member : cluster.view().members()) {
+      List<Version> known;
+      do {
+        // What readers ask for meanwhile is as the bucket has it.
+        Duration age = Duration.ofNanos(System.nanoTime() - begunNanos);
+        known =
+            tally.ask(
+                member,
+                node -> control.forgetKnown(node, path.volume().id(), path.key(), age, scope));
+        if (known != null && !known.isEmpty()) {
+          purge(known, tally, scope);
+          objects += known.size();
+        }
+      } while (known != null && !known.isEmpty());
+    }
+    return objects;
+  }
+
+  /** Something done with one of many. */
+  private interface Work<T> {
+    void on(T one) throws ReadException;
+  }
+
+  private static <T> void each(List<T> all, Work<T> work)
+      throws ReadException, InterruptedException {
+    Semaphore free = new Semaphore(MAX_CONCURRENT);
+    List<Future<?>> begun = new ArrayList<>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (T one : all) {
+        begun.add(
+            threads.submit(
+                () -> {
+                  free.acquire();
+                  try {
+                    work.on(one);
+                  } finally {
+                    free.release();
+                  }
+                  return null;
+                }));
+      }
+    }
+    for (Future<?> one : begun) {
+      try {
+        one.get();
+      } catch (ExecutionException e) {
+        if (e.getCause() instanceof ReadException cause) {
+          throw cause;
+        }
+        if (e.getCause() instanceof InterruptedException) {
+          throw new InterruptedException("the request's deadline passed, or its sender left");
+        }
+        throw new IllegalStateException(e.getCause());
+      }
+    }
+  }
+
+  /** What a member is asked over its control port. */
+  private interface Question<T> {
+    T ask(ControlAddress member) throws ControlException;
+  }
+
+  /** What members answered, and which did not. Safe for many threads. */
+  private static final class Tally {
+    private long absent;
+    private final Map<String, KeepBlocksReply> byNode = new TreeMap<>();
+    private final Map<String, String> silent = new TreeMap<>();
+
+    /** Null when the member does not answer; the first reason is kept. */
+    <T> @Nullable T ask(Member member, Question<T> question) {
+      String reason = member.absence();
+      if (reason.isEmpty()) {
+        try {
+          return question.ask(member.control());
+        } catch (ControlException e) {
+          reason = String.valueOf(e.getMessage());
+        }
+      }
+      synchronized (this) {
+        silent.putIfAbsent(member.id(), reason);
+      }
+      return null;
+    }
+
+    /** Asks a member to do something with its blocks, and adds up what became of them. */
+    void keep(Member member, Question<KeepBlocksReply> question) {
+      KeepBlocksReply reply = ask(member, question);
+      if (reply != null) {
+        synchronized (this) {
+          byNode.merge(member.id(), reply, Tally::sum);
+        }
+      }
+    }
+
+    private static KeepBlocksReply sum(KeepBlocksReply one, KeepBlocksReply other) {
+      return KeepBlocksReply.newBuilder()
+          .setDone(one.getDone() + other.getDone())
+          .setDoneBytes(one.getDoneBytes() + other.getDoneBytes())
+          .setAbsent(one.getAbsent() + other.getAbsent())
+          .setRefused(one.getRefused() + other.getRefused())
+          .setReason(one.getReason().isEmpty() ? other.getReason() : one.getReason())
+          .build();
+    }
+
+    synchronized void absent(long blocks) {
+      absent += blocks;
+    }
+
+    synchronized List<Unanswered> unanswered() {
+      return silent.entrySet().stream()
+          .map(one -> Unanswered.newBuilder().setNode(one.getKey()).setReason(one.getValue()))
+          .map(Unanswered.Builder::build)
+          .toList();
+    }
+
+    synchronized KeptPage page(String path, long objects, String next) {
+      KeptPage.Builder page =
+          KeptPage.newBuilder()
+              .setPath(path)
+              .setObjects(objects)
+              .setAbsentBlocks(absent)
+              .addAllUnanswered(unanswered())
+              .setNextStartAfter(next);
+      byNode.forEach((node, reply) -> page.addNodes(reply.toBuilder().setNode(node)));
+      return page.build();
+    }
+  }
+}

@@ -1,0 +1,293 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.admin.http.Percent;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.stats.ClusterSeries;
+import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.wire.v1.DiskStatus;
+import io.blockring.wire.v1.HandoffProgress;
+import io.blockring.wire.v1.NodeStatus;
+import io.blockring.wire.v1.Stats;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The members of the cluster, and what operators change about them. */
+public final class NodesHandler {
+
+  private final Cluster cluster;
+  private final Gatherer gatherer;
+  private final RingHandler ring;
+
+  /**
+   * @param ring says whether what moves has room
+   */
+  public NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring) {
+    this.cluster = cluster;
+    this.gatherer = gatherer;
+    this.ring = ring;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("GET", "nodes", call -> Map.of("nodes", nodesFor(call))),
+        Route.of("POST", "nodes/{node}/weight", this::setWeight),
+        Route.of("POST", "nodes/{node}/maintenance", this::setMaintenance),
+        Route.of("POST", "nodes/{node}/drain", this::drain),
+        Route.of("POST", "nodes/{node}/undrain", this::undrain),
+        Route.of("GET", "nodes/{node}/handoff", call -> handoff(member(call).id())),
+        Route.of("GET", "nodes/{node}/disks", call -> Map.of("disks", disks(member(call)))),
+        Route.of("POST", "nodes/{node}/isolate", this::isolate),
+        Route.of("POST", "nodes/{node}/readmit", this::readmit),
+        Route.of("POST", "nodes/{node}/remove", this::remove),
+        Route.of("POST", "repair/start", this::startRepair));
+  }
+
+  private Member member(Call call) throws OperationException {
+    return member(cluster.view(), call.variable("node"));
+  }
+
+  static Member member(ClusterView view, String id) throws OperationException {
+    return view.member(id)
+        .orElseThrow(
+            () ->
+                new OperationException(
+                    OperationException.Kind.NOT_FOUND, "no member has the id '" + id + "'"));
+  }
+
+  private static OperationException conflict(Member member, String why) {
+    return new OperationException(
+        OperationException.Kind.CONFLICT, "node " + member.id() + " is " + why);
+  }
+
+  static Member removable(Member member) throws OperationException {
+    if (member.isAlive()) {
+      throw conflict(member, "alive: drain and stop it first; a running node puts its record back");
+    }
+    return member;
+  }
+
+  static Member drainable(Member member) throws OperationException {
+    if (!member.isAlive()) {
+      throw conflict(
+          member,
+          "not alive and can give nothing away. cachectl nodes shows for how long. Start"
+              + " it and drain it then. Removing it loses the blocks that only it has: cachectl"
+              + " node remove --dry-run shows what the bucket would send again");
+    }
+    if (member.isIsolated()) {
+      throw conflict(
+          member,
+          "isolated and gives nothing away. cachectl status shows why. If that reason is"
+              + " over, readmit it and drain it then. Stopping and removing it loses the blocks"
+              + " that only it has, and the bucket sends them again");
+    }
+    return member;
+  }
+
+  /** Synchronized with drain and remove: two changes must not each count on the other's node. */
+  private synchronized NodeStatus setWeight(Call call)
+      throws OperationException, InterruptedException {
+    Call.Fields fields = call.fields(Set.of("weight", "force"));
+    int weight = fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
+    boolean isForced = fields.flag("force", false);
+    Member member = member(call);
+    if (!isForced) {
+      ring.requireRoom(members -> members.put(member.id(), RingHandler.weighing(member, weight)));
+    }
+    cluster.setWeight(member.id(), weight);
+    if (!isForced) {
+      requireOwnerLeft(member);
+    }
+    return node(member.id());
+  }
+
+  private void requireOwnerLeft(Member before) throws OperationException {
+    if (cluster.undoIfNoOwnerIsLeft(before)) {
+      throw RingHandler.refusedUnlessForced(
+          before.id()
+              + " keeps its weight, because after a change at another node "
+              + Forecast.NO_OWNER);
+    }
+  }
+
+  private NodeStatus setMaintenance(Call call) throws OperationException, InterruptedException {
+    Duration length = call.fields(Set.of("forSeconds")).seconds("forSeconds", 0);
+    String node = member(call).id();
+    cluster.setMaintenance(
+        node, length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis());
+    return node(node);
+  }
+
+  private synchronized HandoffProgress drain(Call call)
+      throws OperationException, InterruptedException {
+    Call.Fields fields = call.fields(Set.of("bytesPerSecond", "force"));
+    long rate = fields.bytes("bytesPerSecond");
+    boolean isForced = fields.flag("force", false);
+    Member member = drainable(member(call));
+    if (!isForced) {
+      ring.requireRoom(members -> members.put(member.id(), RingHandler.weighing(member, 0)));
+    }
+    cluster.setDraining(member.id(), true, rate);
+    if (!isForced) {
+      requireOwnerLeft(member);
+    }
+    return handoff(member.id());
+  }
+
+  private HandoffProgress undrain(Call call) throws OperationException, InterruptedException {
+    call.fields(Set.of());
+    String node = member(call).id();
+    cluster.setDraining(node, false, 0);
+    return handoff(node);
+  }
+
+  private HandoffProgress handoff(String node) throws OperationException, InterruptedException {
+    Gatherer.Gathered gathered = gatherer.recent();
+    return handoff(member(cluster.view(), node), gathered);
+  }
+
+  /** How far a member is with giving blocks away; of one that does not answer nothing is known. */
+  static HandoffProgress handoff(Member member, Gatherer.Gathered gathered) {
+    Stats stats = gathered.byNode().get(member.id());
+    HandoffProgress.Builder progress =
+        (stats == null ? HandoffProgress.getDefaultInstance() : stats.getHandoff()).toBuilder();
+    if (progress.getPhase() == HandoffProgress.Phase.SAFE_TO_STOP && !member.isDraining()) {
+      // It was drained before, and has not noticed yet that it is not any more.
+      progress.setPhase(HandoffProgress.Phase.IDLE);
+    }
+    return progress.setNode(member.id()).setDraining(member.isDraining()).build();
+  }
+
+  private List<DiskStatus> disks(Member member) throws InterruptedException {
+    Stats stats = gatherer.recent().byNode().get(member.id());
+    return stats == null ? List.of() : stats.getDisksList();
+  }
+
+  private NodeStatus isolate(Call call) throws OperationException, InterruptedException {
+    String because = call.fields(Set.of("because")).text("because", "");
+    String node = member(call).id();
+    cluster.setIsolated(node, true, because);
+    return node(node);
+  }
+
+  private NodeStatus readmit(Call call) throws OperationException, InterruptedException {
+    call.fields(Set.of());
+    String node = member(call).id();
+    cluster.setIsolated(node, false, "");
+    return node(node);
+  }
+
+  private synchronized Map<String, String> remove(Call call)
+      throws OperationException, InterruptedException {
+    boolean isForced = call.fields(Set.of("force")).flag("force", false);
+    Member member = removable(member(call));
+    if (!isForced) {
+      ring.requireRoom(members -> members.remove(member.id()));
+    }
+    cluster.remove(member.id());
+    return Map.of("removedNode", member.id());
+  }
+
+  private Map<String, List<String>> startRepair(Call call) throws OperationException {
+    call.fields(Set.of());
+    return Map.of("nodes", cluster.startRepair());
+  }
+
+  private NodeStatus node(String id) throws OperationException, InterruptedException {
+    Member member = member(cluster.view(), id);
+    return nodes().stream()
+        .filter(node -> node.getId().equals(member.id()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** A key with paths learns where it can read, but no operator's notes and no inner address. */
+  private List<NodeStatus> nodesFor(Call call) throws InterruptedException {
+    if (!call.asker().isLimited()) {
+      return nodes();
+    }
+    return nodes().stream()
+        .map(
+            node ->
+                node.toBuilder()
+                    .clearIsolatedBecause()
+                    .clearAskedLast()
+                    .clearAdminAddress()
+                    .clearBlockAddress()
+                    .build())
+        .toList();
+  }
+
+  private List<NodeStatus> nodes() throws InterruptedException {
+    Gatherer.Gathered gathered = gatherer.recent();
+    ClusterView view = cluster.view();
+    Map<String, Integer> slots = new HashMap<>();
+    view.ring().loads().forEach(load -> slots.put(load.member().id(), load.slots()));
+    return view.members().stream()
+        .map(member -> node(member, slots.getOrDefault(member.id(), 0), gathered))
+        .toList();
+  }
+
+  private NodeStatus node(Member member, int slots, Gatherer.Gathered gathered) {
+    MemberAddress address = member.address();
+    NodeStatus.Builder node =
+        NodeStatus.newBuilder()
+            .setId(member.id())
+            .setZone(member.zone())
+            .setState(state(member))
+            .setWeight(member.weight())
+            .setWeightIsPinned(member.isWeightPinned())
+            .setOwnedPercent(Percent.of(slots, cluster.view().ring().parameters().slotCount()))
+            .setUnseenMillis(cluster.unseenMillis(member.id()))
+            .setMaintenanceUntilEpochMillis(member.maintenanceUntilEpochMillis())
+            .setDraining(member.isDraining())
+            .setIsolated(member.isIsolated())
+            .setIsolatedBecause(member.isolatedBecause())
+            .setAskedLast(askedLast(member, gathered))
+            .setAdminAddress(address.host() + ":" + address.adminPort())
+            .setS3Address(address.host() + ":" + address.s3Port())
+            .setBlockAddress(address.host() + ":" + address.blockPort());
+    Stats stats = gathered.byNode().get(member.id());
+    if (stats != null) {
+      node.setStats(ClusterSeries.latest(stats)).setVersion(stats.getVersion());
+    }
+    return node.build();
+  }
+
+  /** Why members ask all others before this one. */
+  private static String askedLast(Member member, Gatherer.Gathered gathered) {
+
+    List<String> reasons = new ArrayList<>();
+    gathered
+        .byNode()
+        .forEach(
+            (node, stats) ->
+                stats.getProblemsList().stream()
+                    .filter(problem -> problem.getCode().equals(StatusHandler.NODE_SLOW))
+                    .filter(problem -> problem.getSubject().equals(member.id()))
+                    .forEach(problem -> reasons.add(node + ": " + problem.getMessage())));
+    return reasons.size() < 2
+        ? String.join("", reasons)
+        : reasons.getFirst() + " (" + reasons.size() + " nodes)";
+  }
+
+  private static NodeStatus.State state(Member member) {
+    boolean isExpected = member.maintenanceUntilEpochMillis() > System.currentTimeMillis();
+    return switch (member.liveness()) {
+      case ALIVE -> NodeStatus.State.ALIVE;
+      case AWAY -> isExpected ? NodeStatus.State.MAINTENANCE : NodeStatus.State.AWAY;
+      case GONE -> NodeStatus.State.GONE;
+    };
+  }
+}

@@ -1,0 +1,211 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.admin.http.Percent;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.stats.ClusterSeries;
+import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.ring.MemberLoad;
+import io.blockring.ring.Ring;
+import io.blockring.ring.RingMember;
+import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.RingPlan;
+import io.blockring.wire.v1.RingShare;
+import io.blockring.wire.v1.RingStatus;
+import io.blockring.wire.v1.Stats;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.roaringbitmap.RoaringBitmap;
+
+/** The ring as it is, and as it would be after a change of its members. */
+public final class RingHandler {
+  private final Cluster cluster;
+  private final Gatherer gatherer;
+  private final long rateBytes;
+
+  /**
+   * @param rateBytes at which a member is taken to give blocks away, a second
+   */
+  public RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
+    this.cluster = cluster;
+    this.gatherer = gatherer;
+    this.rateBytes = rateBytes;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("GET", "ring", call -> ring()),
+        Route.of("GET", "ring/plan", this::plan, "add", "remove", "weight", "drain", "remove-now"));
+  }
+
+  private RingStatus ring() throws InterruptedException {
+    Gatherer.Gathered gathered = gatherer.recent();
+    ClusterView view = cluster.view();
+    List<MemberLoad> loads = view.ring().loads();
+    long bytes = 0;
+    long slots = 0;
+    for (MemberLoad load : loads) {
+      Stats stats = gathered.byNode().get(load.member().id());
+      bytes += Forecast.ownedBytes(ClusterSeries.latest(stats));
+      slots += stats == null ? 0 : load.slots();
+    }
+    double bytesOfSlot = (double) bytes / Math.max(1, slots);
+    return RingStatus.newBuilder()
+        .setEpoch(view.epoch())
+        .setFingerprint(view.ring().fingerprint())
+        .setSlots(view.ring().parameters().slotCount())
+        .addAllMembers(loads.stream().map(one -> share(view, one, gathered, bytesOfSlot)).toList())
+        .addAllUnanswered(gathered.unanswered())
+        .build();
+  }
+
+  private static RingShare share(
+      ClusterView view, MemberLoad load, Gatherer.Gathered gathered, double bytesOfSlot) {
+    String id = load.member().id();
+    RingShare.Builder share =
+        RingShare.newBuilder()
+            .setId(id)
+            .setWeight(load.member().weight())
+            .setSlots(load.slots())
+            .setOwnedPercent(Percent.of(load.slots(), view.ring().parameters().slotCount()))
+            .setHeldSlots(view.heldSlots().getOrDefault(id, new RoaringBitmap()).getCardinality());
+    view.member(id).ifPresent(known -> share.setHandoff(NodesHandler.handoff(known, gathered)));
+    Stats stats = gathered.byNode().get(id);
+    if (stats != null) {
+      FigureSample latest = ClusterSeries.latest(stats);
+      long expected = Math.round(bytesOfSlot * load.slots());
+      share
+          .setStats(latest)
+          .setFillPercent(Percent.of(latest.getStoreUsedBytes(), latest.getStoreCapacityBytes()))
+          .setExpectedFillPercent(Percent.of(expected, latest.getStoreCapacityBytes()));
+    }
+    return share.build();
+  }
+
+  /** Of parameters that are lists with commas: neither ids nor numbers have any. */
+  private RingPlan plan(Call call) throws OperationException, InterruptedException {
+    ClusterView view = cluster.view();
+    Map<String, RingMember> members = members(view);
+    for (String item : items(call, "weight")) {
+      int equals = item.indexOf('=');
+      if (equals < 1) {
+        throw bad("weight", item, "ID=WEIGHT");
+      }
+      int weight = weight("weight", item, "ID=", item.substring(equals + 1));
+      Member member = NodesHandler.member(view, item.substring(0, equals));
+      members.put(member.id(), weighing(member, weight));
+    }
+    for (String id : items(call, "remove")) {
+      members.remove(NodesHandler.member(view, id).id());
+    }
+    for (String id : items(call, "drain")) {
+      members.put(id, weighing(NodesHandler.drainable(NodesHandler.member(view, id)), 0));
+    }
+    for (String id : items(call, "remove-now")) {
+      members.remove(NodesHandler.removable(NodesHandler.member(view, id)).id());
+    }
+    for (String item : items(call, "add")) {
+      RingMember added = added(item);
+      if (view.member(added.id()).isPresent()) {
+        throw new OperationException(
+            OperationException.Kind.CONFLICT, "node " + added.id() + " is a member already");
+      }
+      members.put(added.id(), added);
+    }
+    return plan(view, members);
+  }
+
+  /** By their records: the ring in use may be half a second behind them. */
+  private static Map<String, RingMember> members(ClusterView view) {
+    Map<String, RingMember> members = new TreeMap<>();
+    view.members().forEach(member -> members.put(member.id(), weighing(member, member.weight())));
+    return members;
+  }
+
+  /** A member as it is in the ring when it has this weight. */
+  static RingMember weighing(Member member, int weight) {
+    return new RingMember(member.id(), member.isDraining() ? 0 : weight, member.zone());
+  }
+
+  /** Refuses a change after which members would not have room for their pins. */
+  void requireRoom(Consumer<Map<String, RingMember>> change)
+      throws OperationException, InterruptedException {
+    ClusterView view = cluster.view();
+    Map<String, RingMember> members = members(view);
+    change.accept(members);
+    String refusal = plan(view, members).getRefusal();
+    if (!refusal.isEmpty()) {
+      throw refusedUnlessForced(refusal);
+    }
+  }
+
+  /**
+   * @param refusal says what would be lost, what to check, and the safe way
+   */
+  static OperationException refusedUnlessForced(String refusal) {
+    return new OperationException(
+        OperationException.Kind.CONFLICT,
+        refusal + ". To accept the loss instead, add --force (in the API: force)");
+  }
+
+  private RingPlan plan(ClusterView view, Map<String, RingMember> members)
+      throws OperationException, InterruptedException {
+    Map<String, FigureSample> stores = new HashMap<>();
+    gatherer.recent().byNode().forEach((id, all) -> stores.put(id, ClusterSeries.latest(all)));
+    Map<String, RingMember> before = members(view);
+    for (RingMember member : members.values()) {
+      if (!before.containsKey(member.id())) {
+        // Weights are GiB of SSD unless somebody pinned them.
+        long budget = (long) member.weight() << 30;
+        stores.put(member.id(), FigureSample.newBuilder().setStoreCapacityBytes(budget).build());
+      }
+    }
+    try {
+      Ring after = view.ring().with(members.values());
+      return Forecast.of(view.ring(), after, stores, view.heldSlots(), rateBytes);
+    } catch (IllegalArgumentException e) {
+      throw new OperationException(
+          OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static RingMember added(String item) throws OperationException {
+    String[] parts = item.split(":", 3);
+    if (parts.length < 2 || parts[0].isEmpty()) {
+      throw bad("add", item, "ID:WEIGHT or ID:WEIGHT:ZONE");
+    }
+    String zone = parts.length == 3 ? parts[2] : "";
+    return new RingMember(parts[0], weight("add", item, "ID:", parts[1]), zone);
+  }
+
+  private static int weight(String parameter, String item, String form, String number)
+      throws OperationException {
+    try {
+      int weight = Integer.parseInt(number);
+      if (weight >= 0 && weight <= AdminLimits.MAX_WEIGHT) {
+        return weight;
+      }
+    } catch (NumberFormatException e) {
+      // Reported below, like a number that is out of range.
+    }
+    throw bad(parameter, item, form + "a whole number from 0 to " + AdminLimits.MAX_WEIGHT);
+  }
+
+  private static OperationException bad(String parameter, String item, String form) {
+    return OperationException.badInput("parameter " + parameter, item, form);
+  }
+
+  private static List<String> items(Call call, String parameter) {
+    String list = call.parameter(parameter, "");
+    return list.isEmpty() ? List.of() : Arrays.asList(list.split(",", -1));
+  }
+}

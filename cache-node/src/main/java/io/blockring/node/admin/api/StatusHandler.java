@@ -1,0 +1,289 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.OperationException;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.stats.ClusterSeries;
+import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.admin.stats.SampleHistory;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.wire.v1.ClusterStatus;
+import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.History;
+import io.blockring.wire.v1.Problem;
+import io.blockring.wire.v1.Stats;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** How the cluster is, as this node sees it: the stats, and what is not as it should be. */
+public final class StatusHandler {
+  public static final String NODE_SLOW = "node_slow";
+
+  private final String clusterName;
+  private final Cluster cluster;
+  private final Gatherer gatherer;
+  private final Supplier<FigureSample> own;
+  private final List<Supplier<List<Problem>>> more;
+  private final long startedNanos = System.nanoTime();
+
+  /**
+   * @param own stats of this node, as of now
+   * @param more problems that the whole cluster knows of
+   */
+  public StatusHandler(
+      String clusterName,
+      Cluster cluster,
+      Gatherer gatherer,
+      Supplier<FigureSample> own,
+      List<Supplier<List<Problem>>> more) {
+    this.clusterName = clusterName;
+    this.cluster = cluster;
+    this.gatherer = gatherer;
+    this.own = own;
+    this.more = more;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("GET", "status", this::status),
+        Route.of("GET", "history", this::history, "seconds"));
+  }
+
+  private ClusterStatus status(Call call) throws InterruptedException {
+    cluster.awaitSeeds();
+    Gatherer.Gathered gathered = gatherer.recent();
+    ClusterView view = cluster.view();
+    List<Problem> problems = problems(view, gathered);
+    return ClusterStatus.newBuilder()
+        .setCluster(clusterName)
+        .setAnsweringNode(view.selfId())
+        .setVersion(version())
+        .setUptimeMillis((System.nanoTime() - startedNanos) / 1_000_000)
+        .setNodes(view.members().size())
+        .setAliveNodes((int) view.members().stream().filter(Member::isAlive).count())
+        .setRingEpoch(view.epoch())
+        .setRingFingerprint(view.ring().fingerprint())
+        .setStats(own.get())
+        .setClusterStats(ClusterSeries.sum(gathered))
+        .addAllUnanswered(gathered.unanswered())
+        .addAllProblems(problems.stream().map(one -> shownTo(call.asker(), one)).toList())
+        .setHealth(
+            problems.stream()
+                .map(Problem::getSeverity)
+                .max(Comparator.naturalOrder())
+                .orElse(Problem.Health.OK))
+        .build();
+  }
+
+  /** Messages name objects of all volumes, subjects volumes: a key with paths sees only its own. */
+  private static Problem shownTo(ApiKey asker, Problem problem) {
+    return asker.isLimited()
+        ? problem.toBuilder()
+            .setMessage("")
+            .setSubject(asker.maySee(problem.getSubject()) ? problem.getSubject() : "")
+            .build()
+        : problem;
+  }
+
+  private History history(Call call) throws OperationException, InterruptedException {
+    int most = Math.toIntExact(AdminLimits.MAX_HISTORY.toSeconds());
+    Duration window = Duration.ofSeconds(call.parameter("seconds", most, 5, most));
+    // A step more, because the first one begins before the window does.
+    Duration asked = window.plus(SampleHistory.STEP);
+    Gatherer.Gathered gathered =
+        asked.compareTo(Gatherer.RECENT) <= 0 ? gatherer.recent() : gatherer.gather(asked);
+    return History.newBuilder()
+        .setStepMillis(SampleHistory.STEP.toMillis())
+        .addAllPoints(ClusterSeries.points(gathered, window))
+        .addAllUnanswered(gathered.unanswered())
+        .build();
+  }
+
+  private List<Problem> problems(ClusterView view, Gatherer.Gathered gathered) {
+    List<Problem> problems = merged(gathered.byNode());
+    if (view.ring().isEmpty()) {
+      problems.add(
+          problem(
+              Problem.Health.READERS_AFFECTED,
+              "no_owners",
+              clusterName,
+              "no member has weight: every read goes to the bucket"));
+    }
+    addUnreachableSeeds(view, problems);
+    addHeldRepair(view, problems);
+    for (Member member : view.members()) {
+      addAbsence(member, problems);
+      if (member.isIsolated()) {
+        problems.add(
+            degraded(
+                "node_isolated",
+                member.id(),
+                "nobody reads from it, as an operator asked"
+                    + (member.isolatedBecause().isEmpty() ? "" : ": " + member.isolatedBecause())));
+      }
+    }
+    view.bypasses()
+        .forEach(
+            (volume, until) ->
+                problems.add(
+                    degraded(
+                        "volume_bypassed",
+                        volume,
+                        "reads go to the bucket only, for "
+                            + seconds(until - System.currentTimeMillis())
+                            + " more")));
+    more.forEach(others -> problems.addAll(others.get()));
+    return causes(problems);
+  }
+
+  /** One problem for each code and subject, in the words of the first node that reports it. */
+  static List<Problem> merged(Map<String, Stats> byNode) {
+    Map<List<String>, Problem> merged = new LinkedHashMap<>();
+    byNode.forEach(
+        (node, stats) -> {
+          for (Problem one : stats.getProblemsList()) {
+            merged.merge(
+                List.of(one.getCode(), one.getSubject()),
+                one.toBuilder().addNodes(node).build(),
+                StatusHandler::merged);
+          }
+        });
+    return new ArrayList<>(merged.values());
+  }
+
+  private static Problem merged(Problem first, Problem next) {
+    Problem.Builder both =
+        first.toBuilder()
+            .setSeverityValue(Math.max(first.getSeverityValue(), next.getSeverityValue()));
+    if (first.getNodesList().contains(next.getNodes(0))) { // Two disks of one node, for example.
+      return both.setMessage(first.getMessage() + "; " + next.getMessage()).build();
+    }
+    return both.addNodes(next.getNodes(0)).build();
+  }
+
+  /** Leaves out what follows from another problem. A cause is as severe as its worst effect. */
+  static List<Problem> causes(List<Problem> all) {
+    List<Problem> causes = new ArrayList<>();
+    for (Problem one : all) {
+      if (all.stream().noneMatch(other -> explains(other, one))) {
+        int severity =
+            all.stream()
+                .filter(other -> explains(one, other))
+                .mapToInt(Problem::getSeverityValue)
+                .reduce(one.getSeverityValue(), Math::max);
+        causes.add(one.toBuilder().setSeverityValue(severity).build());
+      }
+    }
+    return causes;
+  }
+
+  private static boolean explains(Problem cause, Problem effect) {
+    String code = cause.getCode();
+    boolean isOfBucket = code.startsWith("bucket_") || code.equals("budget_spent");
+    boolean isOfNode = code.startsWith("disk_") || code.startsWith("node_");
+    return switch (effect.getCode()) {
+      case "reads_failing" -> isOfBucket && cause.getNodesList().contains(effect.getSubject());
+      case "warm_set_incomplete" -> isOfBucket || isOfNode;
+      case "warm_set_does_not_fit" -> code.startsWith("disk_");
+      case NODE_SLOW ->
+          code.equals(NODE_SLOW)
+              ? isOutvoted(effect, cause)
+              : isOfNode && cause.getSubject().equals(effect.getSubject());
+      default -> false;
+    };
+  }
+
+  /** A node with a bad link finds its peers slow, but more of them find that node slow. */
+  private static boolean isOutvoted(Problem complaint, Problem other) {
+    return other.getNodesCount() > 1
+        && complaint.getNodesList().equals(List.of(other.getSubject()));
+  }
+
+  private void addHeldRepair(ClusterView view, List<Problem> problems) {
+    List<String> held = view.members().stream().filter(Member::isHeld).map(Member::id).toList();
+    if (held.size() > 1) { // A single node has a line of its own.
+      problems.add(
+          degraded(
+              "repair_held",
+              clusterName,
+              "too much weight vanished at once, so no blocks are moved: waiting for "
+                  + String.join(", ", held.subList(0, Math.min(5, held.size())))
+                  + (held.size() > 5 ? " and " + (held.size() - 5) + " more" : "")
+                  + ". Check their power and network: they return with their blocks. If they are"
+                  + " lost, run cachectl repair --start, and the bucket sends their blocks again"));
+    }
+  }
+
+  private void addAbsence(Member member, List<Problem> problems) {
+    String unseen = "unseen for " + seconds(cluster.unseenMillis(member.id()));
+    switch (member.liveness()) {
+      case ALIVE -> {}
+      case AWAY ->
+          problems.add(
+              degraded(
+                  "node_away", member.id(), unseen + "; its blocks are read from the next owners"));
+      case GONE ->
+          problems.add(
+              degraded(
+                  "node_gone",
+                  member.id(),
+                  unseen
+                      + (member.isHeld()
+                          ? "; it keeps its slots until cachectl repair --start"
+                          : "; its slots get other owners")));
+    }
+  }
+
+  private void addUnreachableSeeds(ClusterView view, List<Problem> problems) {
+    Map<ControlAddress, String> seeds = cluster.unreachableSeeds();
+    if (!seeds.isEmpty()) {
+      List<String> shown = seeds.keySet().stream().limit(10).map(Object::toString).toList();
+      problems.add(
+          degraded(
+              "peers_unreachable",
+              view.selfId(),
+              "these addresses of cluster.join do not answer: "
+                  + String.join(", ", shown)
+                  + (seeds.size() > shown.size()
+                      ? " and " + (seeds.size() - shown.size()) + " more"
+                      : "")
+                  + " ("
+                  + seeds.values().iterator().next()
+                  + ")"));
+    }
+  }
+
+  private static String seconds(long millis) {
+    return millis / 1_000 + " s";
+  }
+
+  public static Problem degraded(String code, String subject, String message) {
+    return problem(Problem.Health.DEGRADED, code, subject, message);
+  }
+
+  public static Problem problem(
+      Problem.Health severity, String code, String subject, String message) {
+    return Problem.newBuilder()
+        .setSeverity(severity)
+        .setCode(code)
+        .setSubject(subject)
+        .setMessage(message)
+        .build();
+  }
+
+  /** Of the jar this runs from. */
+  public static String version() {
+    String version = StatusHandler.class.getPackage().getImplementationVersion();
+    return version == null ? "development" : version;
+  }
+}

@@ -1,0 +1,115 @@
+package io.blockring.node.admin.doctor;
+
+import io.blockring.wire.v1.Examination;
+import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.Problem;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Runs this node's checks side by side. Callers share a check that still runs, so a hung disk holds
+ * one thread. Safe for many threads.
+ */
+public final class LocalChecks {
+  /** For all checks together. */
+  static final Duration DEADLINE = Duration.ofSeconds(15);
+
+  /** Checks that use the network begin nothing after this time, and report what they have. */
+  static final Duration NETWORK_TIME = Duration.ofSeconds(10);
+
+  private final Map<String, Callable<List<Finding>>> checks;
+
+  /** Guarded by this. */
+  private final Map<String, Future<List<Finding>>> latest = new HashMap<>();
+
+  /**
+   * @param checks by what they look at, such as {@code disks}
+   */
+  public LocalChecks(Map<String, Callable<List<Finding>>> checks) {
+    this.checks = checks;
+  }
+
+  /** Returns within 15 s. A check that breaks or takes longer is a finding. */
+  public Examination examine() {
+    return examine(DEADLINE);
+  }
+
+  Examination examine(Duration deadline) {
+    Examination.Builder answer =
+        Examination.newBuilder().setBeginEpochMillis(System.currentTimeMillis());
+    long deadlineNanos = System.nanoTime() + deadline.toNanos();
+    start().forEach((name, run) -> answer.addAllFindings(await(name, run, deadlineNanos)));
+    return answer.setEndEpochMillis(System.currentTimeMillis()).build();
+  }
+
+  private synchronized Map<String, Future<List<Finding>>> start() {
+    latest.values().removeIf(Future::isDone);
+    checks.forEach((name, check) -> latest.computeIfAbsent(name, _ -> start(name, check)));
+    return Map.copyOf(latest);
+  }
+
+  /** A virtual thread that waits for a disk would take its carrier from the readers. */
+  private static Future<List<Finding>> start(String name, Callable<List<Finding>> check) {
+    FutureTask<List<Finding>> run = new FutureTask<>(check);
+    Thread.ofPlatform().name("doctor-" + name).daemon().start(run);
+    return run;
+  }
+
+  private static List<Finding> await(String name, Future<List<Finding>> run, long deadlineNanos) {
+    String outcome;
+    try {
+      return run.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      outcome = "did not end in time";
+    } catch (ExecutionException e) {
+      outcome = "failed: " + e.getCause();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      outcome = "was interrupted";
+    }
+    return List.of(Diagnosis.CHECK_INCOMPLETE.of(name, "the check of " + name + " " + outcome));
+  }
+
+  /** The node's known problems that no check finds. The others are for {@code cachectl status}. */
+  public static List<Finding> known(List<Problem> problems) {
+    List<Finding> findings = new ArrayList<>();
+    for (Problem problem : problems) {
+      String message = problem.getMessage();
+      switch (problem.getCode()) {
+        case "disk_full" -> findings.add(Diagnosis.DISK_FULL.of("store.disks", message));
+        case "disk_down", "disk_suspect", "disk_read_only" ->
+            findings.add(Diagnosis.DISK_FAILING.of(problem.getCode(), message));
+        case "volume_not_open" ->
+            findings.add(
+                Diagnosis.VOLUME_NOT_OPEN.of(
+                    problem.getSubject(), "/" + problem.getSubject() + ": " + message));
+        default -> {}
+      }
+    }
+    return findings;
+  }
+
+  /** Runs tasks on virtual threads. Each task must end by a deadline of its own. */
+  static <T> List<T> inParallel(int maxConcurrent, List<Callable<T>> tasks)
+      throws InterruptedException, ExecutionException {
+    List<T> results = new ArrayList<>();
+    try (ExecutorService threads =
+        Executors.newFixedThreadPool(maxConcurrent, Thread.ofVirtual().factory())) {
+      for (Future<T> result : threads.invokeAll(tasks)) {
+        results.add(result.get());
+      }
+    }
+    return results;
+  }
+}

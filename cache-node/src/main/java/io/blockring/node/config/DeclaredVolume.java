@@ -1,0 +1,85 @@
+package io.blockring.node.config;
+
+import io.blockring.wire.v1.DeclaredObject.Difference;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A volume that is declared for the whole cluster. Its keys are those of {@code volumes.NAME} in a
+ * node's settings, but for credentials: those stay with the nodes.
+ */
+public final class DeclaredVolume {
+  private static final String NODES_OWN = "(?s).+\\.credentials\\.(?!entry$|anonymous$).*";
+
+  /** A document with this volume only. */
+  private record Document(Map<String, VolumeSettings> volumes) {
+    Document {
+      volumes.keySet().forEach(VolumeSettings::checkName);
+    }
+  }
+
+  private DeclaredVolume() {}
+
+  /**
+   * Reads what was declared.
+   *
+   * @param texts by keys such as {@code origin.url}
+   * @throws SettingsException naming every mistake, in the words for a node's settings
+   */
+  public static VolumeSettings read(String name, Map<String, String> texts)
+      throws SettingsException {
+    GivenSettings given = Settings.nothing(Document.class);
+    Map<String, String> ours = new TreeMap<>(texts);
+    ours.keySet().removeIf(key -> key.matches(NODES_OWN));
+    given.readDeclared(List.of("volumes", name), ours);
+    for (String key : new TreeSet<>(texts.keySet())) {
+      if (!ours.containsKey(key)) {
+        given.problem(
+            "volumes.%s.%s stays with the nodes: name an entry of their section credentials by %s.entry"
+                .formatted(name, key, key.substring(0, key.lastIndexOf('.'))));
+      }
+    }
+    return Objects.requireNonNull(Settings.bind(given, Document.class).volumes().get(name));
+  }
+
+  /**
+   * Keys that were changed; none when the volume means the same as before.
+   *
+   * @param before null for what was not there: everything had its default
+   */
+  public static List<Difference> changes(
+      @Nullable Map<String, String> before, Map<String, String> after) {
+    if (before != null && isSame(before, after)) {
+      return List.of();
+    }
+    Map<String, String> old = before == null ? Map.of() : before;
+    return Stream.concat(old.keySet().stream(), after.keySet().stream())
+        .distinct()
+        .sorted()
+        .map(
+            key -> {
+              String otherwise = Settings.defaultOfVolume(key);
+              return Difference.newBuilder()
+                  .setKey(key)
+                  .setBefore(old.getOrDefault(key, otherwise))
+                  .setAfter(after.getOrDefault(key, otherwise))
+                  .build();
+            })
+        .filter(one -> !one.getBefore().equals(one.getAfter()))
+        .toList();
+  }
+
+  /** Also however it is written: {@code 1024KiB} is {@code 1MiB}. */
+  private static boolean isSame(Map<String, String> before, Map<String, String> after) {
+    try {
+      return read("any", before).equals(read("any", after));
+    } catch (SettingsException e) {
+      return before.equals(after); // Of a version that knows other keys.
+    }
+  }
+}

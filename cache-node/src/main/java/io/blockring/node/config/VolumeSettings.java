@@ -1,0 +1,186 @@
+package io.blockring.node.config;
+
+import static io.blockring.node.config.Settings.check;
+
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Durations;
+import io.blockring.origin.IdentityMode;
+import io.blockring.store.VolumeKeeping.Compression;
+import io.blockring.store.VolumeKeeping.Priority;
+import io.blockring.warmup.CronSchedule;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * One entry of {@code volumes}: a name bound to an origin, to a source region, or to an origin with
+ * a source region behind it.
+ */
+public record VolumeSettings(
+    VolumeOrigin origin,
+    VolumeOrigin source,
+    Mirror mirror,
+    IdentityMode identity,
+    Freshness freshness,
+    Duration staleIfError,
+    Budget budget,
+    ByteSize blockBytes,
+    Compression compression,
+    int replicas,
+    String importSchedule,
+    boolean writable,
+    boolean cacheOnWrite,
+    Share store) {
+
+  /** How a volume behaves that has a source region behind it. */
+  public record Mirror(
+      boolean replicate,
+      ByteSize rate,
+      Duration interval,
+      Duration localTimeout,
+      Duration sourceTimeout) {
+
+    public Mirror {
+      check(rate.bytes() >= 1 << 20, "rate", rate, "at least 1MiB");
+      checkTime("interval", interval);
+      checkTime("localTimeout", localTimeout);
+      checkTime("sourceTimeout", sourceTimeout);
+    }
+
+    private static void checkTime(String key, Duration value) {
+      check(value.toMillis() >= 100, key, Durations.format(value), "at least 100ms");
+    }
+  }
+
+  /** What the cluster may take from the volume's bucket; each node has its share, by weight. */
+  public record Budget(ByteSize bytesPerSecond, ByteSize bytesPerDay, int readerReserve) {
+
+    public Budget {
+      boolean isShare = readerReserve >= 0 && readerReserve <= 90;
+      check(isShare, "readerReserve", readerReserve, "between 0 and 90");
+    }
+  }
+
+  /** What the volume's blocks may have of the node's disks. */
+  public record Share(Amount floor, Amount ceiling, Duration ttl, Priority priority) {
+
+    public Share {
+      check(floor.unit() != Amount.Unit.AUTO, "floor", floor, "a size or a percentage");
+      boolean isSome = ceiling.unit() != Amount.Unit.AUTO && ceiling.number() > 0;
+      check(isSome, "ceiling", ceiling, "a size or a percentage above 0");
+      check(
+          ttl.isZero() || ttl.toSeconds() >= 60, "ttl", Durations.format(ttl), "0s or at least 1m");
+    }
+  }
+
+  private static final long MIN_BLOCK = 256L << 10;
+
+  /** What a slot of the store holds. */
+  private static final long MAX_BLOCK = Blocks.DEFAULT_BLOCK_BYTES;
+
+  public VolumeSettings {
+    long bytes = blockBytes.bytes();
+    boolean isBlock = bytes >= MIN_BLOCK && bytes <= MAX_BLOCK && Long.bitCount(bytes) == 1;
+    check(isBlock, "blockBytes", blockBytes, "a power of two between 256KiB and 4MiB");
+    check(identity != IdentityMode.NONE, "identity", "none", "auto, version-id or etag");
+    check(replicas >= 1 && replicas <= 3, "replicas", replicas, "between 1 and 3");
+    if (!importSchedule.isEmpty()) {
+      try {
+        CronSchedule.parse(importSchedule);
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException("importSchedule: " + e.getMessage(), e);
+      }
+    }
+    if (source.isGiven() && origin.url().startsWith("file:")) {
+      throw new IllegalArgumentException(
+          "origin.url: "
+              + origin.url()
+              + " cannot be a mirror's own bucket: files have no place for the mark of a copy");
+    }
+    if (writable && (source.isGiven() || origin.url().startsWith("file:"))) {
+      throw new IllegalArgumentException(
+          "writable: only a volume of a bucket takes writes, not a mirror or a directory");
+    }
+    if (cacheOnWrite && !writable) {
+      throw new IllegalArgumentException("cacheOnWrite: needs writable: true");
+    }
+    if (origin.mayOverlap(source)) {
+      throw new IllegalArgumentException(
+          "origin.url: "
+              + origin.url()
+              + " and source "
+              + source.url()
+              + " overlap: a mirror's own bucket is another bucket, or a prefix that is not in the"
+              + " source's, whatever the endpoints");
+    }
+    if (!origin.isGiven() && !source.isGiven()) {
+      throw new IllegalArgumentException("origin.url: is not set, nor is source.url");
+    }
+  }
+
+  static void checkName(String name) {
+    boolean isName = name.matches("[a-z0-9][a-z0-9.-]{0,62}");
+    check(isName, "volumes." + name, "the name", "1 to 63 of a-z, 0-9, dot and dash");
+  }
+
+  /** Whether there is a source region behind the volume. */
+  public boolean isMirror() {
+    return source.isGiven();
+  }
+
+  /** The places of the volume: one, or of a mirror with a bucket of its own two. */
+  public List<VolumeOrigin> places() {
+    return Stream.of(origin, source).filter(VolumeOrigin::isGiven).toList();
+  }
+
+  /** The place whose versions the volume shows: the source where there is one. */
+  public VolumeOrigin authoritativeOrigin() {
+    return isMirror() ? source : origin;
+  }
+
+  /**
+   * The volume's id, from {@link #authoritativeOrigin} alone: copies in an own bucket carry the
+   * source's identity, so with or without them a version's bytes are the same.
+   */
+  public VolumeId id() {
+    return VolumeId.of(
+        authoritativeOrigin().location().toString(),
+        authoritativeOrigin().canonicalEndpoint(),
+        (int) blockBytes.bytes(),
+        identity.name().toLowerCase(Locale.ROOT));
+  }
+
+  /**
+   * How long the answer to "which version is current" may be reused for a volume.
+   *
+   * @param longest 0: the bucket is asked at every open
+   */
+  public record Freshness(Duration longest) {
+    public static final Duration FOREVER = Duration.ofDays(36_500);
+
+    /** Reads {@code immutable}, {@code always} or {@code ttl:30s}. */
+    public static Freshness parse(String text) {
+      if (text.equals("immutable")) {
+        return new Freshness(FOREVER);
+      }
+      if (text.equals("always")) {
+        return new Freshness(Duration.ZERO);
+      }
+      if (!text.startsWith("ttl:")) {
+        throw new IllegalArgumentException(
+            "'" + text + "' is not immutable, always, or as in ttl:30s");
+      }
+      return new Freshness(Durations.parse(text.substring("ttl:".length())));
+    }
+
+    @Override
+    public String toString() {
+      return longest.equals(FOREVER)
+          ? "immutable"
+          : longest.isZero() ? "always" : "ttl:" + Durations.format(longest);
+    }
+  }
+}

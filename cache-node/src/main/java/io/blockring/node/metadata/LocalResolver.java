@@ -1,0 +1,45 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.cluster.ControlClient.LastAnswer;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.volumes.VolumeTable;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says which versions are current of the keys that this node resolves, also in place of an absent
+ * member. Never asks another node.
+ */
+public record LocalResolver(VolumeTable volumes, Resolver resolver, Supplier<ClusterView> view) {
+
+  /**
+   * The current version of a key of one of this node's volumes.
+   *
+   * @param isFresh whether the bucket is asked whatever the freshness says
+   * @throws OriginException what the bucket says, NOT_FOUND included
+   */
+  public ObjectMetadata resolve(
+      ObjectName name,
+      Namespace.Intent intent,
+      boolean isFresh,
+      @Nullable LastAnswer last,
+      ReadScope scope)
+      throws OriginException {
+    VolumeTable.Bound volume = volumes.byId(name.volume());
+    if (volume == null) {
+      throw new OriginException(
+          OriginException.Kind.NO_BUCKET, "this node has no volume " + name.volume());
+    }
+    // Where others keep the bytes too, the next candidate need not fetch them with the key: they
+    // are here or at the next owner.
+    boolean isKept =
+        volume.volume().replicas() > 1 && view.get().belongsToAnother(name.placement().hash(0));
+    Namespace.Intent needed = isKept ? Namespace.Intent.STAT : intent;
+    return resolver.resolve(name, volume.mounted(), needed, isFresh, last, scope);
+  }
+}

@@ -1,0 +1,66 @@
+package io.blockring.node.read;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.read.fill.Filling;
+import io.blockring.store.BlockLease;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the block port asks of its node. Every method returns at once and may be called on an event
+ * loop.
+ */
+public interface ServedBlocks {
+
+  /**
+   * The block size of a volume.
+   *
+   * @return -1 when this node does not know the volume
+   */
+  int blockBytes(VolumeId volume);
+
+  /**
+   * A resident block; null when it is not here, or its volume is to be read from the bucket only.
+   */
+  @Nullable BlockLease lease(Version version, int blockIndex);
+
+  /** A block of any volume by its digest, for its new owner; null when it is not here. */
+  @Nullable BlockLease held(BlockKey key);
+
+  /**
+   * The tier to report for a resident block, for requests of kind {@code read}. Asked once for
+   * each: a block that just came in with an open is the bucket's for its first reader.
+   */
+  default TierName tierOfResident(BlockKey key) {
+    return TierName.SSD;
+  }
+
+  /**
+   * Joins the fill of a block, or starts it: for requests that missed. The caller closes what it
+   * gets.
+   *
+   * @param wanted what of it is read first
+   * @param kind {@code READ} or {@code FILL}
+   * @return null when this node refuses to fill: another member should be asked
+   */
+  @Nullable Filling fill(BlockRange wanted, ReadScope scope, BlockWire.Kind kind);
+
+  /**
+   * A reader got bytes of this block that failed their checksums: verify it on a disk thread, drop
+   * it if it is bad.
+   */
+  void suspect(BlockKey key);
+
+  /**
+   * Bytes that were handed to the kernel for a reader who is no node. Comes often: must be cheap.
+   *
+   * @param tier where they came from
+   */
+  void delivered(TierName tier, TrafficClass trafficClass, long bytes);
+}

@@ -1,0 +1,392 @@
+package io.blockring.node.serve.control;
+
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.MemoryTier;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.cluster.handoff.Takeover;
+import io.blockring.node.metadata.LocalResolver;
+import io.blockring.node.read.fill.Fills;
+import io.blockring.node.read.fill.Fills.FillEnd;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.store.BlockStore;
+import io.blockring.store.BlockStore.KeepAction;
+import io.blockring.store.BlockStore.KeepCounts;
+import io.blockring.wire.v1.BlockOffer;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.FillRequest;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.FillResult.Outcome;
+import io.blockring.wire.v1.FilledObjects;
+import io.blockring.wire.v1.HeldObjects;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest;
+import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.ResidencyReply;
+import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.RoomReply;
+import io.blockring.wire.v1.RoomRequest;
+import io.grpc.stub.StreamObserver;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * What this node has on its disks: members and this node itself ask for it, have blocks brought in,
+ * pinned or forgotten, and offer blocks. Bytes never come this way.
+ */
+public final class BlockService extends BlocksGrpc.BlocksImplBase {
+  private static final int CONCURRENT_FILLS = 8;
+  private static final long BUSY_PAUSE_MILLIS = 100;
+
+  /** Of one object: 16 TiB in blocks of 4 MiB. Calls loop over all blocks of a version. */
+  private static final int MAX_BLOCKS = 1 << 22;
+
+  private static final FillResult UNRESOLVED = failed(0, "");
+
+  private final LocalResolver keys;
+  private final BlockStore store;
+  private final Fills fills;
+  private final MemoryTier memory;
+  private final Takeover takeover;
+  private final ThreadFactory background;
+
+  /** Small objects that are being brought in, over all calls: readers' fills need buffers too. */
+  private final Semaphore smallObjects;
+
+  /**
+   * @param keys says which versions are current
+   * @param takeover takes blocks over from other members
+   */
+  public BlockService(
+      LocalResolver keys,
+      BlockStore store,
+      Fills fills,
+      MemoryTier memory,
+      Takeover takeover,
+      ThreadFactory background) {
+    this.keys = keys;
+    this.store = store;
+    this.fills = fills;
+    this.memory = memory;
+    this.takeover = takeover;
+    this.background = background;
+    this.smallObjects = new Semaphore(fills.forOthersThanReaders());
+  }
+
+  @Override
+  public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
+    ControlService.answer(
+        reply, () -> takeover.take(request.getFromMember(), request.getBlocksList()));
+  }
+
+  @Override
+  public void getRoom(RoomRequest request, StreamObserver<RoomReply> reply) {
+    ControlService.answer(
+        reply,
+        () -> {
+          Set<VolumeId> volumes =
+              request.getVolumeIdsList().stream().map(VolumeId::parse).collect(Collectors.toSet());
+          return RoomReply.newBuilder().setBytes(store.roomFor(volumes, request.getPin())).build();
+        });
+  }
+
+  @Override
+  public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
+    ControlService.answer(
+        reply,
+        () -> {
+          Version version = version(request.getVersion());
+          RoaringBitmap blocks = residency(version);
+          int[] pinned =
+              blocks.stream().filter(block -> store.isPinned(version.block(block))).toArray();
+          return ResidencyReply.newBuilder()
+              .setBlocks(ControlWire.wire(blocks))
+              .setPinned(ControlWire.wire(RoaringBitmap.bitmapOf(pinned)))
+              .build();
+        });
+  }
+
+  private List<Version> versions(ObjectList list) {
+    return list.getVersionsList().stream().map(this::version).toList();
+  }
+
+  private Version version(io.blockring.wire.v1.Version wire) {
+    Version version = ControlWire.version(wire);
+    VolumeTable.Bound bound = keys.volumes().byId(version.name().volume());
+    // A block's key does not contain its size, so another size would store other bytes under it.
+    if (bound != null && bound.volume().blockBytes() != version.blockBytes()) {
+      throw new IllegalArgumentException(
+          "%s has blocks of %d bytes, not %d"
+              .formatted(version, bound.volume().blockBytes(), version.blockBytes()));
+    }
+    if (version.blockCount() > MAX_BLOCKS) {
+      throw new IllegalArgumentException(
+          version + " has " + version.blockCount() + " blocks, limit " + MAX_BLOCKS);
+    }
+    return version;
+  }
+
+  private static void checkBlock(Version version, int block) {
+    if (block < 0 || block >= version.blockCount()) {
+      throw new IllegalArgumentException(
+          "block " + block + " of " + version + ", which has " + version.blockCount());
+    }
+  }
+
+  /** Local copies do not count: nobody looks for a block there. */
+  private boolean isOwned(BlockKey key) {
+    return store.contains(key) && !store.isCopy(key);
+  }
+
+  /** A caller that has this node fill a block relies on it, so a local copy becomes owned. */
+  private void own(Version version, int block) {
+    store.setCopy(version.block(block), false);
+  }
+
+  private RoaringBitmap residency(Version version) {
+    RoaringBitmap blocks = new RoaringBitmap();
+    for (int block = 0; block < version.blockCount(); block++) {
+      if (isOwned(version.block(block))) {
+        blocks.add(block);
+      }
+    }
+    return blocks;
+  }
+
+  @Override
+  public void getHeldObjects(ObjectList request, StreamObserver<HeldObjects> reply) {
+    ControlService.answer(
+        reply,
+        () -> {
+          List<Version> versions = versions(request);
+          RoaringBitmap held = new RoaringBitmap();
+          for (int i = 0; i < versions.size(); i++) {
+            Version version = versions.get(i);
+            if (version.blockCount() == 1 && isOwned(version.block(0))) {
+              held.add(i);
+            }
+          }
+          return HeldObjects.newBuilder().setIndexes(ControlWire.wire(held)).build();
+        });
+  }
+
+  @Override
+  public void keepBlocks(KeepBlocksRequest request, StreamObserver<KeepBlocksReply> reply) {
+    ControlService.answer(
+        reply,
+        () ->
+            message(
+                switch (request.getAction()) {
+                  case PIN -> keep(KeepAction.PIN, request);
+                  case UNPIN -> keep(KeepAction.UNPIN, request);
+                  case EVICT -> keep(KeepAction.EVICT, request);
+                  case UNPIN_ALL -> store.unpinAll();
+                  case NONE, UNRECOGNIZED ->
+                      throw new IllegalArgumentException(
+                          "action "
+                              + request.getActionValue()
+                              + " is none of PIN, UNPIN, EVICT, UNPIN_ALL");
+                }));
+  }
+
+  private KeepCounts keep(KeepAction action, KeepBlocksRequest request) {
+    Version version = version(request.getVersion());
+    KeepCounts sum = KeepCounts.NONE;
+    for (int block : ControlWire.blocks(request.getBlocks())) {
+      checkBlock(version, block);
+      // Every member is asked to evict every block, so a missing one is no news.
+      if (action != KeepAction.EVICT || store.contains(version.block(block))) {
+        sum = sum.plus(store.keep(action, version.block(block), version.name().volume()));
+      }
+    }
+    return sum;
+  }
+
+  private static KeepBlocksReply message(KeepCounts counts) {
+    return KeepBlocksReply.newBuilder()
+        .setDone(counts.done())
+        .setDoneBytes(counts.doneBytes())
+        .setAbsent(counts.absent())
+        .setRefused(counts.refused())
+        .setReason(counts.reason())
+        .build();
+  }
+
+  @Override
+  public void purgeVersions(ObjectList request, StreamObserver<KeepBlocksReply> reply) {
+    ControlService.answer(
+        reply,
+        () -> {
+          KeepCounts sum = KeepCounts.NONE;
+          for (Version version : versions(request)) {
+            // First, so that no reader who comes meanwhile is sent for what is about to go.
+            keys.resolver().versions().forget(version.name());
+            for (int block = 0; block < version.blockCount(); block++) {
+              if (store.contains(version.block(block))) {
+                store.drop(version.block(block), BlockStore.DropReason.ASKED);
+                sum = sum.plus(new KeepCounts(1, version.blockLength(block), 0, 0, ""));
+              }
+            }
+            memory.forget(version.digest());
+          }
+          return message(sum);
+        });
+  }
+
+  @Override
+  public void fill(FillRequest request, StreamObserver<FillResult> reply) {
+    try {
+      Version version = version(request.getVersion());
+      ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
+      request.getBlocksList().forEach(block -> checkBlock(version, block));
+      Semaphore free = new Semaphore(CONCURRENT_FILLS);
+      for (int block : request.getBlocksList()) {
+        free.acquireUninterruptibly();
+        background
+            .newThread(
+                () -> {
+                  try {
+                    FillResult filled = bringIn(version, block, scope);
+                    if (request.getRenew()) {
+                      store.renew(version.block(block));
+                    }
+                    // The stream takes one call at a time.
+                    synchronized (reply) {
+                      reply.onNext(filled);
+                    }
+                  } finally {
+                    free.release();
+                  }
+                })
+            .start();
+      }
+      free.acquireUninterruptibly(CONCURRENT_FILLS);
+      reply.onCompleted();
+    } catch (RuntimeException e) {
+      reply.onError(ControlService.status(e));
+    }
+  }
+
+  @Override
+  public void fillObjects(ObjectList request, StreamObserver<FilledObjects> reply) {
+    ControlService.answer(reply, () -> fillObjects(request));
+  }
+
+  private FilledObjects fillObjects(ObjectList request) {
+    List<Version> listed = versions(request);
+    ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
+    FillResult[] filled = new FillResult[listed.size()];
+    Arrays.fill(filled, UNRESOLVED);
+    try (ExecutorService threads = Executors.newThreadPerTaskExecutor(background)) {
+      for (int i = 0; i < filled.length; i++) {
+        int index = i;
+        smallObjects.acquireUninterruptibly();
+        threads.execute(
+            () -> {
+              try {
+                filled[index] = object(listed.get(index), scope);
+              } finally {
+                smallObjects.release();
+              }
+            });
+      }
+    }
+    return FilledObjects.newBuilder().addAllObjects(List.of(filled)).build();
+  }
+
+  private FillResult object(Version listed, ReadScope scope) {
+    if (listed.blockCount() == 1 && store.contains(listed.block(0))) {
+      return bringInObject(listed, scope);
+    }
+    try {
+      // One request returns the version and the bytes.
+      ObjectMetadata current =
+          keys.resolve(listed.name(), Namespace.Intent.READ, false, null, scope);
+      if (!current.etag().equals(listed.identity().value())) {
+        // What was known here is older than the listing.
+        current = keys.resolve(listed.name(), Namespace.Intent.READ, true, null, scope);
+      }
+      if (current.identity() == null
+          || current.size() == 0
+          || current.size() > listed.blockBytes()) {
+        return UNRESOLVED;
+      }
+      Version version =
+          new Version(listed.name(), current.identity(), current.size(), listed.blockBytes());
+      return bringInObject(version, scope);
+    } catch (OriginException e) {
+      return UNRESOLVED;
+    }
+  }
+
+  private FillResult bringInObject(Version version, ReadScope scope) {
+    FillResult filled = bringIn(version, 0, scope);
+    store.renew(version.block(0));
+    return filled.toBuilder().setVersion(ControlWire.wire(version)).build();
+  }
+
+  private FillResult bringIn(Version version, int block, ReadScope scope) {
+    if (store.contains(version.block(block))) {
+      own(version, block);
+      return ControlWire.filled(block, Outcome.RESIDENT_BEFORE, "");
+    }
+    try {
+      while (true) {
+        FillEnd end =
+            fills
+                .bringIn(version, block, scope)
+                .get(scope.remainingMillis(), TimeUnit.MILLISECONDS);
+        if (!(end.answer() instanceof Answer.Busy)
+            || scope.remainingMillis() <= BUSY_PAUSE_MILLIS) {
+          return filled(block, end);
+        }
+        Thread.sleep(BUSY_PAUSE_MILLIS);
+      }
+    } catch (TimeoutException e) {
+      return failed(block, "not in before the deadline");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return failed(block, "interrupted");
+    } catch (ExecutionException e) {
+      return failed(block, String.valueOf(e.getCause()));
+    } finally {
+      own(version, block);
+    }
+  }
+
+  private static FillResult filled(int block, FillEnd end) {
+    return switch (end.answer()) {
+      case Answer.Complete _ ->
+          end.isResident()
+              ? ControlWire.filled(block, Outcome.FETCHED, "")
+              : ControlWire.filled(
+                  block, Outcome.NO_SPACE, "fetched, but the store did not keep it");
+      case Answer.Changed changed -> ControlWire.filled(block, Outcome.CHANGED, changed.reason());
+      case Answer.Absent absent -> failed(block, absent.reason());
+      case Answer.Failed failed -> failed(block, failed.reason());
+      case Answer.Busy busy -> failed(block, busy.reason());
+      case Answer.OriginTrouble trouble -> failed(block, trouble.kind() + ": " + trouble.reason());
+    };
+  }
+
+  private static FillResult failed(int block, String reason) {
+    return ControlWire.filled(block, Outcome.FAILED, reason);
+  }
+}

@@ -1,0 +1,141 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.BucketDetails.ListedVersion;
+import io.blockring.client.read.BucketDetails.Marker;
+import io.blockring.client.read.BucketDetails.Owner;
+import io.blockring.client.read.BucketDetails.VersionPage;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.config.security.ApiKey;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * ListBuckets, HeadBucket, GetBucketLocation, ListObjects and ListObjectVersions: documents of
+ * bounded size.
+ *
+ * @param deadline how long a listing may take
+ */
+record BucketHandler(Namespace namespace, Details details, String region, Duration deadline) {
+
+  /**
+   * The volumes that the asker may see. They have no date of creation, tools want one: it is always
+   * 1970.
+   */
+  byte[] listBuckets(S3Request request, ApiKey asker) {
+    String prefix = request.parameterOr("prefix", "");
+    Xml xml = Xml.ofS3("ListAllMyBucketsResult");
+    ListObjects.writeOwner(xml, Details.BLOCKRING);
+    xml.open("Buckets");
+    for (VolumeInfo volume : namespace.volumes()) {
+      if (volume.name().startsWith(prefix) && asker.maySee(volume.name())) {
+        xml.open("Bucket")
+            .element("Name", volume.name())
+            .element("CreationDate", Instant.EPOCH)
+            .element("BucketRegion", region)
+            .close();
+      }
+    }
+    return xml.toBytes();
+  }
+
+  void answer(VolumeInfo volume, S3Request request, S3Reply reply)
+      throws S3Exception, ReadException, IOException {
+    if (request.isHead()) {
+      reply.begin(200).header("x-amz-bucket-region", region).end(new byte[0]);
+    } else if (request.parameter("location") != null) {
+      reply.begin(200).end(location());
+    } else {
+      ReadScope scope =
+          new ReadScope(reply.traceId(), TrafficClass.READ, System.nanoTime() + deadline.toNanos());
+      ListObjects.Query query = ListObjects.Query.parse(request);
+      reply
+          .begin(200)
+          .end(
+              request.parameter("versions") != null
+                  ? listVersions(volume, query, scope)
+                  : listObjects(volume, query, scope));
+    }
+  }
+
+  private byte[] location() {
+    Xml xml = Xml.ofS3("LocationConstraint");
+    // Amazon's first region has no name here, and clients know.
+    return xml.text(region.equals("us-east-1") ? "" : region).toBytes();
+  }
+
+  private byte[] listObjects(VolumeInfo volume, ListObjects.Query query, ReadScope scope)
+      throws S3Exception, ReadException {
+    ListPage page = page(volume, query, query.startAfter(), scope);
+    boolean wantsOwner =
+        !query.isV2() || "true".equalsIgnoreCase(query.request().parameter("fetch-owner"));
+    Owner owner =
+        page.entries().stream()
+            .filter(entry -> wantsOwner && !entry.isPrefix())
+            .findFirst()
+            .map(entry -> details.owner(volume, entry.name()))
+            .orElse(Owner.UNKNOWN);
+    return ListObjects.of(volume.name(), query, page, owner);
+  }
+
+  private byte[] listVersions(VolumeInfo volume, ListObjects.Query query, ReadScope scope)
+      throws S3Exception, ReadException {
+    Marker after =
+        new Marker(
+            query.request().parameterOr("key-marker", ""),
+            query.request().parameterOr("version-id-marker", ""));
+    VersionPage page;
+    if (details.hasBucket(volume) && query.maxKeys() > 0) {
+      page =
+          details.ask(
+              volume,
+              query.prefix(),
+              bucket ->
+                  bucket.versions(
+                      query.prefix(),
+                      query.delimiter(),
+                      after,
+                      query.maxKeys(),
+                      scope.deadlineNanos()));
+    } else {
+      ListPage files = page(volume, query, after.key(), scope);
+      page =
+          new VersionPage(
+              files.entries().stream()
+                  .map(file -> new ListedVersion(file, "null", true, false, Details.BLOCKRING))
+                  .toList(),
+              new Marker(files.nextStartAfter(), "null"));
+    }
+    return ListObjects.ofVersions(volume.name(), query, after, page);
+  }
+
+  private ListPage page(
+      VolumeInfo volume, ListObjects.Query query, String startAfter, ReadScope scope)
+      throws ReadException {
+    if (query.maxKeys() == 0) {
+      return new ListPage(List.of(), "");
+    }
+    ListPage page =
+        namespace.list(
+            volume, query.prefix(), query.delimiter(), startAfter, query.maxKeys(), scope);
+    return new ListPage(
+        page.entries().stream().map(entry -> withEtag(volume, entry)).toList(),
+        page.nextStartAfter());
+  }
+
+  private ListPage.Entry withEtag(VolumeInfo volume, ListPage.Entry entry) {
+    if (entry.isPrefix()) {
+      return entry;
+    }
+    long modified = entry.lastModifiedEpochMillis();
+    String etag = details.etag(volume, entry.etag(), entry.size(), modified);
+    return new ListPage.Entry(
+        entry.name(), false, entry.size(), etag, modified, entry.storageClass());
+  }
+}

@@ -1,0 +1,113 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.volumes.BucketVolume;
+import io.blockring.node.write.Writes;
+import io.blockring.origin.s3.S3Relay;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Admits writes: who may write, to which volumes, and how many at once. */
+final class WriteHandler {
+  /** Of one XML request: 10,000 parts with their checksums, or 1,000 long keys. */
+  private static final int MAX_DOCUMENT_BYTES = 3 << 20;
+
+  private static final int ALL_DOCUMENTS_BYTES = 6 << 20;
+
+  private final @Nullable Writes writes;
+  private final S3Counters counters;
+
+  /** Fewer than the endpoint's requests, so that uploads leave room for readers. */
+  private final WriteLimit requests = new WriteLimit(S3Relay.MAX_REQUESTS, "writes");
+
+  private final WriteLimit documentBytes =
+      new WriteLimit(ALL_DOCUMENTS_BYTES, "bytes of XML requests");
+
+  /**
+   * @param writes null when no volume can be writable
+   */
+  WriteHandler(@Nullable Writes writes, S3Counters counters) {
+    this.counters = counters;
+    this.writes = writes;
+  }
+
+  /** Whether this is a write, or a writer's question about the uploads of a writable volume. */
+  boolean takes(S3Request request, ApiKey asker) {
+    if (!request.method().equals("GET")) {
+      return !request.isHead();
+    }
+    return (request.parameter("uploads") != null || request.parameter("uploadId") != null)
+        && asker.mayWrite()
+        && writable(request) != null;
+  }
+
+  private @Nullable BucketVolume writable(S3Request request) {
+    BucketVolume volume = writes == null ? null : writes.volume(request.bucket());
+    return volume == null || volume.relay() == null ? null : volume;
+  }
+
+  void answer(S3Request request, ApiKey asker, S3Reply reply) throws S3Exception, IOException {
+    try {
+      WriteResult result = write(request, asker, reply);
+      if (result.isSuccess()) {
+        counters.writesDone.increment();
+      } else {
+        counters.addWriteError(result.status());
+      }
+    } catch (S3Exception e) {
+      counters.addWriteError(e.code().status());
+      throw e;
+    }
+  }
+
+  private WriteResult write(S3Request request, ApiKey asker, S3Reply reply)
+      throws S3Exception, IOException {
+    if (!asker.maySee(request.bucket())) {
+      throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
+    }
+    BucketVolume volume = writable(request);
+    if (writes == null || volume == null) {
+      throw readOnly(request);
+    }
+    if (!asker.mayWrite()) {
+      throw new S3Exception(
+          S3Code.ACCESS_DENIED,
+          "Access Denied: key " + asker.name() + " has the role reader; writes need writer");
+    }
+    boolean isSigned = !asker.accessKeyId().isEmpty();
+    if (!isSigned && request.header("origin") != null) {
+      // Any web page can make a browser send a POST to loopback.
+      throw new S3Exception(
+          S3Code.ACCESS_DENIED, "Access Denied: web pages cannot write to a node without keys");
+    }
+    Write write = new Write(writes, volume, request, asker);
+    CheckedBody body =
+        new CheckedBody(
+            request,
+            new TimedInput(reply.requestBody(), System::nanoTime),
+            isSigned ? SigV4.chain(request, asker) : null,
+            write.operation() != WriteOperation.COMPLETE_UPLOAD);
+    long held = request.isUpload() ? 0 : body.length();
+    if (held > MAX_DOCUMENT_BYTES) {
+      throw new S3Exception(
+          S3Code.MALFORMED_XML,
+          "The document has %d bytes, the limit is %d".formatted(held, MAX_DOCUMENT_BYTES));
+    }
+    String address = reply.connection().address();
+    try (var _ = requests.take(asker.name(), address, 1);
+        var _ = documentBytes.take(asker.name(), address, (int) held)) {
+      return write.run(body, reply);
+    }
+  }
+
+  private static S3Exception readOnly(S3Request request) {
+    return new S3Exception(
+            S3Code.METHOD_NOT_ALLOWED,
+            "This bucket is read-only: %s needs a volume with the setting volumes.%s.writable: true"
+                .formatted(
+                    request.method(), request.bucket().isEmpty() ? "NAME" : request.bucket()))
+        .header("Allow", "GET, HEAD")
+        .detail("Method", request.method())
+        .detail("ResourceType", request.key().isEmpty() ? "BUCKET" : "OBJECT");
+  }
+}

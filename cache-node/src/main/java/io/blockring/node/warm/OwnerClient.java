@@ -1,0 +1,406 @@
+package io.blockring.node.warm;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.admin.http.VolumePath;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.store.StoreStatistics;
+import io.blockring.warmup.WarmupCluster;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest.Action;
+import io.blockring.wire.v1.RoomRequest;
+import io.blockring.wire.v1.WarmSet;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.RoaringBitmap;
+
+/** The cluster as a warm-up needs it: owners are asked over their control ports, this node too. */
+public final class OwnerClient implements WarmupCluster {
+  private static final int PAGE = 1_000;
+
+  /** Owns what has no owner: asking it fails, so a warm-up tries again and then says so. */
+  private static final String NOBODY = "nobody";
+
+  private final Cluster cluster;
+  private final ControlClient control;
+  private final Namespace namespace;
+  private final ChecksumComparison comparison;
+
+  /** The least number of copies of each block; its volume may want more. */
+  private final int replicas;
+
+  public OwnerClient(
+      Cluster cluster, ControlClient control, Namespace namespace, ChecksumComparison comparison) {
+    this(cluster, control, namespace, comparison, 1);
+  }
+
+  private OwnerClient(
+      Cluster cluster,
+      ControlClient control,
+      Namespace namespace,
+      ChecksumComparison comparison,
+      int replicas) {
+    this.cluster = cluster;
+    this.control = control;
+    this.namespace = namespace;
+    this.comparison = comparison;
+    this.replicas = replicas;
+  }
+
+  @Override
+  public OwnerClient withReplicas(int wanted) {
+    return new OwnerClient(cluster, control, namespace, comparison, wanted);
+  }
+
+  /** The same cluster, with the names of another namespace. */
+  public OwnerClient with(Namespace other) {
+    return new OwnerClient(cluster, control, other, comparison, replicas);
+  }
+
+  @Override
+  public ListPage list(String prefix, String startAfter, ReadScope scope) throws ReadException {
+    VolumePath path = VolumePath.of(namespace, prefix);
+    String after = startAfter.isEmpty() ? "" : VolumePath.of(namespace, startAfter).key();
+    ListPage page = namespace.list(path.volume(), path.key(), "", after, PAGE, scope);
+    List<ListPage.Entry> entries =
+        page.entries().stream()
+            .filter(entry -> !entry.name().endsWith("/"))
+            .map(
+                entry ->
+                    new ListPage.Entry(
+                        path.pathOf(entry.name()),
+                        false,
+                        entry.size(),
+                        entry.etag(),
+                        entry.lastModifiedEpochMillis()))
+            .toList();
+    String next = page.isLast() ? "" : path.pathOf(page.nextStartAfter());
+    return new ListPage(entries, next);
+  }
+
+  @Override
+  public OpenObject stat(String path, String listedEtag, ReadScope scope) throws ReadException {
+    OpenObject object;
+    do {
+      object = current(VolumePath.of(namespace, path), listedEtag, scope);
+    } while (object.pauseForIdentity(scope));
+    return object;
+  }
+
+  private OpenObject current(VolumePath at, String listedEtag, ReadScope scope)
+      throws ReadException {
+    try {
+      OpenObject known = namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, scope);
+      if (listedEtag.isEmpty() || listedEtag.equals(known.etag())) {
+        return known;
+      }
+    } catch (ReadException e) {
+      if (e.kind() != ReadException.Kind.NOT_FOUND) {
+        throw e;
+      }
+    }
+    // What was known here is older than the listing, or the object has changed since.
+    return namespace.openAnew(at.volume(), at.key(), scope);
+  }
+
+  @Override
+  public Comparison compare(String path, ReadScope scope) throws ReadException {
+    return comparison.of(path, scope.traceId());
+  }
+
+  @Override
+  public String owner(Version version, int block) {
+    return owners(version, block).getFirst();
+  }
+
+  /**
+   * The members that should have a block: its owner, and the next candidates when the warm-up or
+   * the volume wants replicas.
+   */
+  public List<String> owners(Version version, int block) {
+    int own = replicasOfVolume(version);
+    int length = Math.max(replicas, own);
+    long hash = version.placement().hash(block);
+    Stream<Member> members =
+        length == 1
+            ? cluster.view().owner(hash).stream()
+            : cluster.view().candidates(hash, own).stream().limit(length);
+    List<String> ids = members.map(Member::id).toList();
+    return ids.isEmpty() ? List.of(NOBODY) : ids;
+  }
+
+  private int replicasOfVolume(Version version) {
+    return namespace.volumes().stream()
+        .filter(volume -> volume.id().equals(version.name().volume()))
+        .mapToInt(VolumeInfo::replicas)
+        .findFirst()
+        .orElse(1);
+  }
+
+  @Override
+  public List<FillResult> fill(
+      String member, Version version, List<Integer> blocks, ReadScope scope) throws ReadException {
+    return withCopies(member, version, fillOne(member, version, blocks, scope), scope);
+  }
+
+  /** The other owners copy from the first one: the bucket sends each block once. */
+  private List<FillResult> withCopies(
+      String owner, Version version, List<FillResult> filled, ReadScope scope) {
+    Map<String, List<Integer>> copies = new TreeMap<>();
+    for (FillResult one : filled) {
+      if (ControlWire.isResident(one)) {
+        addOthers(owner, version, one.getBlock(), one.getBlock(), copies);
+      }
+    }
+    if (copies.isEmpty()) {
+      return filled;
+    }
+    ReadScope copying = new ReadScope(scope.traceId(), TrafficClass.REPAIR, scope.deadlineNanos());
+    return ReplicaFills.fill(filled, copies, (id, its) -> fillOne(id, version, its, copying));
+  }
+
+  /** Adds a number to the list of each owner of a block but the first. */
+  private void addOthers(
+      String owner, Version version, int block, int noted, Map<String, List<Integer>> byMember) {
+    for (String id : owners(version, block)) {
+      if (!id.equals(owner)) {
+        byMember.computeIfAbsent(id, _ -> new ArrayList<>()).add(noted);
+      }
+    }
+  }
+
+  private List<FillResult> fillOne(
+      String member, Version version, List<Integer> blocks, ReadScope scope) throws ReadException {
+    List<FillResult> results = new ArrayList<>();
+    try {
+      control.fill(address(member), version, blocks, true, scope, results::add);
+    } catch (ControlException e) {
+      if (results.isEmpty()) {
+        throw unavailable(member, e);
+      }
+      // What ended before the call broke did end; the warm-up asks for the others again.
+    }
+    return results;
+  }
+
+  @Override
+  public BitSet residency(Version version, ReadScope scope) throws ReadException {
+    BitSet resident = new BitSet();
+    resident.set(0, version.blockCount());
+    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
+      RoaringBitmap held = ask(one.getKey(), node -> control.residency(node, version, left(scope)));
+      RoaringBitmap.andNot(one.getValue(), held).stream().forEach(resident::clear);
+    }
+    return resident;
+  }
+
+  @Override
+  public String pin(Version version, ReadScope scope) throws ReadException {
+    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
+      KeepBlocksReply kept = keep(one.getKey(), version, one.getValue(), Action.PIN, scope);
+      if (kept.getRefused() > 0) {
+        return "%s has no room for %d pins: %s"
+            .formatted(one.getKey(), kept.getRefused(), kept.getReason());
+      }
+    }
+    return "";
+  }
+
+  @Override
+  public String unpin(Version version, ReadScope scope) throws ReadException {
+    RoaringBitmap all = new RoaringBitmap();
+    all.add(0L, version.blockCount());
+    List<String> away = new ArrayList<>();
+    ReadException failure = null;
+    for (Member member : cluster.view().members()) {
+      if (!member.isAlive()) {
+        away.add(member.id());
+        continue;
+      }
+      try {
+        keep(member.id(), version, all, Action.UNPIN, scope);
+      } catch (ReadException e) {
+        failure = e; // Those that come after it let go of theirs all the same.
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return away.isEmpty() ? "" : String.join(", ", away) + " away";
+  }
+
+  private Map<String, RoaringBitmap> blocksByOwner(Version version) {
+    Map<String, RoaringBitmap> byOwner = new TreeMap<>();
+    for (int block = 0; block < version.blockCount(); block++) {
+      for (String owner : owners(version, block)) {
+        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
+      }
+    }
+    return byOwner;
+  }
+
+  @Override
+  public Map<String, Long> needs(Version version) {
+    Map<String, Long> needs = new HashMap<>();
+    blocksByOwner(version).forEach((owner, blocks) -> needs.put(owner, roomOf(version, blocks)));
+    return needs;
+  }
+
+  @Override
+  public Map<String, Long> needsToPin(Version version, ReadScope scope) throws ReadException {
+    Map<String, Long> needs = new HashMap<>();
+    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
+      RoaringBitmap pinned = ask(one.getKey(), node -> control.pinned(node, version, left(scope)));
+      needs.put(one.getKey(), roomOf(version, RoaringBitmap.andNot(one.getValue(), pinned)));
+    }
+    return needs;
+  }
+
+  private static long roomOf(Version version, RoaringBitmap blocks) {
+    return blocks.stream().map(version::blockLength).mapToLong(StoreStatistics::roomOf).sum();
+  }
+
+  @Override
+  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope)
+      throws ReadException {
+    RoomRequest.Builder request = RoomRequest.newBuilder().setPin(set.getPin());
+    for (String path : set.getPathsList()) {
+      request.addVolumeIds(VolumePath.of(namespace, path).volume().id().toString());
+    }
+    long room = ask(member, node -> control.room(node, request.build(), left(scope)));
+    ClusterView view = cluster.view();
+    double weight = view.member(member).map(Member::ringWeight).orElse(0);
+    long allWeight = view.members().stream().mapToLong(Member::ringWeight).sum();
+    return Math.max(0, room - Math.round(reservedBytes * weight / Math.max(1, allWeight)));
+  }
+
+  @Override
+  public @Nullable Version listed(ListPage.Entry entry) {
+    if (entry.size() == 0 || entry.etag().isEmpty() || entry.etag().startsWith("W/")) {
+      return null;
+    }
+    try {
+      VolumePath path = VolumePath.of(namespace, entry.name());
+      if (entry.size() > path.volume().blockBytes()) {
+        return null;
+      }
+      return new Version(
+          new ObjectName(path.volume().id(), path.key()),
+          new Identity(Identity.Kind.ETAG, entry.etag()),
+          entry.size(),
+          path.volume().blockBytes());
+    } catch (ReadException e) {
+      return null; // The volume went meanwhile: opening the object reports that.
+    }
+  }
+
+  @Override
+  public List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
+      throws ReadException {
+    List<FillResult> fills = new ArrayList<>();
+    for (FillResult object : ask(member, address -> control.fillObjects(address, listed, scope))) {
+      if (object.hasVersion()) {
+        Version version = ControlWire.version(object.getVersion());
+        fills.addAll(withCopies(member, version, List.of(object), scope));
+      } else {
+        fills.add(object);
+      }
+    }
+    return fills;
+  }
+
+  @Override
+  public BitSet held(String member, List<Version> versions, ReadScope scope) throws ReadException {
+    BitSet held = heldBy(member, versions, scope);
+    Map<String, List<Integer>> copies = new TreeMap<>();
+    held.stream().forEach(index -> addOthers(member, versions.get(index), 0, index, copies));
+    for (Map.Entry<String, List<Integer>> other : copies.entrySet()) {
+      List<Integer> indexes = other.getValue();
+      BitSet copied = heldBy(other.getKey(), indexes.stream().map(versions::get).toList(), scope);
+      for (int i = 0; i < indexes.size(); i++) {
+        if (!copied.get(i)) {
+          held.clear(indexes.get(i));
+        }
+      }
+    }
+    return held;
+  }
+
+  private BitSet heldBy(String member, List<Version> versions, ReadScope scope)
+      throws ReadException {
+    BitSet held = new BitSet();
+    for (int index : ask(member, address -> control.heldObjects(address, versions, scope))) {
+      held.set(index);
+    }
+    held.clear(versions.size(), Math.max(versions.size(), held.length())); // It may send more.
+    return held;
+  }
+
+  /** What a member is asked over the control port. */
+  private interface Question<T> {
+    T ask(ControlAddress address) throws ControlException;
+  }
+
+  private <T> T ask(String member, Question<T> question) throws ReadException {
+    try {
+      return question.ask(address(member));
+    } catch (ControlException e) {
+      throw unavailable(member, e);
+    }
+  }
+
+  private KeepBlocksReply keep(
+      String member, Version version, RoaringBitmap blocks, Action action, ReadScope scope)
+      throws ReadException {
+    return ask(
+        member, address -> control.keepBlocks(address, version, blocks, action, left(scope)));
+  }
+
+  private static Duration left(ReadScope scope) {
+    return Duration.ofMillis(scope.remainingMillis());
+  }
+
+  private static ReadException unavailable(String member, ControlException e) {
+    ReadException.Kind kind =
+        e.kind() == ControlException.Kind.BUSY
+            ? ReadException.Kind.BUSY
+            : ReadException.Kind.UNAVAILABLE;
+    return new ReadException(kind, member + ": " + e.getMessage(), Duration.ZERO, e);
+  }
+
+  private ControlAddress address(String id) throws ControlException {
+    Member member =
+        cluster
+            .view()
+            .member(id)
+            .orElseThrow(
+                () ->
+                    new ControlException(
+                        ControlException.Kind.UNAVAILABLE,
+                        "member " + id + " left",
+                        new IllegalStateException("no record")));
+    return member.control();
+  }
+}
