@@ -98,7 +98,7 @@ class FaultyDiskIT {
 
       disk.pullOut();
       await(store, () -> state(store) == DiskState.DOWN && !disk.isInUse());
-      disk.volume();
+      disk.mount();
       await(store, () -> state(store) == DiskState.HEALTHY);
       assertThat(keepsNewBlocks(store)).isTrue();
     }
@@ -141,7 +141,7 @@ class FaultyDiskIT {
         assertThat(left).as("no store is begun where the disk was mounted").isEmpty();
       }
 
-      disk.volume();
+      disk.mount();
       await(store, () -> state(store) == DiskState.HEALTHY);
       assertThat(store.statistics().blocks()).isGreaterThanOrEqualTo(there);
       readAll(store);

@@ -19,7 +19,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.origin.Origin;
 import io.blockring.wire.v1.MirrorStatus;
-import io.blockring.wire.v1.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -238,17 +237,17 @@ class ReplicatorTest {
     private volatile long size = -1;
 
     @Override
-    public List<Volume> volumes() {
+    public List<VolumeInfo> volumes() {
       return List.of(volume);
     }
 
     @Override
-    public Volume volume(String name) {
+    public VolumeInfo volume(String name) {
       return volume;
     }
 
     @Override
-    public OpenObject open(Volume volume, String key, Intent intent, ReadScope scope)
+    public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
         throws ReadException {
       try {
         ObjectMetadata found = source.head(key, scope.deadlineNanos());
@@ -300,7 +299,7 @@ class ReplicatorTest {
 
     @Override
     public ListPage list(
-        Volume volume,
+        VolumeInfo volume,
         String prefix,
         String delimiter,
         String after,

@@ -5,13 +5,13 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.wire.v1.Volume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class FakeNamespace implements Namespace {
   static final String KEY = "sd/unet.safetensors";
 
-  private final Volume models =
-      new Volume("models", VolumeId.parse("0123456789abcdef0123456789abcdef"), 4 << 20);
+  private final VolumeInfo models =
+      new VolumeInfo("models", VolumeId.parse("0123456789abcdef0123456789abcdef"), 4 << 20);
 
   volatile long size = 10_485_760;
 
@@ -50,17 +50,17 @@ final class FakeNamespace implements Namespace {
   }
 
   @Override
-  public List<Volume> volumes() {
+  public List<VolumeInfo> volumes() {
     return List.of(models);
   }
 
   @Override
-  public @Nullable Volume volume(String name) {
+  public @Nullable VolumeInfo volume(String name) {
     return name.equals("models") ? models : null;
   }
 
   @Override
-  public OpenObject open(Volume volume, String key, Intent intent, ReadScope scope)
+  public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
     if (!key.equals(KEY)) {
       throw new ReadException(ReadException.Kind.NOT_FOUND, "no such key: /models/" + key);
@@ -103,7 +103,7 @@ final class FakeNamespace implements Namespace {
 
   @Override
   public ListPage list(
-      Volume volume,
+      VolumeInfo volume,
       String prefix,
       String delimiter,
       String startAfter,

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 class GathererTest {
   private static final Stats SOME = Stats.newBuilder().build();
   private final AtomicInteger asked = new AtomicInteger();
-  private final AtomicInteger maxConcurrent = new AtomicInteger();
-  private final AtomicInteger maxConcurrent = new AtomicInteger();
+  private final AtomicInteger running = new AtomicInteger();
+  private final AtomicInteger maxRunning = new AtomicInteger();
   private final CountDownLatch never = new CountDownLatch(1);
 
   private static Gatherer.Node node(String id, String absence) {
@@ -34,7 +34,7 @@ class GathererTest {
   private Stats ask(ControlAddress node, StatsRequest request, Duration deadline)
       throws ControlException {
     asked.incrementAndGet();
-    maxConcurrent.accumulateAndGet(maxConcurrent.incrementAndGet(), Math::max);
+    maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
     try {
       if (node.host().startsWith("silent")
           && !never.await(deadline.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -48,7 +48,7 @@ class GathererTest {
       Thread.currentThread().interrupt();
       throw failure("interrupted");
     } finally {
-      maxConcurrent.decrementAndGet();
+      running.decrementAndGet();
     }
   }
 
@@ -86,7 +86,7 @@ class GathererTest {
     long begin = System.nanoTime();
     Gatherer.Gathered gathered = new Gatherer(() -> nodes, this::ask).recent();
     assertThat(gathered.unanswered()).hasSize(200);
-    assertThat(maxConcurrent.get()).isLessThanOrEqualTo(32);
+    assertThat(maxRunning.get()).isLessThanOrEqualTo(32);
     assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
     assertThat(gathered.unanswered())
         .anySatisfy(last -> assertThat(last.getReason()).startsWith("not asked"));

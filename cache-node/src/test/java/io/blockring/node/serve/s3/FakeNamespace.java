@@ -6,6 +6,7 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
@@ -14,7 +15,6 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.wire.v1.Volume;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -59,8 +59,8 @@ final class FakeNamespace implements Namespace {
 
   private record Stored(long size, String version, Map<String, String> headers) {}
 
-  private final Map<String, Volume> volumes = new TreeMap<>();
-  private final Map<Volume, TreeMap<String, Stored>> objects = new ConcurrentHashMap<>();
+  private final Map<String, VolumeInfo> volumes = new TreeMap<>();
+  private final Map<VolumeInfo, TreeMap<String, Stored>> objects = new ConcurrentHashMap<>();
   private final Queue<Fault> script = new ConcurrentLinkedQueue<>();
   final List<String> calls = Collections.synchronizedList(new ArrayList<>());
 
@@ -74,9 +74,9 @@ final class FakeNamespace implements Namespace {
   /** Bytes a read puts into the sink at a time, at most. */
   volatile int pieceBytes = 64 * 1024;
 
-  Volume addVolume(String name) {
-    Volume volume =
-        new Volume(
+  VolumeInfo addVolume(String name) {
+    VolumeInfo volume =
+        new VolumeInfo(
             name,
             VolumeId.of("s3://bucket/" + name, "", Blocks.DEFAULT_BLOCK_BYTES, "etag"),
             Blocks.DEFAULT_BLOCK_BYTES);
@@ -112,7 +112,7 @@ final class FakeNamespace implements Namespace {
   volatile boolean isInOutage;
 
   @Override
-  public @Nullable BucketDetails details(Volume volume) throws ReadException {
+  public @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
     if (isInOutage) {
       throw new ReadException(ReadException.Kind.UNAVAILABLE, "the bucket is away");
     }
@@ -129,17 +129,17 @@ final class FakeNamespace implements Namespace {
   }
 
   @Override
-  public List<Volume> volumes() {
+  public List<VolumeInfo> volumes() {
     return List.copyOf(volumes.values());
   }
 
   @Override
-  public @Nullable Volume volume(String name) {
+  public @Nullable VolumeInfo volume(String name) {
     return volumes.get(name);
   }
 
   @Override
-  public OpenObject open(Volume volume, String key, Intent intent, ReadScope scope)
+  public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
     calls.add("open " + intent + " " + key);
     lastScope.set(scope);
@@ -233,7 +233,7 @@ final class FakeNamespace implements Namespace {
 
   @Override
   public ListPage list(
-      Volume volume,
+      VolumeInfo volume,
       String prefix,
       String delimiter,
       String startAfter,
