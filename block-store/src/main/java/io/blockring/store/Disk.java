@@ -290,8 +290,8 @@ final class Disk implements AutoCloseable {
 
   private boolean isIdle(Duration timeout) {
     return threads.finish(timeout)
-        && scrub.thread.hasEnded(timeout)
-        && upkeep.thread.hasEnded(timeout)
+        && scrub.thread.awaitEnd(timeout)
+        && upkeep.thread.awaitEnd(timeout)
         && table.leases() == 0;
   }
 

@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.DiskWatch.DiskTrial;
 import io.blockring.store.StoreSettings.DiskSettings;
@@ -33,7 +34,7 @@ final class DiskBay implements AutoCloseable {
   private final String name;
   private final LongSupplier nanoTime;
   private final Runnable changed;
-  private final PacedThread attendant;
+  private final PeriodicTask attendant;
 
   /** Null while there is none to be used. Set by one thread at a time, under this bay's monitor. */
   private volatile @Nullable Disk disk;
@@ -69,7 +70,8 @@ final class DiskBay implements AutoCloseable {
     this.name = name;
     this.nanoTime = nanoTime;
     this.changed = changed;
-    this.attendant = new PacedThread(name + "-attend", storeSettings.retryAfter(), this::attend);
+    this.attendant =
+        PeriodicTask.onPlatformThread(name + "-attend", storeSettings.retryAfter(), this::attend);
   }
 
   /** Opens the disk for the first time. */
@@ -147,7 +149,7 @@ final class DiskBay implements AutoCloseable {
   @Override
   public void close() {
     attendant.stop();
-    boolean isAttendantGone = attendant.hasEnded(CLOSE_TIMEOUT);
+    boolean isAttendantGone = attendant.awaitEnd(CLOSE_TIMEOUT);
     Disk open = disk;
     if (open != null) {
       open.close();

@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.BlockKey;
 import io.blockring.store.disk.DiskFile;
 import io.blockring.store.disk.KernelException;
@@ -23,7 +24,7 @@ final class Scrub {
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
 
   private final Disk disk;
-  final PacedThread thread;
+  final PeriodicTask thread;
 
   /** Bytes proved since the start. Written in {@link #step} only. */
   volatile long scrubbedBytes;
@@ -41,7 +42,7 @@ final class Scrub {
     // Each slot is read once in a period.
     Duration perSlot = disk.settings.scrubPeriod().dividedBy(disk.capacity.slots());
     Duration pause = perSlot.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perSlot;
-    this.thread = new PacedThread(name, pause, this::stepIfIdle);
+    this.thread = PeriodicTask.onPlatformThread(name, pause, this::stepIfIdle);
   }
 
   private void stepIfIdle() {

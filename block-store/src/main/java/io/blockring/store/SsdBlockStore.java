@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.StoreSettings.DiskSettings;
@@ -22,7 +23,7 @@ public final class SsdBlockStore implements BlockStore {
   private final int slotBytes;
   private final boolean keepsCopies;
   private final List<DiskBay> bays;
-  private final PacedThread watch;
+  private final PeriodicTask watch;
 
   /** Those that are there and open. */
   private volatile List<Disk> disks = List.of();
@@ -36,7 +37,7 @@ public final class SsdBlockStore implements BlockStore {
     this.keepsCopies = settings.localCopies() > 0;
     this.bays = List.copyOf(all);
     this.watch =
-        new PacedThread(
+        PeriodicTask.onPlatformThread(
             "store-watch", DiskWatch.INTERVAL, () -> disks.forEach(disk -> disk.watch.look()));
   }
 

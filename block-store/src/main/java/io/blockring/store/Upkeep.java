@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.store.disk.DeviceCalls;
 import io.blockring.store.disk.KernelException;
 import java.io.IOException;
@@ -39,7 +40,7 @@ final class Upkeep {
   /** The round that runs, if one does. */
   final DeviceCalls flushes = new DeviceCalls();
 
-  final PacedThread thread;
+  final PeriodicTask thread;
   private final Disk disk;
   private final BlockTable table;
   private final LongSupplier nanoTime;
@@ -72,7 +73,7 @@ final class Upkeep {
     this.table = disk.table;
     this.nanoTime = nanoTime;
     this.noRewriteBeforeNanos = nanoTime.getAsLong();
-    this.thread = new PacedThread(name, disk.settings.flushInterval(), this::tend);
+    this.thread = PeriodicTask.onPlatformThread(name, disk.settings.flushInterval(), this::tend);
     lookAtSpace();
   }
 
