@@ -1,6 +1,7 @@
 package io.blockring.warmup;
 
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -65,35 +66,35 @@ final class BoundedCalls {
    * @param wanted requests that the call may cause at the bucket
    */
   <T> T ask(int wanted, Call<T> call) throws ReadException, InterruptedException {
-    return ask(wanted, call, ATTEMPTS);
+    return ask(wanted, call, true);
   }
 
-  /**
-   * @param whenUnavailable how often to ask when nobody answers
-   */
-  private <T> T ask(int wanted, Call<T> call, int whenUnavailable)
+  private <T> T ask(int wanted, Call<T> call, boolean retriesUnavailable)
       throws ReadException, InterruptedException {
+    Retry retry =
+        new Retry(BACKOFF, clock::nanoTime, clock::sleepNanos)
+            .maxAttempts(ATTEMPTS)
+            .maxRetryAfter(TIMEOUT);
     requests.acquire(wanted);
     try {
-      for (int attempt = 1; ; attempt++) {
+      while (true) {
         try {
           sent.add(wanted);
           long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
           return call.run(new ReadScope(traceId, TrafficClass.WARM_UP, deadlineNanos));
         } catch (ReadException e) {
-          if (Thread.interrupted()) {
-            throw new InterruptedException();
-          }
-          int attempts =
+          boolean mayHelp =
               switch (e.kind()) {
-                case NOT_FOUND, DENIED, ARCHIVED, CHANGED -> 1;
-                case THROTTLED, BUSY -> ATTEMPTS;
-                case UNAVAILABLE -> whenUnavailable;
+                case NOT_FOUND, DENIED, ARCHIVED, CHANGED -> false;
+                case THROTTLED, BUSY -> true;
+                case UNAVAILABLE -> retriesUnavailable;
               };
-          if (attempt >= attempts) {
+          if (!mayHelp || !retry.pause(e.retryAfter())) {
+            if (Thread.interrupted()) {
+              throw new InterruptedException();
+            }
             throw e;
           }
-          pause(attempt, e.retryAfter());
         }
       }
     } finally {
@@ -112,7 +113,7 @@ final class BoundedCalls {
     free.acquire(taken);
     try {
       clock.sleepNanos(reserve(bytes));
-      return ask(wanted, call, 1);
+      return ask(wanted, call, false);
     } finally {
       free.release(taken);
     }
@@ -135,14 +136,8 @@ final class BoundedCalls {
     return bytesPerSecond == 0 ? 0 : (long) (bytes * 1e9 / bytesPerSecond);
   }
 
-  /**
-   * Waits before another attempt.
-   *
-   * @param least as the cluster asked, within reason
-   */
-  void pause(int failures, Duration least) throws InterruptedException {
-    long pauseNanos = BACKOFF.pauseNanos(failures, ThreadLocalRandom.current());
-    long leastNanos = Math.min(least.toNanos(), TIMEOUT.toNanos());
-    clock.sleepNanos(Math.max(pauseNanos, leastNanos));
+  /** Waits before another pass, longer after each one that failed. */
+  void pause(int failures) throws InterruptedException {
+    clock.sleepNanos(BACKOFF.pauseNanos(failures, ThreadLocalRandom.current()));
   }
 }

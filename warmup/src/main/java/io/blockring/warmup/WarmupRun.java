@@ -277,7 +277,7 @@ final class WarmupRun {
         if (failedPasses == MAX_FAILED_PASSES) {
           return State.INCOMPLETE;
         }
-        calls.pause(failedPasses, Duration.ZERO);
+        calls.pause(failedPasses);
       } else {
         passes++;
         if (passes == MAX_PASSES) {

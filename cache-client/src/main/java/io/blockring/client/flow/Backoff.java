@@ -4,21 +4,33 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * Pauses between attempts: exponential, with full jitter, so that callers who failed together do
- * not come back together.
+ * The pauses between attempts. They double from {@code first} up to {@code longest}.
+ *
+ * @param isJittered whether each pause is a random part of its full length, so that callers who
+ *     failed together do not come back together
  */
-public record Backoff(Duration first, Duration longest) {
+public record Backoff(Duration first, Duration longest, boolean isJittered) {
 
-  /** From 50 ms to 2 s: for requests that people wait for. */
+  /** From 50 ms to 2 s, with jitter: for requests that people wait for. */
   public static final Backoff DEFAULT = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(2));
 
+  /** Creates pauses with jitter. */
+  public Backoff(Duration first, Duration longest) {
+    this(first, longest, true);
+  }
+
+  /** Returns pauses without jitter, for a caller whose few attempts must span a known time. */
+  public static Backoff exact(Duration first, Duration longest) {
+    return new Backoff(first, longest, false);
+  }
+
   /**
-   * How long to wait after this failure.
+   * Returns how long to wait after a failure.
    *
-   * @param failures how many there were, at least 1
+   * @param failures how many there were in a row, at least 1
    */
   public long pauseNanos(int failures, RandomGenerator random) {
-    long ceiling = first.toNanos() << Math.min(failures - 1, 20);
-    return random.nextLong(Math.clamp(ceiling, 1, longest.toNanos()) + 1);
+    long full = Math.clamp(first.toNanos() << Math.min(failures - 1, 20), 1, longest.toNanos());
+    return isJittered ? random.nextLong(full + 1) : full;
   }
 }

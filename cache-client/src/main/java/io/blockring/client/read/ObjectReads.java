@@ -1,5 +1,7 @@
 package io.blockring.client.read;
 
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import java.io.IOException;
@@ -9,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,7 @@ public final class ObjectReads {
   private static final int MAX_FETCHED_AHEAD = 16;
 
   private static final int MAX_ATTEMPTS = 10;
-  private static final long FIRST_PAUSE_MILLIS = 25;
-  private static final long LONGEST_PAUSE_MILLIS = 1_000;
+  private static final Backoff PAUSES = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   private final BlockSource readPath;
@@ -174,12 +174,20 @@ public final class ObjectReads {
   private void deliver(BlockRange range, CountedSink sink, ReadScope scope)
       throws ReadException, IOException {
     long before = sink.delivered();
-    for (int attempt = 1; ; attempt++) {
+    Retry retry =
+        new Retry(PAUSES)
+            .until(scope.deadlineNanos())
+            .maxAttempts(MAX_ATTEMPTS)
+            .maxRetryAfter(PAUSES.longest());
+    while (true) {
       Answer answer = readPath.read(range.after((int) (sink.delivered() - before)), sink, scope);
       if (sink.delivered() - before == range.length()) {
         return;
       }
-      pauseOrThrow(attempt, range, answer, scope);
+      ReadException refusal = refusal(range, answer);
+      if (!isWorthRetrying(refusal) || !retry.pause(refusal.retryAfter())) {
+        throw refusal;
+      }
     }
   }
 
@@ -196,40 +204,11 @@ public final class ObjectReads {
     return ranges;
   }
 
-  /**
-   * Returns when it is time to ask again.
-   *
-   * @param attempt that got the answer, counted from 1
-   * @throws ReadException the answer, when another attempt would not help or not be in time
-   */
-  private static void pauseOrThrow(int attempt, BlockRange range, Answer answer, ReadScope scope)
-      throws ReadException {
-    ReadException refusal = refusal(range, answer);
-    long pause = pauseMillis(attempt, refusal);
-    if (attempt == MAX_ATTEMPTS || pause < 0 || pause >= scope.remainingMillis()) {
-      throw refusal;
-    }
-    try {
-      Thread.sleep(pause);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw refusal;
-    }
-  }
-
-  /** How long to wait before asking again; negative when that would not help. */
-  private static long pauseMillis(int attempt, ReadException refusal) {
-    if (refusal.kind() != ReadException.Kind.BUSY
-        && refusal.kind() != ReadException.Kind.THROTTLED) {
-      return -1;
-    }
-    if (refusal.retryAfter().compareTo(LONGEST_WAIT) > 0) {
-      return -1; // The day's budget is spent, or the bucket is closed for a while.
-    }
-    long most = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << attempt);
-    return Math.max(
-        Math.min(refusal.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS),
-        ThreadLocalRandom.current().nextLong(most));
+  /** A long wait means that the day's budget is spent, or that the bucket is closed for a while. */
+  private static boolean isWorthRetrying(ReadException refusal) {
+    return (refusal.kind() == ReadException.Kind.BUSY
+            || refusal.kind() == ReadException.Kind.THROTTLED)
+        && refusal.retryAfter().compareTo(LONGEST_WAIT) <= 0;
   }
 
   /** What readers catch. */

@@ -1,16 +1,18 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** A request that is answered with an error number. */
 final class ErrnoException extends Exception {
   private static final long serialVersionUID = 1L;
   private static final int MAX_UNAVAILABLE = 4;
-  private static final long FIRST_PAUSE_MILLIS = 50;
-  private static final long LONGEST_PAUSE_MILLIS = 1_000;
+  private static final Backoff PAUSES = Backoff.exact(Duration.ofMillis(50), Duration.ofSeconds(1));
 
   private final int errno;
 
@@ -58,7 +60,7 @@ final class ErrnoException extends Exception {
   static <T extends @Nullable Object> T retrying(ReadScope scope, Question<T> question)
       throws ErrnoException {
     int unavailable = 0;
-    long pause = FIRST_PAUSE_MILLIS;
+    Retry retry = new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
     while (true) {
       try {
         return question.ask();
@@ -69,11 +71,9 @@ final class ErrnoException extends Exception {
               case UNAVAILABLE -> ++unavailable < MAX_UNAVAILABLE;
               case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
             };
-        long wait = Math.max(pause, Math.min(e.retryAfter().toMillis(), LONGEST_PAUSE_MILLIS));
-        if (!mayHelp || !scope.pause(wait)) {
+        if (!mayHelp || !retry.pause(e.retryAfter())) {
           throw of(e);
         }
-        pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
       }
     }
   }

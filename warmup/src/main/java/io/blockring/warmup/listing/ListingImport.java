@@ -1,6 +1,7 @@
 package io.blockring.warmup.listing;
 
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -30,8 +31,6 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -357,25 +356,24 @@ public final class ListingImport {
 
   private ListPage page(String prefix, String delimiter, String after, int most)
       throws IOException, InterruptedException {
+    // A budget that is spent for the day asks for hours: it is better to fail and name it.
+    Retry retry = new Retry(PAUSES).maxAttempts(ATTEMPTS).maxRetryAfter(PAGE_DEADLINE);
     for (int attempt = 1; ; attempt++) {
       try {
         long deadlineNanos = System.nanoTime() + PAGE_DEADLINE.toNanos();
         return origin.list(prefix, delimiter, after.isEmpty() ? null : after, most, deadlineNanos);
       } catch (OriginException e) {
+        boolean mayPass = e.kind() == Kind.UNAVAILABLE || e.kind() == Kind.THROTTLED;
+        if (mayPass && retry.pause(e.retryAfter())) {
+          continue;
+        }
         if (Thread.interrupted()) {
           throw new InterruptedException("cancelled while listing after '" + after + "'");
         }
-        boolean mayPass = e.kind() == Kind.UNAVAILABLE || e.kind() == Kind.THROTTLED;
-        if (!mayPass || attempt == ATTEMPTS) {
-          throw new IOException(
-              "the bucket refused the page after '%s' (attempt %d of %d): %s"
-                  .formatted(after, attempt, ATTEMPTS, e.getMessage()),
-              e);
-        }
-        // A budget that is spent for the day says hours: better fail and name it.
-        long askedNanos = Math.min(e.retryAfter().toNanos(), PAGE_DEADLINE.toNanos());
-        long pauseNanos = PAUSES.pauseNanos(attempt, ThreadLocalRandom.current());
-        TimeUnit.NANOSECONDS.sleep(Math.max(pauseNanos, askedNanos));
+        throw new IOException(
+            "the bucket refused the page after '%s' (attempt %d of %d): %s"
+                .formatted(after, attempt, ATTEMPTS, e.getMessage()),
+            e);
       }
     }
   }
