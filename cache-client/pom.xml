@@ -11,6 +11,12 @@
   <name>Blockring: cache-client</name>
   <description>What an application needs to read from a cluster.</description>
 
+  <properties>
+    <!-- Applications depend on this module. Its tests use the JDK that builds it. -->
+    <maven.compiler.release>21</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
+  </properties>
+
   <dependencies>
     <!-- Only for ContextFile. -->
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><optional>true</optional></dependency>
@@ -33,6 +39,13 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <executions><execution><goals><goal>generate</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive><manifestEntries><Automatic-Module-Name>io.blockring.client</Automatic-Module-Name></manifestEntries></archive>
+        </configuration>
       </plugin>
     </plugins>
   </build>

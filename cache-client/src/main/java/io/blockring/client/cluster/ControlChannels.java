@@ -81,7 +81,8 @@ final class ControlChannels implements AutoCloseable {
             : NettyChannelBuilder.forAddress(address.host(), address.port()).usePlaintext();
     if (credentials instanceof PeerCredentials.Token token) {
       InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-          channel, () -> new TokenNegotiator((_, node) -> token.connect(address.host(), node)));
+          channel,
+          () -> new TokenNegotiator((context, node) -> token.connect(address.host(), node)));
     }
     return channel
         // Never through a proxy: these are neighbours.

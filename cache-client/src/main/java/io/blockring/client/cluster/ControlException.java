@@ -48,7 +48,7 @@ public final class ControlException extends IOException {
   private static boolean isAboutCredentials(@Nullable Throwable failure) {
     return switch (failure) {
       case null -> false;
-      case ProtocolException _ -> true;
+      case ProtocolException refused -> true;
       // Not every SSLException: a handshake may be merely slow.
       case SSLException tls when TLS_REFUSALS.contains(tls.getClass().getSimpleName()) -> true;
       case StatusRuntimeException call

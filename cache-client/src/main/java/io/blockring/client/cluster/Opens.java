@@ -54,7 +54,7 @@ public final class Opens {
   private final Cache<ObjectName, LastAnswer> lastAnswers =
       Caffeine.newBuilder()
           .maximumWeight(MAX_REMEMBERED)
-          .weigher((ObjectName _, LastAnswer last) -> last.metadata().weight())
+          .weigher((ObjectName name, LastAnswer last) -> last.metadata().weight())
           .executor(Runnable::run)
           .build();
   private final Routes routes;

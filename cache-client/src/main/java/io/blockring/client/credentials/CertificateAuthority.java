@@ -2,7 +2,6 @@ package io.blockring.client.credentials;
 
 import java.io.IOException;
 import java.math.BigInteger;
-import java.net.InetAddress;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +32,7 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
 /**
  * A cluster's certificate authority: {@code ca.pem} and {@code ca-key.pem} in one directory. It
@@ -169,10 +169,12 @@ public record CertificateAuthority(Path directory) {
   }
 
   private static GeneralName host(String host) {
-    if (host.contains(":") || host.matches("\\d+(\\.\\d+){3}")) {
-      return new GeneralName(GeneralName.iPAddress, InetAddress.ofLiteral(host).getHostAddress());
+    String address = host.replaceFirst("^\\[(.*:.*)]$", "$1");
+    if (IPAddress.isValid(address)) {
+      return new GeneralName(GeneralName.iPAddress, address);
     }
-    if (!host.matches("(\\*\\.)?[A-Za-z0-9.-]{1,253}")) {
+    boolean isBadAddress = host.matches("\\d+(\\.\\d+){3}");
+    if (isBadAddress || !host.matches("(\\*\\.)?[A-Za-z0-9.-]{1,253}")) {
       throw new IllegalArgumentException("'" + host + "' is neither a DNS name nor an IP address");
     }
     return new GeneralName(GeneralName.dNSName, host);

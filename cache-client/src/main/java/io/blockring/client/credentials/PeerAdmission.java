@@ -30,7 +30,7 @@ public sealed interface PeerAdmission {
    */
   static PeerAdmission of(PeerCredentials credentials, String... names) {
     return switch (credentials) {
-      case PeerCredentials.None _ -> new Everyone();
+      case PeerCredentials.None none -> new Everyone();
       case PeerCredentials.Token token ->
           new ByToken(new TokenGate(token.tokens(), List.of(names)));
       case PeerCredentials.Mtls(PeerTls tls) -> new ByCertificate(tls);

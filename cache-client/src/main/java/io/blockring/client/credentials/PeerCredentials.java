@@ -29,7 +29,7 @@ public sealed interface PeerCredentials {
   /** The holder's role. Ports that ask for nothing take everybody for a member. */
   default Role role() {
     return switch (this) {
-      case None _ -> Role.MEMBER;
+      case None none -> Role.MEMBER;
       case Token token -> token.tokens().get().getFirst().role();
       case Mtls(PeerTls tls) -> Role.of(tls.identity().getCertificateChain("")[0]);
     };

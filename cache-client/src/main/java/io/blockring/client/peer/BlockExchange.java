@@ -68,7 +68,7 @@ final class BlockExchange {
   boolean isThere(String memberId) throws PeerFault {
     PeerClient.Question peek = new PeerClient.Question(peer, BlockWire.Kind.PEEK, List.of(), "");
     connection.send(request("HEAD", peek, memberId, false));
-    ReplyHead head = finalHead(_ -> false);
+    ReplyHead head = finalHead(interim -> false);
     mayBeKept = !head.isLast();
     return !head.isRefusal();
   }

@@ -229,7 +229,7 @@ public final class PeerClient implements AutoCloseable {
     /** A question that ignores the members that the peer names. */
     public Question(
         PeerAddress peer, BlockWire.Kind kind, List<PeerAddress> others, String ringFingerprint) {
-      this(peer, kind, others, ringFingerprint, _ -> Optional.empty());
+      this(peer, kind, others, ringFingerprint, member -> Optional.empty());
     }
   }
 

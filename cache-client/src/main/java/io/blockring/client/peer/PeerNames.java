@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -11,7 +12,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up hosts within a deadline, which the platform's own look-up does not know: it runs on a
@@ -36,7 +36,7 @@ final class PeerNames implements AutoCloseable {
   }
 
   InetSocketAddress resolve(PeerAddress peer, long timeoutNanos) throws PeerFault {
-    InetAddress literal = literal(peer.host());
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(peer.host());
     return new InetSocketAddress(
         literal != null ? literal : lookUp(peer.host(), timeoutNanos), peer.port());
   }
@@ -63,14 +63,6 @@ final class PeerNames implements AutoCloseable {
       throw PeerFault.broken("cannot look up " + host + ": " + trouble);
     }
     return known;
-  }
-
-  private static @Nullable InetAddress literal(String host) {
-    try {
-      return InetAddress.ofLiteral(host);
-    } catch (IllegalArgumentException e) {
-      return null;
-    }
   }
 
   @Override

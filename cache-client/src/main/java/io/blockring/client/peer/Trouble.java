@@ -35,7 +35,7 @@ public record Trouble(
    */
   public static Trouble of(Answer no) {
     return switch (no) {
-      case Answer.Complete _ ->
+      case Answer.Complete complete ->
           throw new IllegalArgumentException("a complete answer is no trouble");
       case Answer.Absent(String reason) -> new Trouble(Refusal.ABSENT, reason);
       case Answer.Failed(String reason) -> new Trouble(Refusal.FAILED, reason);

@@ -5,7 +5,7 @@ import java.io.IOException;
 /** A range that is on its way before its reader needs it. One thread uses it and closes it. */
 public interface Prefetch extends AutoCloseable {
   /** For a range that is in memory already: the reader reads the range itself. */
-  Prefetch NONE = (_, _) -> new Answer.Absent("not read ahead");
+  Prefetch NONE = (sink, scope) -> new Answer.Absent("not read ahead");
 
   /**
    * Delivers the range as it arrives. After any other answer than {@link Answer.Complete}, the

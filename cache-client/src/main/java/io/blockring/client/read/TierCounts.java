@@ -13,7 +13,7 @@ public final class TierCounts {
 
   public TierCounts() {
     for (LongAdder[] ofTier : counts) {
-      Arrays.setAll(ofTier, _ -> new LongAdder());
+      Arrays.setAll(ofTier, trafficClass -> new LongAdder());
     }
   }
 
