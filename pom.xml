@@ -39,7 +39,6 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <project.build.outputTimestamp>2026-11-20T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
-    <format>check</format>
 
     <!-- Run-time libraries -->
     <aws-sdk.version>2.56.0</aws-sdk.version>
@@ -72,7 +71,8 @@
 
     <!-- Build: the protoc plugin for gRPC lags its run time; both are tried together. -->
     <errorprone.version>2.50.0</errorprone.version>
-    <google-java-format.version>1.37.0</google-java-format.version>
+    <!-- Spotless 3.11 cannot start google-java-format 1.37, whose Style is no longer an enum. -->
+    <google-java-format.version>1.36.1</google-java-format.version>
     <nullaway.version>0.14.3</nullaway.version>
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
 
@@ -186,7 +186,27 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.4.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.2</version></plugin>
+        <plugin>
+          <!-- `./mvnw -q spotless:apply` rewrites the sources. Every other build only checks them. -->
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <lineEndings>UNIX</lineEndings>
+            <java>
+              <includes>
+                <include>src/**/*.java</include>
+                <!-- These programs belong to no module. -->
+                <include>.ci/*.java</include>
+                <include>packaging/**/*.java</include>
+              </includes>
+              <googleJavaFormat>
+                <version>${google-java-format.version}</version>
+                <reorderImports>true</reorderImports>
+              </googleJavaFormat>
+            </java>
+          </configuration>
+        </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
@@ -319,55 +339,13 @@
             <artifactId>maven-failsafe-plugin</artifactId>
           </plugin>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>formatter</id>
-                <phase>validate</phase>
-                <inherited>false</inherited>
-                <goals><goal>copy</goal></goals>
-                <configuration>
-                  <artifactItems>
-                    <artifactItem>
-                      <groupId>com.google.googlejavaformat</groupId>
-                      <artifactId>google-java-format</artifactId>
-                      <version>${google-java-format.version}</version>
-                      <classifier>all-deps</classifier>
-                      <destFileName>google-java-format.jar</destFileName>
-                    </artifactItem>
-                  </artifactItems>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <!-- `./mvnw -N validate -Dformat=apply` rewrites; every other build only checks. -->
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
             <executions>
               <execution>
                 <id>check-format</id>
                 <phase>validate</phase>
-                <inherited>false</inherited>
-                <goals><goal>exec</goal></goals>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <arguments>
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                    <argument>-cp</argument>
-                    <argument>${project.build.directory}/google-java-format.jar</argument>
-                    <argument>${project.basedir}/.mvn/Format.java</argument>
-                    <argument>${format}</argument>
-                  </arguments>
-                </configuration>
+                <goals><goal>check</goal></goals>
               </execution>
             </executions>
           </plugin>

@@ -6,7 +6,7 @@
 FROM eclipse-temurin:25.0.3_9-jdk-noble AS build
 WORKDIR /src
 COPY . .
-RUN --mount=type=cache,target=/root/.m2 ./mvnw -B -ntp -pl cache-node,cachectl-cli,cache-mount,demo -am package -Dmaven.test.skip=true -Dexec.skip=true
+RUN --mount=type=cache,target=/root/.m2 ./mvnw -B -ntp -pl cache-node,cachectl-cli,cache-mount,demo -am package -Dmaven.test.skip=true -Dspotless.check.skip=true
 RUN --mount=type=cache,target=/root/.m2 packaging/release.sh --no-deb "$(uname -m)"
 
 # ---- release: the tarball. `--build-context release=target/release` takes one that exists, and skips the build.
