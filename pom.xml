@@ -46,6 +46,7 @@
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <grpc.version>1.85.1</grpc.version>
+    <guava.version>33.7.1-jre</guava.version>
     <h2-mvstore.version>2.5.252</h2-mvstore.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -134,6 +135,8 @@
       <dependency><groupId>io.blockring</groupId><artifactId>demo</artifactId><version>${project.version}</version></dependency>
 
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.version}</version></dependency>
+      <!-- gRPC and S3Proxy ask for different versions, and the programs of a release share one folder of libraries. -->
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>io.vertx</groupId><artifactId>vertx-core</artifactId><version>${vertx.version}</version></dependency>
       <dependency><groupId>com.hazelcast</groupId><artifactId>hazelcast</artifactId><version>${hazelcast.version}</version></dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2-mvstore</artifactId><version>${h2-mvstore.version}</version></dependency>
@@ -317,6 +320,9 @@
                       </excludes>
                       <message>org.lz4 is discontinued (use at.yawk.lz4); shaded Netty hides its version from the one BOM.</message>
                     </bannedDependencies>
+                    <dependencyConvergence>
+                      <includes><include>com.google.guava:guava</include></includes>
+                    </dependencyConvergence>
                     <!-- Advisories that we have met. This list needs no network and finds nothing new: .ci/vulnerabilities does. -->
                     <bannedDependencies>
                       <excludes>
