@@ -81,7 +81,9 @@
     <blockring.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</blockring.jvm.flags>
     <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler, threads of a collector and the bytecode verifier would only cost.
          With less room for classes and compiled code, their growth starts full collections. -->
-    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags}</test.jvm.flags>
+    <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags} @{coverage.agent}</test.jvm.flags>
+    <!-- The profile `reports` fills this in. -->
+    <coverage.agent/>
   </properties>
 
   <dependencyManagement>
@@ -353,6 +355,48 @@
                 <phase>validate</phase>
                 <goals><goal>check</goal></goals>
               </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- `./mvnw verify -Preports` writes each module's coverage to target/site/jacoco and its Javadoc to target/reports/apidocs. -->
+      <id>reports</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.16</version>
+            <configuration>
+              <excludes><exclude>io/blockring/wire/**</exclude></excludes>
+            </configuration>
+            <executions>
+              <execution>
+                <id>measure-coverage</id>
+                <goals><goal>prepare-agent</goal></goals>
+                <configuration>
+                  <propertyName>coverage.agent</propertyName>
+                  <includes><include>io.blockring.*</include></includes>
+                </configuration>
+              </execution>
+              <execution><id>report-coverage</id><goals><goal>report</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <!-- A dead link fails the report, also in the comment of a private member. A missing comment does not. -->
+              <doclint>all,-missing</doclint>
+              <show>private</show>
+              <excludePackageNames>io.blockring.wire:io.blockring.wire.*</excludePackageNames>
+              <quiet>true</quiet>
+            </configuration>
+            <executions>
+              <execution><id>report-javadoc</id><phase>verify</phase><goals><goal>javadoc-no-fork</goal></goals></execution>
             </executions>
           </plugin>
         </plugins>
