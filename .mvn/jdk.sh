@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Sourced by every script of the source tree that needs Java. `find_jdk` sets $jdk to the folder of a JDK 25.
 # Without one it downloads Temurin, or the .tar.gz at $JAVA25_URL, into the user's cache. When that fails, the script exits with status 69.
 # The download must have the checksum below, or $JAVA25_SHA256.

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sourced by the benchmarks. `needs PROGRAM…` ends a script where a program is missing; `run CLASS [ARGUMENT…]` builds what changed (not with
 # SKIP_BUILD) and runs a benchmark on a JDK 25, with the JVM's $flags and behind the words of $before. $folder is empty, and removed at the end.
 set -euo pipefail

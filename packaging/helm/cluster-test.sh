@@ -119,6 +119,7 @@ isolate_server() {
   local controllers folder setting
   mount -t sysfs sysfs /sys
   mount -t tmpfs tmpfs /sys/fs/cgroup
+  # shellcheck disable=SC2013 # A list of controllers has no spaces, and the empty one of cgroup v2 is left out.
   for controllers in $(cut -d: -f2 /proc/self/cgroup); do
     mount --mkdir -t cgroup -o "${controllers/name=/none,name=}" cgroup "/sys/fs/cgroup/${controllers#name=}"
   done
@@ -195,6 +196,7 @@ readonly S3_GET='curl -fsS --max-time 120 --cacert $AWS_CA_BUNDLE --aws-sigv4 aw
 # follow BLOCK: runs a code block of the guide, with /srv as the SSD.
 follow() {
   local commands
+  # shellcheck disable=SC2034 # The command that `check` evaluates reads it.
   commands=$(sed -n "/^\`\`\`sh $1\$/,/^\`\`\`\$/{/^\`/!p}" "$TREE/docs/operate/kubernetes.md" | sed 's,/nvme,/srv:2GiB,')
   check "block '$1' of the guide" 'timeout $DEADLINE_SECONDS bash -euo pipefail -c "${commands:?}"'
 }
@@ -322,6 +324,7 @@ step_restarts() {
   k delete "$(pod mount "$server")"
   await "the running pod reads from a new mount pod" "is_model 'cat /model/unet.bin'"
   # This test has its own /proc, so only the processes of that pod match.
+  # shellcheck disable=SC2046 # Each process id is a word of its own.
   kill -KILL $(grep -lszx "HOSTNAME=$(basename "$(pod mount "$server")")" /proc/[0-9]*/environ | cut -d/ -f3) || true
   await "the kubelet has restarted the killed mount" 'k logs --previous "$(pod mount "$server")"'
   await "the running pod reads from that mount" "is_model 'cat /model/unet.bin'"
@@ -348,6 +351,7 @@ step_upgrade() {
 step_leave() {
   local before
   kubectl delete pod reader --grace-period 1
+  # shellcheck disable=SC2034 # The command that `check` evaluates reads it.
   before=$(bucket_bytes)
   k logs -f "$(pod node gpu-3.example)" >left.log &
   follow leave
