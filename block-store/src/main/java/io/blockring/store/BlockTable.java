@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.KeepCounts;
 import io.blockring.store.Place.Encoding;
@@ -56,11 +57,20 @@ final class BlockTable {
   private int largeBlocks;
   private boolean isClosed;
 
-  // Counts, guarded by the monitor. Bytes are those that readers see.
+  // These counts are in the bytes that readers see.
+  @GuardedBy("this")
   long bytes;
+
+  @GuardedBy("this")
   long copyBlocks;
+
+  @GuardedBy("this")
   long evictedBlocks;
+
+  @GuardedBy("this")
   long evictedBytes;
+
+  @GuardedBy("this")
   long expiredBlocks;
 
   BlockTable(
@@ -561,6 +571,7 @@ final class BlockTable {
   }
 
   /** Current readers of the slot finish; the slot is free after them. */
+  @GuardedBy("this")
   private void expire(int slot) {
     int before = blocks();
     if (slots.state(slot) == State.REGION) {
@@ -581,6 +592,7 @@ final class BlockTable {
     return slots.identity(slot);
   }
 
+  @GuardedBy("this")
   private @Nullable Place takeInRegion(int share, boolean isCopy, int length, int storedBytes) {
     int recordBytes = Place.recordBytes(length, storedBytes);
     int index = regionIndex(share, isCopy);
@@ -617,6 +629,7 @@ final class BlockTable {
     eviction.charge(region, slots.room(region) - before);
   }
 
+  @GuardedBy("this")
   private boolean makeRoom(int share, boolean isCopy, int room, boolean needsSlot) {
     long before = slots.usedBytes();
     for (int evicted = 0; evicted < MAX_EVICTED; evicted++) {
@@ -644,6 +657,7 @@ final class BlockTable {
     return false;
   }
 
+  @GuardedBy("this")
   private void seal(int index) {
     int sealed = openRegions[index];
     openRegions[index] = SlotTable.NONE;
@@ -652,6 +666,7 @@ final class BlockTable {
     }
   }
 
+  @GuardedBy("this")
   private boolean evict(int slot) {
     if (slot == Eviction.NONE) {
       return false;
@@ -666,6 +681,7 @@ final class BlockTable {
   }
 
   /** Frees a slot that has nothing left to wait for. */
+  @GuardedBy("this")
   private void settle(int slot) {
     if (slots.leases(slot) > 0 || isOpen(slot)) {
       return;
@@ -679,12 +695,14 @@ final class BlockTable {
   }
 
   /** Forgets all blocks of a slot, and logs that. */
+  @GuardedBy("this")
   private void empty(int slot) {
     forget(slot);
     eviction.remove(slot, slots.room(slot));
     changes.accept(IndexRecord.freed(slot));
   }
 
+  @GuardedBy("this")
   private void forget(int slot) {
     if (slots.state(slot) == State.BLOCK) {
       map.remove(slots.word(slot));
@@ -702,6 +720,7 @@ final class BlockTable {
     }
   }
 
+  @GuardedBy("this")
   private void forgetSmall(int entry, int slot) {
     map.remove(small.fingerprint(entry));
     bytes -= small.place(entry).length();
@@ -713,6 +732,7 @@ final class BlockTable {
     small.remove(entry);
   }
 
+  @GuardedBy("this")
   private void insert(long fingerprint, Place place, boolean isCopy) {
     int slot = place.slot();
     if (place.isSmall()) {
@@ -732,6 +752,7 @@ final class BlockTable {
     copyBlocks += isCopy ? 1 : 0;
   }
 
+  @GuardedBy("this")
   private void removeSmall(long fingerprint, int slot) {
     int removed = entry(map.find(fingerprint));
     int before = SmallBlocks.NONE;
@@ -765,6 +786,7 @@ final class BlockTable {
   }
 
   /** A later record wins over whatever was in its slot, or elsewhere under its fingerprint. */
+  @GuardedBy("this")
   private void restoreBlock(IndexRecord record) {
     long fingerprint = record.fingerprint();
     Place place = record.place();
@@ -803,6 +825,7 @@ final class BlockTable {
     }
   }
 
+  @GuardedBy("this")
   private void restoreEmpty(int slot) {
     if (isFilled(slot)) {
       forget(slot);

@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockWalk.BlockHome;
@@ -58,7 +59,7 @@ final class Disk implements AutoCloseable {
   /** Its files are closed; on the thread that closes it only. */
   private boolean isLeft;
 
-  /** Guarded by the table's monitor. */
+  @GuardedBy("table")
   private long corruptBlocks;
 
   /**

@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.store.disk.Directory;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
@@ -39,7 +40,8 @@ final class IndexLog {
 
   private final List<IndexRecord> pending = new ArrayList<>();
 
-  /** What was added since a rewrite began; guarded by the table's monitor. */
+  /** What was added since a rewrite began. */
+  @GuardedBy("table")
   private @Nullable List<IndexRecord> sinceRewrite;
 
   private DiskFile file;
@@ -78,6 +80,7 @@ final class IndexLog {
   }
 
   /** Adds a record; the caller holds the table's monitor and has just changed the table. */
+  @SuppressWarnings("GuardedBy") // The checker cannot tell that the caller's table is ours.
   void add(IndexRecord record) {
     pending.add(record);
     if (sinceRewrite != null) {

@@ -1,5 +1,6 @@
 package io.blockring.mirror;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -235,11 +236,19 @@ public final class Replicator implements AutoCloseable {
   private static final class Counts {
     private static final double NANOS = 1e9;
 
-    // All below: guarded by this.
+    @GuardedBy("this")
     private final MirrorStatus.Builder status = MirrorStatus.newBuilder().setState(State.STARTING);
+
+    @GuardedBy("this")
     private final Copied.Builder copied = Copied.newBuilder();
+
+    @GuardedBy("this")
     private final Lag.Builder found = Lag.newBuilder(); // by the comparison that is running
+
+    @GuardedBy("this")
     private long copyingSinceNanos;
+
+    @GuardedBy("this")
     private long copiedAtStart;
 
     Counts(String node) {

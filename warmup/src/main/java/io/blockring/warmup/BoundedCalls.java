@@ -1,5 +1,6 @@
 package io.blockring.warmup;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadException;
@@ -35,7 +36,10 @@ final class BoundedCalls {
   private final LongAdder sent = new LongAdder();
   private final Map<String, Semaphore> bytesByOwner = new ConcurrentHashMap<>();
   private final long bytesPerSecond;
-  private long freeAtNanos; // Guarded by this: when the next byte may be fetched.
+
+  // When the next byte may be fetched.
+  @GuardedBy("this")
+  private long freeAtNanos;
 
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;

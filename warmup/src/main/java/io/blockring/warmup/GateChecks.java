@@ -1,5 +1,6 @@
 package io.blockring.warmup;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -51,9 +52,11 @@ public final class GateChecks implements AutoCloseable {
   private final WarmupClock clock;
   private final Executor threads;
 
-  /** The least recently asked is first. Guarded by this, as are the gates and the count. */
+  /** The least recently asked is first. The lock also guards each gate. */
+  @GuardedBy("this")
   private final SequencedMap<WarmSet, Gate> gates = new LinkedHashMap<>();
 
+  @GuardedBy("this")
   private int running;
 
   /**
@@ -96,6 +99,7 @@ public final class GateChecks implements AutoCloseable {
         .build();
   }
 
+  @GuardedBy("this")
   private Gate gateOf(WarmSet set, long now) {
     Gate gate = gates.get(set);
     if (gate == null) {
@@ -109,6 +113,7 @@ public final class GateChecks implements AutoCloseable {
   }
 
   /** Only a check that begins displaces a result, and nothing displaces a running check. */
+  @GuardedBy("this")
   private void remember(WarmSet set, Gate gate) {
     gates.putLast(set, gate);
     Iterator<Gate> oldestFirst = gates.values().iterator();
@@ -119,6 +124,7 @@ public final class GateChecks implements AutoCloseable {
     }
   }
 
+  @GuardedBy("this")
   private void beginIfAllowed(WarmSet set, Gate gate, long now) {
     if (gate.running != null || now - gate.restsUntilNanos < 0) {
       return;

@@ -3,6 +3,7 @@ package io.blockring.warmup;
 import static io.blockring.warmup.WarmSetRecords.endedEpochMillis;
 import static io.blockring.warmup.WarmSetRecords.isEnd;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.warmup.WarmSetRecords.Entry;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
@@ -82,18 +83,30 @@ public final class WarmSetRunner implements AutoCloseable {
   private final WarmupClock clock;
   private final Executor threads;
   private final Consumer<Warmup> ended;
-  private final Map<String, Running> running = new HashMap<>(); // Guarded by this, as all below.
+
+  @GuardedBy("this")
+  private final Map<String, Running> running = new HashMap<>();
+
+  @GuardedBy("this")
   private final Map<String, PinnedVersions> pins = new HashMap<>();
 
   /** When to unpin sets again that are over, after a member or the bucket was away. */
+  @GuardedBy("this")
   private final Map<String, Long> notBefore = new HashMap<>();
 
   /** The last check of each set since its last run here, conclusive or not. */
+  @GuardedBy("this")
   private final Map<String, Check> checks = new HashMap<>();
 
+  @GuardedBy("this")
   private String owners = "";
+
+  @GuardedBy("this")
   private long ownersSinceEpochMillis;
+
+  @GuardedBy("this")
   private boolean isClosed;
+
   private final Semaphore wake = new Semaphore(0);
 
   /**

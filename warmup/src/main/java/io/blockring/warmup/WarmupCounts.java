@@ -1,5 +1,6 @@
 package io.blockring.warmup;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WarmupAmount;
 import io.blockring.wire.v1.WarmupFailure;
@@ -77,12 +78,22 @@ final class WarmupCounts {
     }
   }
 
-  // All guarded by this.
+  @GuardedBy("this")
   private final Count objects = new Count();
+
+  @GuardedBy("this")
   private final Count bytes = new Count();
+
+  @GuardedBy("this")
   private final List<WarmupFailure> firstFailures = new ArrayList<>();
+
+  @GuardedBy("this")
   private long failures;
+
+  @GuardedBy("this")
   private final Set<Outcome> seen = EnumSet.noneOf(Outcome.class);
+
+  @GuardedBy("this")
   private boolean isPassOver;
 
   /** Everything is about to be found again. */

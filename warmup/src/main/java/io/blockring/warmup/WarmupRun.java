@@ -1,5 +1,6 @@
 package io.blockring.warmup;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
@@ -49,7 +50,11 @@ final class WarmupRun {
   private volatile long endNanos;
   private volatile long neededBytes;
   private volatile long spareBytes;
-  private @Nullable Thread runner; // This and the next: guarded by this.
+
+  @GuardedBy("this")
+  private @Nullable Thread runner;
+
+  @GuardedBy("this")
   private boolean isCancelled;
 
   /**

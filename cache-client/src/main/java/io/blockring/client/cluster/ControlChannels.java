@@ -1,5 +1,6 @@
 package io.blockring.client.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.grpc.BindableService;
@@ -35,7 +36,8 @@ final class ControlChannels implements AutoCloseable {
   /** Of this process's own node among others in the same process, as tests have them. */
   private final String selfName = UUID.randomUUID().toString();
 
-  private @Nullable Server self; // guarded by this
+  @GuardedBy("this")
+  private @Nullable Server self;
 
   ControlChannels(PeerCredentials credentials) {
     this.credentials = credentials;

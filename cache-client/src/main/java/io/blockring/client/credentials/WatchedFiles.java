@@ -1,5 +1,6 @@
 package io.blockring.client.credentials;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -33,8 +34,14 @@ public final class WatchedFiles<T> implements Supplier<T> {
   private final List<Path> files;
   private final Reader<T> reader;
   private volatile T value;
-  private String stamps; // of what is in use or was tried last; guarded by this
-  private @Nullable String problem; // why that is not in use, null when it is; guarded by this
+
+  // The stamps of the files that are in use, or that were tried last.
+  @GuardedBy("this")
+  private String stamps;
+
+  // Why those files are not in use, or null when they are.
+  @GuardedBy("this")
+  private @Nullable String problem;
 
   /** Looks only on request. */
   WatchedFiles(List<Path> files, Reader<T> reader) throws IOException {
@@ -89,6 +96,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
     }
   }
 
+  @GuardedBy("this")
   private void read() {
     try {
       value = reader.read();

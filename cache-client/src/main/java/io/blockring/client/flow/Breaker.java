@@ -1,5 +1,6 @@
 package io.blockring.client.flow;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
@@ -12,11 +13,20 @@ public final class Breaker {
   private final long firstPauseNanos;
   private final long longestPauseNanos;
   private final LongSupplier nanoTime;
-  // All below: guarded by this.
+
+  @GuardedBy("this")
   private boolean isOpen;
+
+  @GuardedBy("this")
   private boolean isProbing;
+
+  @GuardedBy("this")
   private long pauseNanos;
+
+  @GuardedBy("this")
   private long nextProbeNanos;
+
+  @GuardedBy("this")
   private String reason = "";
 
   /**

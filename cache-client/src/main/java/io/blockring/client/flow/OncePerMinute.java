@@ -1,5 +1,6 @@
 package io.blockring.client.flow;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +11,9 @@ public final class OncePerMinute {
   public static final int MAX_SOURCES = 100;
 
   private final LongSupplier nanoClock;
-  private final Map<String, Long> loggedAtNanos = new HashMap<>(); // guarded by this
+
+  @GuardedBy("this")
+  private final Map<String, Long> loggedAtNanos = new HashMap<>();
 
   public OncePerMinute(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;

@@ -1,5 +1,6 @@
 package io.blockring.client.flow;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
@@ -15,8 +16,12 @@ public final class TokenBucket {
   private final DoubleSupplier bytesPerSecond;
   private final double creditSeconds;
   private final LongSupplier nanoTime;
-  // Both guarded by this; below 0 while more was taken than has come.
+
+  // The bytes are below 0 while more was taken than has come.
+  @GuardedBy("this")
   private double bytes;
+
+  @GuardedBy("this")
   private long filledNanos;
 
   /**
@@ -74,6 +79,7 @@ public final class TokenBucket {
     TimeUnit.NANOSECONDS.sleep(reserve(count));
   }
 
+  @GuardedBy("this")
   private double fill() {
     long now = nanoTime.getAsLong();
     double rate = bytesPerSecond.getAsDouble();

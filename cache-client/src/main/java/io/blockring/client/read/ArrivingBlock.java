@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -34,7 +35,8 @@ public final class ArrivingBlock implements ByteSink {
   // Called outside of the lock.
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  /** No waiting reader has enough before this many bytes have arrived. Guarded by the lock. */
+  /** No waiting reader has enough before this many bytes have arrived. */
+  @GuardedBy("lock")
   private int awaited = Integer.MAX_VALUE;
 
   private volatile int arrived;

@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,9 +24,13 @@ final class BulkRead {
 
   private final Piece piece;
   private final Semaphore permits;
-  // Guarded by this.
+
+  @GuardedBy("this")
   private @Nullable ReadException failure;
+
+  @GuardedBy("this")
   private TierName deepest = TierName.MEMORY;
+
   private volatile boolean isStopped;
 
   BulkRead(Piece piece, int parallel) {

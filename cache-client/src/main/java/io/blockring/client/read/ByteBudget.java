@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -21,8 +22,10 @@ public final class ByteBudget {
   private final int bufferBytes;
   private final int buffers;
   private final Semaphore free;
-  // Guarded by itself.
+
+  @GuardedBy("idle")
   private final Deque<ByteBuffer> idle = new ArrayDeque<>();
+
   private final LongAdder refused = new LongAdder();
 
   /**
@@ -121,7 +124,7 @@ public final class ByteBudget {
 
   /** A buffer until it is closed; closing twice is harmless. */
   public final class Loan implements AutoCloseable {
-    // Guarded by idle.
+    @GuardedBy("idle")
     private @Nullable ByteBuffer buffer;
 
     private Loan(ByteBuffer buffer) {

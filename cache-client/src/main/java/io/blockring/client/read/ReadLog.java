@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -29,9 +30,14 @@ public final class ReadLog {
 
   private final Consumer<String> out;
   private final LongSupplier nanoTime;
-  // All guarded by this.
+
+  @GuardedBy("this")
   private long secondStartNanos;
+
+  @GuardedBy("this")
   private final int[] lines = new int[Reason.values().length];
+
+  @GuardedBy("this")
   private long suppressed;
 
   public ReadLog() {

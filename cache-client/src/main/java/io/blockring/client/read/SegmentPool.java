@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +15,15 @@ final class SegmentPool {
   private final int segmentBytes;
   private final int segments;
   private final @Nullable ByteBuffer[] slabs;
-  // A stack of free segment numbers; guarded by this, like all below.
+
+  // A stack of free segment numbers.
+  @GuardedBy("this")
   private final int[] free;
+
+  @GuardedBy("this")
   private int freeCount;
+
+  @GuardedBy("this")
   private int everUsed;
 
   SegmentPool(long totalBytes, int segmentBytes) {

@@ -1,5 +1,6 @@
 package io.blockring.mount.local;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
 import java.util.BitSet;
@@ -25,13 +26,25 @@ final class Copy {
   final Version version;
   final CopyFile file;
 
-  // All guarded by this.
+  @GuardedBy("this")
   private final BlockOrder order;
+
+  @GuardedBy("this")
   private final BitSet present = new BitSet();
+
+  @GuardedBy("this")
   private final Map<Integer, CompletableFuture<Boolean>> arriving = new HashMap<>();
+
+  @GuardedBy("this")
   private final SequencedSet<Integer> wanted = new LinkedHashSet<>();
+
+  @GuardedBy("this")
   private int missing;
+
+  @GuardedBy("this")
   private int failures;
+
+  @GuardedBy("this")
   private boolean isDiscarded;
 
   Copy(OpenObject object, CopyFile file, BlockOrder order, boolean isComplete) {

@@ -1,5 +1,6 @@
 package io.blockring.mount.local;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
@@ -47,8 +48,12 @@ final class Fetcher implements AutoCloseable {
   private final ExecutorService demand = workers("copy-demand-", DEMAND_WORKERS);
   private final ExecutorService prefetch = workers("copy-prefetch-", PREFETCH_WORKERS);
   private final ExecutorService sync = workers("copy-sync-", SYNC_WORKERS);
-  // Guarded by this. Oldest first; each copy is held.
+
+  // Oldest first; each copy is held.
+  @GuardedBy("this")
   private final Set<Copy> filling = new LinkedHashSet<>();
+
+  @GuardedBy("this")
   private boolean isClosed;
 
   Fetcher(Namespace cluster, OpenCopies copies, Duration deadline, Consumer<Version> onComplete) {
@@ -131,6 +136,7 @@ final class Fetcher implements AutoCloseable {
     return null;
   }
 
+  @GuardedBy("this")
   private @Nullable Job first(ToIntFunction<Copy> take) {
     for (Copy copy : filling) {
       int block = take.applyAsInt(copy);

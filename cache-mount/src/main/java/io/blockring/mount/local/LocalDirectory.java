@@ -1,5 +1,6 @@
 package io.blockring.mount.local;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.mount.kernel.ThisProcess;
@@ -37,9 +38,15 @@ public final class LocalDirectory implements AutoCloseable {
   private final Path folder;
   private final long limitBytes;
   private final FileChannel lock;
-  // Guarded by this. Bytes of each copy, least recently used first.
+
+  // Bytes of each copy, least recently used first.
+  @GuardedBy("this")
   private final Map<Digest, Long> sizes = new LinkedHashMap<>(64, 0.75f, true);
+
+  @GuardedBy("this")
   private long usedBytes;
+
+  @GuardedBy("this")
   private boolean isScanned;
 
   /**
@@ -138,6 +145,7 @@ public final class LocalDirectory implements AutoCloseable {
         : Math.min(99, CopyFile.percentWritten(version, path(version.digest(), "sums")));
   }
 
+  @GuardedBy("this")
   private void makeRoom(long bytes, Predicate<Digest> isOpen) throws IOException {
     long freeOnDisk = folder.toFile().getUsableSpace();
     long room = Math.min(limitBytes - usedBytes, freeOnDisk);
@@ -160,6 +168,7 @@ public final class LocalDirectory implements AutoCloseable {
   }
 
   /** Only a new copy needs the sizes of the others, so a restart does not wait for the scan. */
+  @GuardedBy("this")
   private void scanOnce() throws IOException {
     if (isScanned) {
       return;
@@ -182,6 +191,7 @@ public final class LocalDirectory implements AutoCloseable {
     isScanned = true;
   }
 
+  @GuardedBy("this")
   private void add(Digest digest, long bytes) {
     sizes.merge(digest, bytes, Long::sum);
     usedBytes += bytes;

@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -116,8 +117,11 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
     private static final long RUN_BYTES = 1 << 20;
 
     private final OpenObject object;
-    // Guarded by this.
+
+    @GuardedBy("this")
     private long frontier;
+
+    @GuardedBy("this")
     private long run;
 
     OpenFile(OpenObject object) {

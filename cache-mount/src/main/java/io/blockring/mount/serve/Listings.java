@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
@@ -44,9 +45,13 @@ final class Listings {
   private final ConcurrentMap<Page.Start, Request<Page>> running = new ConcurrentHashMap<>();
   private final Runs walks = new Runs(MAX_AHEAD);
 
-  // Guarded by this.
+  @GuardedBy("this")
   private final NavigableMap<Page.Start, Page> pages = new TreeMap<>(Page.Start.ORDER);
+
+  @GuardedBy("this")
   private final SequencedSet<Page> oldestFirst = new LinkedHashSet<>();
+
+  @GuardedBy("this")
   private long bytes;
 
   /**

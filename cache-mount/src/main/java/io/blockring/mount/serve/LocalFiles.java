@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
@@ -46,7 +47,8 @@ public final class LocalFiles implements AutoCloseable {
   private final Passthrough kernel;
   private final @Nullable Path saved;
   private final boolean hasPassthrough;
-  // Guarded by this.
+
+  @GuardedBy("this")
   private final Map<Long, OpenInode> inodes = new HashMap<>();
 
   /** Inodes that were read through the page cache. */
@@ -176,6 +178,7 @@ public final class LocalFiles implements AutoCloseable {
     return inode + "_" + handle + "_" + open.version() + "_" + open.backingId();
   }
 
+  @GuardedBy("this")
   private void restore(Path folder) throws IOException {
     try (var files = Files.newDirectoryStream(folder)) {
       for (Path file : files) {
@@ -191,6 +194,7 @@ public final class LocalFiles implements AutoCloseable {
   }
 
   /** Also closes the ids that a killed daemon had made but not saved. */
+  @GuardedBy("this")
   private boolean probe(LocalDirectory directory) {
     try {
       int newest = kernel.openBacking(directory.probeFile());

@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
@@ -47,8 +48,11 @@ final class SmallFiles {
   private final Runs readers = new Runs(MAX_AHEAD);
   private final Semaphore fetchesAhead = new Semaphore(MAX_FETCHES_AHEAD);
 
-  // Guarded by this. The oldest fetch is first.
+  // The oldest fetch is first.
+  @GuardedBy("this")
   private final SequencedMap<ObjectName, Fetch> fetches = new LinkedHashMap<>();
+
+  @GuardedBy("this")
   private long bytes;
 
   SmallFiles(Namespace cluster, Listings listings, Versions versions, InodeTable inodes) {

@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
@@ -31,9 +32,13 @@ final class Window {
 
   private volatile long wantedNanos = System.nanoTime();
 
-  // Guarded by this.
+  @GuardedBy("this")
   private int arrived;
+
+  @GuardedBy("this")
   private boolean isEnded;
+
+  @GuardedBy("this")
   private @Nullable ErrnoException failure;
 
   /**

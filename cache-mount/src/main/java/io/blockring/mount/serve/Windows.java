@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteBudget;
@@ -34,9 +35,13 @@ final class Windows {
 
   private final Namespace cluster;
   private final ByteBudget budget;
-  // Guarded by this. The map holds each of its windows.
+
+  // The map holds each of its windows.
+  @GuardedBy("this")
   private final Map<Place, Window> shared = new LinkedHashMap<>(64, 0.75f, true);
-  // Guarded by this. Places that the page cache probably has, oldest first.
+
+  // Places that the page cache probably has, oldest first.
+  @GuardedBy("this")
   private final SequencedSet<Place> taken = new LinkedHashSet<>();
 
   /**
@@ -145,6 +150,7 @@ final class Windows {
   }
 
   /** Called with the lock held. */
+  @GuardedBy("this")
   private Window share(OpenObject object, long offset, ByteBudget.Loan loan) {
     int size = bytes(version(object));
     long end = Math.min(object.size(), (offset / size + 1) * size);

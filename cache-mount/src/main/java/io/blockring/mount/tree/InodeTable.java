@@ -2,6 +2,7 @@ package io.blockring.mount.tree;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
@@ -43,9 +44,13 @@ public final class InodeTable {
 
   private final Inode.Directory root;
 
-  // All guarded by this.
+  @GuardedBy("this")
   private final RecordFile records;
+
+  @GuardedBy("this")
   private int[] chainsByName = new int[1024];
+
+  @GuardedBy("this")
   private int size;
 
   /**
@@ -54,6 +59,7 @@ public final class InodeTable {
    * @param file is loaded if it exists; null for a table that ends with this process
    * @throws java.io.UncheckedIOException when the file cannot be read or written
    */
+  @SuppressWarnings("GuardedBy") // The lambda runs before the table is shared.
   public InodeTable(String volume, String prefix, @Nullable Path file) {
     this.root = new Inode.Directory(ROOT, volume, prefix);
     this.records = new RecordFile(file);
@@ -199,6 +205,7 @@ public final class InodeTable {
   }
 
   /** The address of the inode with this name, else 0. */
+  @GuardedBy("this")
   private int find(ByteBuffer wanted) {
     for (int address = chainsByName[chain(wanted)]; address != 0; ) {
       ByteBuffer record = records.get(address);
@@ -210,6 +217,7 @@ public final class InodeTable {
     return 0;
   }
 
+  @GuardedBy("this")
   private int add(ByteBuffer wanted) {
     ByteBuffer counter = records.get(COUNTER);
     int serial = counter.getInt(Integer.BYTES) % Integer.MAX_VALUE + 1;
@@ -222,6 +230,8 @@ public final class InodeTable {
     return address;
   }
 
+  @GuardedBy("this")
+  @SuppressWarnings("GuardedBy") // The lambda runs within this call.
   private void rehash() {
     chainsByName = new int[Math.max(chainsByName.length, 4 * size) | 1];
     records.forEachSlot(
@@ -232,11 +242,13 @@ public final class InodeTable {
         });
   }
 
+  @GuardedBy("this")
   private void link(int address, int chain) {
     records.get(address).putInt(NEXT_IN_CHAIN, chainsByName[chain]);
     chainsByName[chain] = address;
   }
 
+  @GuardedBy("this")
   private void unlink(int address) {
     int chain = chain(records.get(address));
     int next = records.get(address).getInt(NEXT_IN_CHAIN);
@@ -251,15 +263,18 @@ public final class InodeTable {
     before.putInt(NEXT_IN_CHAIN, next);
   }
 
+  @GuardedBy("this")
   private int chain(ByteBuffer record) {
     return Math.floorMod(record.position(TEXT).hashCode(), chainsByName.length);
   }
 
+  @GuardedBy("this")
   private @Nullable ByteBuffer record(long id) {
     ByteBuffer record = id >>> 32 != 0 && records.isUsed((int) id) ? records.get((int) id) : null;
     return record != null && record.getInt(SERIAL) == id >>> 32 ? record : null;
   }
 
+  @GuardedBy("this")
   private boolean isInode(int address) {
     return records.isUsed(address) && records.get(address).getInt(SERIAL) != 0;
   }

@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.units.Durations;
@@ -94,9 +95,13 @@ public final class BucketHealth {
   private volatile @Nullable Outage outage;
   private volatile @Nullable Long recoveredNanos;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private CompletableFuture<Void> lastProbe = CompletableFuture.completedFuture(null);
+
+  @GuardedBy("this")
   private long probeStartNanos;
+
+  @GuardedBy("this")
   private long probes;
 
   /**

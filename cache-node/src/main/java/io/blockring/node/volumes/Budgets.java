@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeId;
 import io.blockring.node.config.PeriodicSave;
 import io.blockring.origin.OriginBudget;
@@ -24,9 +25,13 @@ public final class Budgets implements AutoCloseable {
   /** A volume's budget. */
   record Budgeted(VolumeId id, int blockBytes, OriginBudget budget) {}
 
-  // Both guarded by this. Of a volume that is removed the count goes on: it may come back today.
+  // The count of a removed volume goes on, because it may come back today.
+  @GuardedBy("this")
   private final Map<String, Budgeted> byVolume = new TreeMap<>();
+
+  @GuardedBy("this")
   private final Map<String, OriginBudget.Day> restored = new HashMap<>();
+
   private final DoubleSupplier share;
   private final PeriodicSave save;
   private String written = "";

@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.Namespace;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.metrics.Metrics;
@@ -70,9 +71,12 @@ public final class LiveVolumes implements AutoCloseable {
   // Changed under this, which may be held while a file system hangs; so looked at without it.
   private final SortedMap<String, VolumeBindings.Open> live = new ConcurrentSkipListMap<>();
 
-  // All below: guarded by this, but for what is volatile.
+  @GuardedBy("this")
   private final Deque<Left> left = new ArrayDeque<>();
+
+  @GuardedBy("this")
   private final Set<String> shownMirrors = new HashSet<>();
+
   private volatile Map<String, Problem> problems = Map.of();
 
   /** What volumes with a source region need besides. */
@@ -191,6 +195,7 @@ public final class LiveVolumes implements AutoCloseable {
     closeLeft(System.nanoTime());
   }
 
+  @GuardedBy("this")
   private @Nullable Problem problemOf(String name, Map<String, String> given) {
     try {
       VolumeSettings volume = DeclaredVolume.read(name, given);
@@ -229,6 +234,7 @@ public final class LiveVolumes implements AutoCloseable {
     return StatusHandler.problem(health, code, name, "node " + nodeId + ": " + message);
   }
 
+  @GuardedBy("this")
   private void open(String name, VolumeSettings set) {
     VolumeBindings.Open before = live.get(name);
     if (before != null && before.settings().equals(set)) {
@@ -299,6 +305,7 @@ public final class LiveVolumes implements AutoCloseable {
     return settings.withVolumes(all);
   }
 
+  @GuardedBy("this")
   private void mirror(VolumeBindings.Open open) {
     if (!open.settings().isMirror()) {
       mirroring.mirrors().remove(open.name());
@@ -316,6 +323,7 @@ public final class LiveVolumes implements AutoCloseable {
     }
   }
 
+  @GuardedBy("this")
   private void remove(String name) {
     VolumeBindings.Open open = live.remove(name);
     if (open != null) {
@@ -326,10 +334,12 @@ public final class LiveVolumes implements AutoCloseable {
     }
   }
 
+  @GuardedBy("this")
   private void leave(VolumeTable.Bound bound, Deque<Runnable> closings) {
     left.add(new Left(bound, closings, System.nanoTime() + LONGEST_READ.toNanos()));
   }
 
+  @GuardedBy("this")
   private void closeLeft(long nowNanos) {
     while (!left.isEmpty()
         && (left.size() > MAX_LEFT || left.getFirst().untilNanos() - nowNanos < 0)) {

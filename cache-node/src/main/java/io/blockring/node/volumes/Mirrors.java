@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.flow.Breaker;
@@ -47,7 +48,8 @@ public final class Mirrors implements AutoCloseable {
   private final Cluster cluster;
   private final ClusterState clusterState;
   private final Map<String, One> byVolume = new ConcurrentSkipListMap<>();
-  // Guarded by this.
+
+  @GuardedBy("this")
   private boolean isStarted;
 
   public Mirrors(Cluster cluster, ClusterState clusterState) {

@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Breaker;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.TierName;
@@ -77,7 +78,8 @@ public final class VolumeBindings implements AutoCloseable {
   private final Budgets budgets;
   private final Metrics metrics;
 
-  /** Counts go on when a volume is opened anew: guarded by this. */
+  /** Counts go on when a volume is opened anew. */
+  @GuardedBy("this")
   private final Map<Place, OriginCounters> counters = new HashMap<>();
 
   private final Set<String> shownBudgets = ConcurrentHashMap.newKeySet();

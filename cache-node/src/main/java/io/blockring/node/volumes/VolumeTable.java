@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
@@ -80,8 +81,10 @@ public final class VolumeTable {
   // By name; on the wall clock.
   private volatile Map<String, Long> bypassedUntilMillis = Map.of();
 
-  // Guarded by this; oldest first.
+  // The oldest is first.
+  @GuardedBy("this")
   private final List<Bound> left = new ArrayList<>();
+
   private volatile Contents contents;
 
   public VolumeTable(List<Bound> volumes) {
@@ -107,6 +110,7 @@ public final class VolumeTable {
     change(name, null);
   }
 
+  @GuardedBy("this")
   private void change(String name, @Nullable Bound now) {
     SortedMap<String, Bound> byName = new TreeMap<>(contents.byName());
     Bound before = now == null ? byName.remove(name) : byName.put(name, now);

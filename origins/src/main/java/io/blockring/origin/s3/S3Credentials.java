@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.origin.OriginCredentials;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +36,9 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private final String source;
   private final boolean isLocal;
   private final Supplier<AwsCredentialsProvider> factory;
-  private @Nullable AwsCredentialsProvider provider; // guarded by this
+
+  @GuardedBy("this")
+  private @Nullable AwsCredentialsProvider provider;
 
   private S3Credentials(String source, boolean isLocal, Supplier<AwsCredentialsProvider> factory) {
     this.source = source;
@@ -174,7 +177,11 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
 
     private final Path file;
     private final LongSupplier nanoClock;
-    private @Nullable AwsCredentials keys; // this and the next: guarded by this
+
+    @GuardedBy("this")
+    private @Nullable AwsCredentials keys;
+
+    @GuardedBy("this")
     private long readAtNanos;
 
     RereadKeys(Path file, LongSupplier nanoClock) {

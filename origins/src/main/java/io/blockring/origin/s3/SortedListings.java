@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -47,7 +48,8 @@ final class SortedListings {
   private final Semaphore longScans = new Semaphore(MAX_WINDOWS, true);
   private volatile boolean isUnordered;
 
-  /** Scans that no caller is using, the newest first. Guarded by this. */
+  /** Scans that no caller is using, the newest first. */
+  @GuardedBy("this")
   private final Deque<Scan> parked = new ArrayDeque<>();
 
   /**

@@ -1,5 +1,6 @@
 package io.blockring.warmup.listing;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.KeyOrder;
@@ -60,16 +61,24 @@ public final class ListingImport {
   private final long maxBytes;
   private final @Nullable Path before;
 
-  // All below: guarded by this.
+  @GuardedBy("this")
   private final Deque<Range> waiting = new ArrayDeque<>();
+
+  @GuardedBy("this")
   private final List<Range> listed = new ArrayList<>();
+
+  @GuardedBy("this")
   private final Import.Builder counts = Import.newBuilder();
+
+  @GuardedBy("this")
   private int idle;
 
   /** In a bucket without key order, every further range would cost a scan of all names. */
+  @GuardedBy("this")
   private boolean isDivisible = true;
 
   /** Where ranges can be divided, as far as known. */
+  @GuardedBy("this")
   private final Set<String> places = new TreeSet<>(KeyOrder.UTF_8);
 
   /** Names behind one, up to another one; that is empty where nothing follows the range. */
@@ -119,6 +128,7 @@ public final class ListingImport {
    *     would be too large: the file is worth nothing then
    * @throws InterruptedException when the caller is interrupted, which cancels the import
    */
+  @SuppressWarnings("GuardedBy") // It sets the fields before it starts the other threads.
   public boolean run() throws IOException, InterruptedException {
     waiting.add(new Range("", ""));
     try (ListingIndex old = openBefore();
@@ -224,6 +234,8 @@ public final class ListingImport {
     }
   }
 
+  @GuardedBy("this")
+  @SuppressWarnings("GuardedBy") // The lambda runs within this call.
   private @Nullable Range divisible() {
     return listed.stream()
         .filter(range -> isDivisible && !range.isOver && range.pages >= range.pagesAtNextDivision)
@@ -278,6 +290,7 @@ public final class ListingImport {
         && name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES;
   }
 
+  @GuardedBy("this")
   private void refuse(String name) {
     counts.setRefused(counts.getRefused() + 1);
     if (counts.getFirstRefusedCount() < MAX_REFUSED) {

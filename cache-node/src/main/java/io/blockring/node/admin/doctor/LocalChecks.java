@@ -1,5 +1,6 @@
 package io.blockring.node.admin.doctor;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.Problem;
@@ -30,7 +31,7 @@ public final class LocalChecks {
 
   private final Map<String, Callable<List<Finding>>> checks;
 
-  /** Guarded by this. */
+  @GuardedBy("this")
   private final Map<String, Future<List<Finding>>> latest = new HashMap<>();
 
   /**

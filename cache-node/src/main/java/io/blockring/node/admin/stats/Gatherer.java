@@ -1,5 +1,6 @@
 package io.blockring.node.admin.stats;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
@@ -74,8 +75,11 @@ public final class Gatherer {
   private final Supplier<List<Node>> nodes;
   private final Question question;
   private final ReentrantLock recentLock = new ReentrantLock();
-  // Both guarded by recentLock.
+
+  @GuardedBy("recentLock")
   private @Nullable Gathered recent;
+
+  @GuardedBy("recentLock")
   private long recentNanos;
 
   public Gatherer(Supplier<List<Node>> nodes, Question question) {

@@ -1,5 +1,6 @@
 package io.blockring.node.admin.stats;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.wire.v1.FigureSample;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,8 +29,11 @@ public final class SampleHistory implements AutoCloseable {
 
   private final LongFunction<FigureSample> counters;
   private final LongSupplier clockMillis;
-  // Oldest first; guarded by this.
+
+  // The oldest sample is first.
+  @GuardedBy("this")
   private final Deque<FigureSample> samples = new ArrayDeque<>(CAPACITY);
+
   private final Thread thread;
 
   /**

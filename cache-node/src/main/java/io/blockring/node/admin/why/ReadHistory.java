@@ -1,5 +1,6 @@
 package io.blockring.node.admin.why;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.ReadTrace.Reader;
@@ -65,10 +66,17 @@ public final class ReadHistory {
   private final Supplier<List<VolumeInfo>> volumes;
   private final LongSupplier epochMillis;
 
-  // All guarded by this, and the oldest first.
+  // The oldest log and the oldest stall are first.
+  @GuardedBy("this")
   private final LinkedHashMap<Reader, Log> logs = new LinkedHashMap<>(16, 0.75f, true);
+
+  @GuardedBy("this")
   private final List<Stall> stalls = new ArrayList<>();
+
+  @GuardedBy("this")
   private long lastTickMillis;
+
+  @GuardedBy("this")
   private int longestName;
 
   public ReadHistory(String self, Supplier<List<VolumeInfo>> volumes, LongSupplier epochMillis) {
@@ -97,6 +105,7 @@ public final class ReadHistory {
   }
 
   /** Readers choose the names, so long names must mean fewer events. */
+  @GuardedBy("this")
   private void measure(Step step) {
     int identity = step.version == null ? 0 : step.version.identity().value().length();
     longestName = Math.max(longestName, step.name.key().length() + identity);

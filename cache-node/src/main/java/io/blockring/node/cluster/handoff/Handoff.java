@@ -2,6 +2,7 @@ package io.blockring.node.cluster.handoff;
 
 import static io.blockring.client.cluster.ControlWire.key;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.VolumeInfo;
@@ -374,12 +375,23 @@ public final class Handoff implements AutoCloseable {
   private static final class Account {
     private final long estimate;
     private final long startNanos = System.nanoTime();
-    // All guarded by this.
+
+    @GuardedBy("this")
     private Phase phase = Phase.IDLE;
+
+    @GuardedBy("this")
     private long endNanos;
+
+    @GuardedBy("this")
     private long doneBefore;
+
+    @GuardedBy("this")
     private long movedBefore;
+
+    @GuardedBy("this")
     private int walks;
+
+    @GuardedBy("this")
     private @Nullable HandoffWalk walk;
 
     Account(long estimate) {
@@ -433,6 +445,7 @@ public final class Handoff implements AutoCloseable {
     }
 
     /** Later walks meet what the first one gave. */
+    @GuardedBy("this")
     private long done(HandoffWalk last) {
       return walks == 1 ? last.doneBytes() : doneBefore + last.movedBytes();
     }

@@ -2,6 +2,7 @@ package io.blockring.node.cluster.handoff;
 
 import static io.blockring.client.cluster.ControlWire.key;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.BlockKey;
@@ -59,7 +60,8 @@ final class HandoffWalk {
   private final AtomicLong leftBlocks = new AtomicLong();
   private final AtomicLong retriableBlocks = new AtomicLong();
 
-  /** Of blocks that are left; guarded by itself. */
+  /** The slots of the blocks that are left. */
+  @GuardedBy("leftSlots")
   private final RoaringBitmap leftSlots = new RoaringBitmap();
 
   private volatile boolean isWhole;

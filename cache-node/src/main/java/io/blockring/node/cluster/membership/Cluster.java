@@ -1,5 +1,6 @@
 package io.blockring.node.cluster.membership;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.state.ClusterState;
@@ -72,7 +73,8 @@ public final class Cluster implements AutoCloseable {
   private final Thread thread;
   private @Nullable LocalRecord ownRecord;
 
-  /** By which the cluster state says what is held here; guarded by updateLock, as its file. */
+  /** The ring by which the cluster state says what is held here. The lock guards its file too. */
+  @GuardedBy("updateLock")
   private Ring heldUnder;
 
   private final BooleanSupplier hasBlocks;
@@ -428,6 +430,7 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
+  @GuardedBy("updateLock")
   private void publishHeldSlots() {
     Ring now = rings.ring();
     if (now == heldUnder) {

@@ -1,5 +1,6 @@
 package io.blockring.node.cluster.membership;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.hazelcast.nio.MemberSocketInterceptor;
 import io.blockring.client.cluster.ControlClient;
 import java.io.DataInputStream;
@@ -33,7 +34,8 @@ final class HazelcastGate implements MemberSocketInterceptor {
   private final Supplier<Map<String, MemberAddress>> members;
   private final ControlClient control;
 
-  /** By challenge, oldest first; guarded by this. */
+  /** By challenge, oldest first. */
+  @GuardedBy("this")
   private final SequencedMap<String, CompletableFuture<Boolean>> waiting = new LinkedHashMap<>();
 
   HazelcastGate(

@@ -1,5 +1,6 @@
 package io.blockring.node.cluster.state;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.blockring.client.names.Digest;
 import java.io.IOException;
@@ -64,10 +65,11 @@ public final class ClusterState implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final Object writeLock = new Object();
 
-  /** When this process wrote what, oldest first, for {@link #NEWS_NANOS}; guarded by writeLock. */
+  /** When this process wrote what, oldest first, for {@link #NEWS_NANOS}. */
+  @GuardedBy("writeLock")
   private final Map<RecordKey, Long> news = new LinkedHashMap<>();
 
-  /** Guarded by writeLock. */
+  @GuardedBy("writeLock")
   private boolean isClosed;
 
   private volatile long nextWarningNanos;
@@ -243,6 +245,7 @@ public final class ClusterState implements AutoCloseable {
             before == null || before.isTombstone() ? null : new Content(true, ByteString.EMPTY));
   }
 
+  @GuardedBy("writeLock")
   private void noteNews(RecordKey key) {
     long now = nanoTime.getAsLong();
     news.remove(key);
@@ -318,6 +321,7 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /** Adopts a peer's later clearing; the caller holds writeLock. Returns what changed. */
+  @GuardedBy("writeLock")
   private Set<RecordKey> follow(
       Map<RecordKey, StateRecord.Stamp> theirs, StateRecord.Stamp cleared) {
     long now = nanoTime.getAsLong();
@@ -344,6 +348,7 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /** Keeps the states that win; the caller holds writeLock and notifies the listeners. */
+  @GuardedBy("writeLock")
   private Set<RecordKey> apply(Collection<StateRecord> states) {
     TreeMap<RecordKey, StateRecord> records = new TreeMap<>(contents.records);
     Set<RecordKey> changed = new TreeSet<>();
@@ -377,6 +382,7 @@ public final class ClusterState implements AutoCloseable {
         .formatted(key, bytes, limitFor(key));
   }
 
+  @GuardedBy("writeLock")
   private void replace(SortedMap<RecordKey, StateRecord> records) {
     contents = contentsOf(records);
     if (!isClosed) {

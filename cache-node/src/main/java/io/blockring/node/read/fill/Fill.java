@@ -1,5 +1,6 @@
 package io.blockring.node.read.fill;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ArrivingBlock;
@@ -134,8 +135,11 @@ final class Fill {
   /** A follower's hold. */
   final class View implements Filling {
     private final List<Runnable> mine = new CopyOnWriteArrayList<>();
-    // Guarded by this: nobody copies from a buffer that was given back.
+
+    // Nobody copies from a buffer that was given back.
+    @GuardedBy("this")
     private boolean isClosed;
+
     private volatile @Nullable TierName reported;
 
     private View() {}

@@ -1,6 +1,7 @@
 package io.blockring.node.serve.blocks;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.serve.http.BlockTransfer;
@@ -35,8 +36,11 @@ final class SendQueue {
   private final long timeoutNanos;
   private final LongAdder queued;
   private volatile long smallRangeNanos = System.nanoTime() - SMALL_RANGES_NANOS;
-  // Both guarded by this.
+
+  @GuardedBy("this")
   private final Set<Ticket> sending = new HashSet<>();
+
+  @GuardedBy("this")
   private final LinkedHashSet<Ticket> waiting = new LinkedHashSet<>();
 
   /** The members that last received a block while other replies waited. */

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.OncePerMinute;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -55,10 +56,16 @@ public final class ConnectionLimit {
   private final LongAdder shed;
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
-  // All guarded by this.
+  @GuardedBy("this")
   private final Map<Ends, Channel> channels = new HashMap<>();
+
+  @GuardedBy("this")
   private final ByAddress pending = new ByAddress();
+
+  @GuardedBy("this")
   private final ByAddress admitted = new ByAddress();
+
+  @GuardedBy("this")
   private int closing;
 
   /**
@@ -155,6 +162,7 @@ public final class ConnectionLimit {
     return pending.addresses.size() + admitted.addresses.size();
   }
 
+  @GuardedBy("this")
   private void displace(ByAddress group, Channel channel) {
     countShed(String.valueOf(group.remove(channel)));
     closing++;

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.OncePerMinute;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -22,7 +23,8 @@ public final class FailedLogins {
   private final LongSupplier nanoClock;
   private final OncePerMinute warnings;
 
-  /** When each address will have made up for its failures, in order of use. Guarded by this. */
+  /** When each address will have made up for its failures, in order of use. */
+  @GuardedBy("this")
   private final LinkedHashMap<String, Long> clearAtNanos = new LinkedHashMap<>(16, 0.75f, true);
 
   /**

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.TierName;
@@ -111,13 +112,25 @@ public final class ReadTrace {
   /** Used by the sampler alone. */
   private SendState lastState = SendState.CLEAR;
 
-  // All guarded by this.
+  @GuardedBy("this")
   private final List<Step> begun = new ArrayList<>();
+
+  @GuardedBy("this")
   private int begunCount;
+
+  @GuardedBy("this")
   private Reader reader;
+
+  @GuardedBy("this")
   private @Nullable Step step;
+
+  @GuardedBy("this")
   private boolean hasSent;
+
+  @GuardedBy("this")
   private long position;
+
+  @GuardedBy("this")
   private long end;
 
   public ReadTrace(InetAddress client, Supplier<SendState> socket, LongSupplier epochMillis) {
@@ -157,6 +170,7 @@ public final class ReadTrace {
     }
   }
 
+  @GuardedBy("this")
   private void begin(ObjectName name, @Nullable Version version) {
     ended();
     step = new Step(name, version, blockOf(version), epochMillis.getAsLong());
@@ -166,6 +180,7 @@ public final class ReadTrace {
     begunCount++;
   }
 
+  @GuardedBy("this")
   private int blockOf(@Nullable Version version) {
     return version == null ? 0 : (int) (position / version.blockBytes());
   }

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.netty.buffer.Unpooled;
@@ -42,13 +43,25 @@ public final class RequestBody extends InputStream {
   private final Duration stall;
   private final boolean expectsContinue;
 
-  // All guarded by this.
+  @GuardedBy("this")
   private final Queue<ByteBuffer> waiting = new ArrayDeque<>();
+
+  @GuardedBy("this")
   private final StringBuilder line = new StringBuilder();
+
+  @GuardedBy("this")
   private int waitingBytes;
+
+  @GuardedBy("this")
   private long dueBytes;
+
+  @GuardedBy("this")
   private Next next;
+
+  @GuardedBy("this")
   private boolean isWanted;
+
+  @GuardedBy("this")
   private @Nullable String failure;
 
   private RequestBody(
@@ -107,6 +120,7 @@ public final class RequestBody extends InputStream {
     return at;
   }
 
+  @GuardedBy("this")
   private void frame(char character) {
     if (line.append(character).length() < MAX_LINE_BYTES && character != '\n') {
       return;
@@ -172,6 +186,7 @@ public final class RequestBody extends InputStream {
     connection.write(Unpooled.wrappedBuffer(CONTINUE), true, _ -> {});
   }
 
+  @GuardedBy("this")
   private void awaitInput() throws IOException {
     long deadline = System.nanoTime() + stall.toNanos();
     while (waiting.isEmpty() && !isComplete()) {

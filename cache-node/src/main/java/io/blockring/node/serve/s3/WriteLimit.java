@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,7 @@ final class WriteLimit {
   private final int total;
   private final String unit;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private final List<Permit> held = new ArrayList<>();
 
   /** What one write holds until the permit is closed. */
@@ -54,6 +55,7 @@ final class WriteLimit {
     held.remove(permit);
   }
 
+  @GuardedBy("this")
   private void requireRoom(int amount, int percent, Predicate<Permit> counts, String writers)
       throws S3Exception {
     long most = (long) total * percent / 100;
