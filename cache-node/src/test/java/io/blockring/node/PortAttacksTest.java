@@ -11,9 +11,9 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.Certificates;
-import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.s3.S3Settings;
 import java.io.IOException;
@@ -162,7 +162,8 @@ class PortAttacksTest {
       Socket oldest = tcp(ATTACKER, port);
       // On a busy machine, some handshakes may time out before the port is full.
       for (int i = 0;
-          i < limits.getOrDefault(port, 0) + 2 * ConnectionLimit.RESERVE || lines(warning) == 0;
+          i < limits.getOrDefault(port, 0) + 2 * LimitSettings.PENDING_CONNECTIONS
+              || lines(warning) == 0;
           i++) {
         tcp(ATTACKER, port);
       }

@@ -13,10 +13,27 @@ public record LimitSettings(
     int connections,
     ByteSize listingIndex,
     ByteSize uploadSpool) {
+  /** The limit of the S3 port. No setting changes it. */
+  public static final int S3_CONNECTIONS = 1024;
+
+  /** The limit of the admin port. No setting changes it. */
+  public static final int ADMIN_CONNECTIONS = 256;
+
+  /** Beyond its limit, a port has this much room for connections that have not logged in yet. */
+  public static final int PENDING_CONNECTIONS = 64;
+
+  /** A port pauses accepting while this many displaced connections still hold a descriptor. */
+  public static final int CLOSING_CONNECTIONS = 32;
 
   public LimitSettings {
     check(cpu >= 0, "cpu", cpu, "at least 0");
     check(connections >= 1, "connections", connections, "at least 1");
+  }
+
+  /** Returns how many file descriptors the four ports hold under a flood. */
+  long portDescriptors() {
+    long beyondLimit = PENDING_CONNECTIONS + CLOSING_CONNECTIONS;
+    return 2L * connections + S3_CONNECTIONS + ADMIN_CONNECTIONS + 4 * beyondLimit;
   }
 
   /** How many threads a pool has. */

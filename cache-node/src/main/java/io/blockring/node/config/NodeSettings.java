@@ -6,7 +6,6 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.units.ByteSize;
-import io.blockring.node.serve.http.ConnectionLimit;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -165,10 +164,7 @@ public record NodeSettings(
             .sum();
     long disks = store.disksOr(node).size();
     long segments = store.budgetBytes(node) / SEGMENT_BYTES;
-    long connections =
-        2 * ConnectionLimit.descriptors(limits.connections())
-            + ConnectionLimit.descriptors(ConnectionLimit.OF_S3)
-            + ConnectionLimit.descriptors(ConnectionLimit.OF_ADMIN);
+    long connections = limits.portDescriptors();
     return OWN_FILES + connections + requests + FILES_PER_DISK * disks + 2 * segments;
   }
 

@@ -2,9 +2,9 @@ package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.Namespace;
-import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.config.NodeSettings;
@@ -138,8 +138,7 @@ public final class LiveVolumes implements AutoCloseable {
       if (outage != null) {
         Health severity = bucket.isStaleAllowed() ? Health.DEGRADED : Health.READERS_AFFECTED;
         String code = "bucket_" + outage.cause().label();
-        all.add(
-            StatusHandler.problem(severity, code, bound.volume().name(), bucket.describe(outage)));
+        all.add(Problems.of(severity, code, bound.volume().name(), bucket.describe(outage)));
       }
     }
     return all;
@@ -231,7 +230,7 @@ public final class LiveVolumes implements AutoCloseable {
   }
 
   private Problem problem(Health health, String code, String name, String message) {
-    return StatusHandler.problem(health, code, name, "node " + nodeId + ": " + message);
+    return Problems.of(health, code, name, "node " + nodeId + ": " + message);
   }
 
   @GuardedBy("this")

@@ -9,9 +9,9 @@ import io.blockring.client.read.Namespace;
 import io.blockring.mirror.LocalBucket;
 import io.blockring.mirror.Replicator;
 import io.blockring.mirror.SourceReads;
-import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
@@ -220,7 +220,7 @@ public final class Mirrors implements AutoCloseable {
       Breaker own = ownBreaker(one);
       if (own != null && own.isOpen()) {
         problems.add(
-            StatusHandler.degraded(
+            Problems.degraded(
                 "own_bucket_down",
                 volume,
                 "its own bucket is left alone, misses come from the source region: "
@@ -229,7 +229,7 @@ public final class Mirrors implements AutoCloseable {
 
       MirrorStatus report = report(one);
       if (!report.getTrouble().isEmpty() && one.replicator() != null) {
-        problems.add(StatusHandler.degraded("mirror_failing", volume, report.getTrouble()));
+        problems.add(Problems.degraded("mirror_failing", volume, report.getTrouble()));
       }
     }
     return problems;

@@ -9,7 +9,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.admin.http.VolumePath;
+import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.warmup.WarmupCluster.Comparison;

@@ -6,15 +6,15 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.admin.api.GateHandler;
-import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.Route;
-import io.blockring.node.admin.http.VolumePath;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.membership.Problems;
+import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.VolumePath;
 import io.blockring.warmup.GateChecks;
 import io.blockring.warmup.WarmSetRecords;
 import io.blockring.warmup.WarmSetRecords.Entry;
@@ -221,7 +221,7 @@ public final class Warmups implements AutoCloseable {
                     + " are missing");
     String more = end.getFailures() < 2 ? "" : "; and " + (end.getFailures() - 1) + " more";
     long seconds = Math.max(0, System.currentTimeMillis() - end.getCheckedEpochMillis()) / 1_000;
-    return StatusHandler.degraded(
+    return Problems.degraded(
         end.getState() == State.DOES_NOT_FIT ? "warm_set_does_not_fit" : "warm_set_incomplete",
         set,
         first + more + "; checked " + seconds + " s ago");

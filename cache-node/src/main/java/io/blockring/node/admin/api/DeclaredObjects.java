@@ -2,7 +2,6 @@ package io.blockring.node.admin.api;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.Declarable;
@@ -10,6 +9,7 @@ import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.volumes.DeclaredVolumes;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DeclaredChange;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject;

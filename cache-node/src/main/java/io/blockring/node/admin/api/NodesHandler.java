@@ -2,7 +2,6 @@ package io.blockring.node.admin.api;
 
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.ClusterSeries;
@@ -11,6 +10,8 @@ import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.Problems;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DiskStatus;
 import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.NodeStatus;
@@ -274,7 +275,7 @@ public final class NodesHandler {
         .forEach(
             (node, stats) ->
                 stats.getProblemsList().stream()
-                    .filter(problem -> problem.getCode().equals(StatusHandler.NODE_SLOW))
+                    .filter(problem -> problem.getCode().equals(Problems.NODE_SLOW))
                     .filter(problem -> problem.getSubject().equals(member.id()))
                     .forEach(problem -> reasons.add(node + ": " + problem.getMessage())));
     return reasons.size() < 2

@@ -2,7 +2,6 @@ package io.blockring.node.admin.api;
 
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.ClusterSeries;
@@ -10,6 +9,7 @@ import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.ring.MemberLoad;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;

@@ -3,7 +3,6 @@ package io.blockring.node.admin.api;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
@@ -11,7 +10,9 @@ import io.blockring.node.admin.stats.SampleHistory;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.ClusterStatus;
 import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.History;
@@ -27,8 +28,6 @@ import java.util.function.Supplier;
 
 /** How the cluster is, as this node sees it: the stats, and what is not as it should be. */
 public final class StatusHandler {
-  public static final String NODE_SLOW = "node_slow";
-
   private final String clusterName;
   private final Cluster cluster;
   private final Gatherer gatherer;
@@ -113,7 +112,7 @@ public final class StatusHandler {
     List<Problem> problems = merged(gathered.byNode());
     if (view.ring().isEmpty()) {
       problems.add(
-          problem(
+          Problems.of(
               Problem.Health.READERS_AFFECTED,
               "no_owners",
               clusterName,
@@ -125,7 +124,7 @@ public final class StatusHandler {
       addAbsence(member, problems);
       if (member.isIsolated()) {
         problems.add(
-            degraded(
+            Problems.degraded(
                 "node_isolated",
                 member.id(),
                 "nobody reads from it, as an operator asked"
@@ -136,7 +135,7 @@ public final class StatusHandler {
         .forEach(
             (volume, until) ->
                 problems.add(
-                    degraded(
+                    Problems.degraded(
                         "volume_bypassed",
                         volume,
                         "reads go to the bucket only, for "
@@ -195,8 +194,8 @@ public final class StatusHandler {
       case "reads_failing" -> isOfBucket && cause.getNodesList().contains(effect.getSubject());
       case "warm_set_incomplete" -> isOfBucket || isOfNode;
       case "warm_set_does_not_fit" -> code.startsWith("disk_");
-      case NODE_SLOW ->
-          code.equals(NODE_SLOW)
+      case Problems.NODE_SLOW ->
+          code.equals(Problems.NODE_SLOW)
               ? isOutvoted(effect, cause)
               : isOfNode && cause.getSubject().equals(effect.getSubject());
       default -> false;
@@ -213,7 +212,7 @@ public final class StatusHandler {
     List<String> held = view.members().stream().filter(Member::isHeld).map(Member::id).toList();
     if (held.size() > 1) { // A single node has a line of its own.
       problems.add(
-          degraded(
+          Problems.degraded(
               "repair_held",
               clusterName,
               "too much weight vanished at once, so no blocks are moved: waiting for "
@@ -230,11 +229,11 @@ public final class StatusHandler {
       case ALIVE -> {}
       case AWAY ->
           problems.add(
-              degraded(
+              Problems.degraded(
                   "node_away", member.id(), unseen + "; its blocks are read from the next owners"));
       case GONE ->
           problems.add(
-              degraded(
+              Problems.degraded(
                   "node_gone",
                   member.id(),
                   unseen
@@ -249,7 +248,7 @@ public final class StatusHandler {
     if (!seeds.isEmpty()) {
       List<String> shown = seeds.keySet().stream().limit(10).map(Object::toString).toList();
       problems.add(
-          degraded(
+          Problems.degraded(
               "peers_unreachable",
               view.selfId(),
               "these addresses of cluster.join do not answer: "
@@ -265,20 +264,6 @@ public final class StatusHandler {
 
   private static String seconds(long millis) {
     return millis / 1_000 + " s";
-  }
-
-  public static Problem degraded(String code, String subject, String message) {
-    return problem(Problem.Health.DEGRADED, code, subject, message);
-  }
-
-  public static Problem problem(
-      Problem.Health severity, String code, String subject, String message) {
-    return Problem.newBuilder()
-        .setSeverity(severity)
-        .setCode(code)
-        .setSubject(subject)
-        .setMessage(message)
-        .build();
   }
 
   /** Of the jar this runs from. */

@@ -2,9 +2,9 @@ package io.blockring.node.admin.doctor;
 
 import io.blockring.client.cluster.ControlException;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DoctorReport;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;

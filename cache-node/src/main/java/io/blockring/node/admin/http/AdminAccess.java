@@ -5,6 +5,7 @@ import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.config.security.EventSecret;
 import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.volumes.OperationException;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.HostAndPort;
 import java.nio.charset.StandardCharsets;

@@ -10,6 +10,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.node.volumes.OperationException;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -99,7 +100,7 @@ final class AdminExchange {
       guard(deadline);
       readBody(() -> run(found, asker, limit, deadlineNanos));
     } catch (OperationException e) {
-      send(e.reply(traceId));
+      send(Reply.error(e, traceId));
     }
   }
 
@@ -180,7 +181,7 @@ final class AdminExchange {
                   new OperationException(
                       OperationException.Kind.DEADLINE,
                       "no answer within the deadline of " + deadline.toMillis() + " ms");
-              if (send(late.reply(traceId))) {
+              if (send(Reply.error(late, traceId))) {
                 interruptHandler();
               }
             });
@@ -200,10 +201,11 @@ final class AdminExchange {
           if (body.length() + part.length() > AdminLimits.MAX_BODY_BYTES) {
             response.putHeader("connection", "close");
             send(
-                new OperationException(
+                Reply.error(
+                    new OperationException(
                         OperationException.Kind.TOO_LARGE,
-                        "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes")
-                    .reply(traceId));
+                        "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes"),
+                    traceId));
           } else {
             body.appendBuffer(part);
           }
@@ -235,7 +237,7 @@ final class AdminExchange {
     try {
       limit.enter();
     } catch (OperationException e) {
-      send(e.reply(traceId));
+      send(Reply.error(e, traceId));
       return;
     }
     // The signature of an event is not checked yet, so a stranger could fill the log here.
@@ -280,18 +282,19 @@ final class AdminExchange {
     } catch (OperationException e) {
       boolean isLogin =
           e.kind() == OperationException.Kind.UNAUTHORIZED && call.signature() != null;
-      return (isLogin ? access.failedLogin(request, e) : e).reply(traceId);
+      return Reply.error(isLogin ? access.failedLogin(request, e) : e, traceId);
     } catch (ReadException e) {
-      return OperationException.of(e).reply(traceId);
+      return Reply.error(OperationException.of(e), traceId);
     } catch (InterruptedException e) {
       return null; // The deadline has been answered, or nobody waits any more.
     } catch (Exception e) {
       LOG.error(
           "admin request {} {} failed, trace {}", route.method(), route.template(), traceId, e);
-      return new OperationException(
+      return Reply.error(
+          new OperationException(
               OperationException.Kind.INTERNAL,
-              "the node failed; its log has it under this trace id")
-          .reply(traceId);
+              "the node failed; its log has it under this trace id"),
+          traceId);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.blockring.node.admin.http;
 
-import io.blockring.node.serve.http.ConnectionLimit;
+import io.blockring.node.config.LimitSettings;
+import io.blockring.node.volumes.VolumePath;
 import java.time.Duration;
 
 /** What the admin API takes at most. In {@code docs/reference/admin-api.md}, checked by a test. */
@@ -10,7 +11,7 @@ public final class AdminLimits {
   /** Request line and headers, each. */
   public static final int MAX_HEADER_BYTES = 16 * 1024;
 
-  public static final int MAX_CONNECTIONS = ConnectionLimit.OF_ADMIN;
+  public static final int MAX_CONNECTIONS = LimitSettings.ADMIN_CONNECTIONS;
 
   /** Requests of the API under way at once. */
   public static final int MAX_REQUESTS = 64;
@@ -28,7 +29,7 @@ public final class AdminLimits {
   public static final Duration MAX_HISTORY = Duration.ofHours(1);
 
   /** Bytes of a path's UTF-8. */
-  public static final int MAX_PATH_BYTES = 1200;
+  public static final int MAX_PATH_BYTES = VolumePath.MAX_BYTES;
 
   public static final int MAX_LIST_ENTRIES = 10_000;
   public static final int DEFAULT_LIST_ENTRIES = 1000;

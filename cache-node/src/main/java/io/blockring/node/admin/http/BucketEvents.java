@@ -3,6 +3,7 @@ package io.blockring.node.admin.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.blockring.node.volumes.OperationException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLDecoder;

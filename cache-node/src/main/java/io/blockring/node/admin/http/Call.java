@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.volumes.OperationException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;

@@ -4,6 +4,8 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.VolumePath;
 import io.blockring.warmup.Glob;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.NamePage;

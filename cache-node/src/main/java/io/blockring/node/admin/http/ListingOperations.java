@@ -3,6 +3,7 @@ package io.blockring.node.admin.http;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.admin.http.BucketEvents.ChangedObject;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.Import;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.MapEntry;
 import com.google.protobuf.Message;
+import io.blockring.node.volumes.OperationException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,5 +1,6 @@
 package io.blockring.node.admin.http;
 
+import io.blockring.node.volumes.OperationException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 

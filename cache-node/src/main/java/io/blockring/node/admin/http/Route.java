@@ -1,5 +1,6 @@
 package io.blockring.node.admin.http;
 
+import io.blockring.node.volumes.OperationException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;

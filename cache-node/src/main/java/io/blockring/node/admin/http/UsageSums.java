@@ -1,6 +1,7 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.node.volumes.VolumePath;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,8 +4,8 @@ import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerHealth;
 import io.blockring.client.units.ByteSize;
-import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.store.BlockStore;
 import io.blockring.store.StoreStatistics;
@@ -84,15 +84,14 @@ public final class LocalProblems {
         && nowNanos - last.atNanos() < RECENT_NANOS
         && !hasOutageEndedSince.test(last.atNanos())) {
       problems.add(
-          StatusHandler.problem(
+          Problems.of(
               Problem.Health.READERS_AFFECTED,
               "reads_failing",
               nodeId,
               "a read failed " + seconds(nowNanos - last.atNanos()) + " s ago: " + last.message()));
     }
     for (String message : spentBudgets.get()) {
-      problems.add(
-          StatusHandler.problem(Problem.Health.READERS_AFFECTED, "budget_spent", nodeId, message));
+      problems.add(Problems.of(Problem.Health.READERS_AFFECTED, "budget_spent", nodeId, message));
     }
     store.statistics().disks().forEach(disk -> look(disk, problems));
     peers.leftAlone().forEach(peer -> look(peer, nowNanos, problems));
@@ -109,8 +108,8 @@ public final class LocalProblems {
     long nanos = Math.min(avoided.sinceNanos(), nowNanos - peer.sinceNanos);
     if (nanos >= DETECTION_NANOS && nanos - avoided.lastFaultNanos() >= SAME_FAULT_NANOS) {
       problems.add(
-          StatusHandler.degraded(
-              StatusHandler.NODE_SLOW,
+          Problems.degraded(
+              Problems.NODE_SLOW,
               peer.id,
               avoided.because() + "; asked last for " + seconds(nanos) + " s"));
     }
@@ -119,7 +118,7 @@ public final class LocalProblems {
   private void look(StoreStatistics.Disk disk, List<Problem> problems) {
     BiConsumer<String, String> add =
         (code, what) ->
-            problems.add(StatusHandler.degraded(code, nodeId, "disk " + disk.path() + " " + what));
+            problems.add(Problems.degraded(code, nodeId, "disk " + disk.path() + " " + what));
     switch (disk.state()) {
       case HEALTHY -> {
         if (disk.isFull()) {

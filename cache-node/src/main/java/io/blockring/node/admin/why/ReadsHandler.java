@@ -2,11 +2,11 @@ package io.blockring.node.admin.why;
 
 import io.blockring.client.read.Namespace;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.admin.http.Route;
-import io.blockring.node.admin.http.VolumePath;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.serve.http.ReadTrace;
+import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.ReadReport;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.StatsRequest;

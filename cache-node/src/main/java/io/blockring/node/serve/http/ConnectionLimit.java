@@ -2,6 +2,7 @@ package io.blockring.node.serve.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.OncePerMinute;
+import io.blockring.node.config.LimitSettings;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
@@ -35,18 +36,6 @@ import org.slf4j.LoggerFactory;
  * room. One address may use the whole limit while no other address needs its share. See ADR 0032.
  */
 public final class ConnectionLimit {
-  /** Room for pending connections beyond the limit. */
-  public static final int RESERVE = 64;
-
-  /** The port pauses accepting while this many displaced connections still hold a descriptor. */
-  private static final int MAX_CLOSING = 32;
-
-  /** The limit of the S3 port. No setting changes it. */
-  public static final int OF_S3 = 1024;
-
-  /** The limit of the admin port. No setting changes it. */
-  public static final int OF_ADMIN = 256;
-
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
 
   private record Ends(@Nullable SocketAddress remote, @Nullable SocketAddress local) {}
@@ -79,11 +68,6 @@ public final class ConnectionLimit {
     this.shed = shed;
   }
 
-  /** How many file descriptors a port with this limit holds under a flood. */
-  public static long descriptors(int limit) {
-    return (long) limit + RESERVE + MAX_CLOSING;
-  }
-
   /** Returns a factory of listening sockets whose connections count against this limit. */
   public ChannelFactory<ServerChannel> guard(ChannelFactory<? extends ServerChannel> sockets) {
     return () -> {
@@ -106,7 +90,7 @@ public final class ConnectionLimit {
   }
 
   private synchronized void accepted(Channel listener, Ends ends, Channel channel) {
-    if (open() - RESERVE >= limit) {
+    if (open() - LimitSettings.PENDING_CONNECTIONS >= limit) {
       displace(pending, pending.largest().getFirst());
     }
     channels.put(ends, channel);
@@ -115,14 +99,16 @@ public final class ConnectionLimit {
         channel.remoteAddress() instanceof InetSocketAddress remote
             ? remote.getAddress().getHostAddress()
             : "");
-    listener.config().setAutoRead(closing < MAX_CLOSING);
+    listener.config().setAutoRead(closing < LimitSettings.CLOSING_CONNECTIONS);
   }
 
   private synchronized void closed(Channel listener, Ends ends, Channel channel) {
     channels.remove(ends, channel);
     if (pending.remove(channel) == null && admitted.remove(channel) == null) {
       closing--;
-      listener.config().setAutoRead(closing < MAX_CLOSING && listener.isOpen());
+      listener
+          .config()
+          .setAutoRead(closing < LimitSettings.CLOSING_CONNECTIONS && listener.isOpen());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.HostNames;
@@ -56,7 +57,7 @@ public record S3Settings(
     /** The limits of a node. No setting changes them. */
     public static Limits of(int eventLoops) {
       return new Limits(
-          ConnectionLimit.OF_S3,
+          LimitSettings.S3_CONNECTIONS,
           256,
           Duration.ofMillis(100),
           16 * 1024,

@@ -3,11 +3,11 @@ package io.blockring.node.admin.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.blockring.node.admin.http.OperationException;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.Declarable;
 import io.blockring.node.config.Settings;
 import io.blockring.node.volumes.DeclaredVolumes;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.DeclaredObject.Kind;

@@ -2,6 +2,7 @@ package io.blockring.node.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Stats;
 import java.util.List;
@@ -18,8 +19,7 @@ class StatusHandlerTest {
         code.equals("reads_failing") ? Problem.Health.READERS_AFFECTED : Problem.Health.DEGRADED;
     Stats before = byNode.getOrDefault(node, Stats.getDefaultInstance());
     byNode.put(
-        node,
-        before.toBuilder().addProblems(StatusHandler.problem(severity, code, subject, "")).build());
+        node, before.toBuilder().addProblems(Problems.of(severity, code, subject, "")).build());
   }
 
   private List<String> lines() {

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.TlsIdentity;
-import io.blockring.node.admin.api.StatusHandler;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import io.blockring.node.config.security.ApiKey;
@@ -194,10 +194,9 @@ class AdminAccessTest {
   void a_key_with_paths_is_told_no_names_outside_of_them() throws Exception {
     node.problems.addAll(
         List.of(
-            StatusHandler.problem(
-                Health.READERS_AFFECTED, "reads_failing", "gpu-01", "/hidden/secret.bin"),
-            StatusHandler.problem(Health.DEGRADED, "volume_bypassed", "hidden", "for 5 s more"),
-            StatusHandler.problem(Health.DEGRADED, "volume_bypassed", "models", "for 5 s more")));
+            Problems.of(Health.READERS_AFFECTED, "reads_failing", "gpu-01", "/hidden/secret.bin"),
+            Problems.of(Health.DEGRADED, "volume_bypassed", "hidden", "for 5 s more"),
+            Problems.of(Health.DEGRADED, "volume_bypassed", "models", "for 5 s more")));
     assertThat(as(READER, "GET", "/api/v1/status").body()).contains("/hidden/secret.bin");
     JsonNode told = new ObjectMapper().readTree(as(LIMITED, "GET", "/api/v1/status").body());
     assertThat(told.toString()).doesNotContain("hidden").doesNotContain("5 s");

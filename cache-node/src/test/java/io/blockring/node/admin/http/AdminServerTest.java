@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.node.volumes.OperationException;
 import io.blockring.warmup.WarmSets;
 import java.io.IOException;
 import java.io.InputStream;
@@ -411,8 +412,8 @@ class AdminServerTest {
     String page = new ReferencePage().text;
     for (OperationException.Kind kind : OperationException.Kind.values()) {
       HttpResponse<String> response = get("/api/v1/fails/" + kind);
-      assertThat(page).contains("| " + kind.status() + " | `" + kind.code() + "` |");
-      assertThat(error(response, kind.status(), kind.code()).path("message").asText())
+      assertThat(page).contains("| " + Reply.status(kind) + " | `" + kind.code() + "` |");
+      assertThat(error(response, Reply.status(kind), kind.code()).path("message").asText())
           .isEqualTo("because of 42");
       assertThat(response.headers().firstValue("retry-after").isPresent())
           .isEqualTo(kind == OperationException.Kind.BUSY);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.node.admin.http.ListingHandler.NameFilter;
+import io.blockring.node.volumes.OperationException;
 import org.junit.jupiter.api.Test;
 
 class NameFilterTest {

@@ -7,9 +7,9 @@ import io.blockring.client.peer.PeerHealth;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.store.BlockStore;
 import io.blockring.store.SsdBlockStore;
@@ -71,8 +71,7 @@ class LocalProblemsTest {
       see(problems, Member.Liveness.ALIVE);
       assertThat(during(10, true, problems))
           .containsExactly(
-              StatusHandler.degraded(
-                  "node_slow", "gpu-02", "connection refused; asked last for 10 s"));
+              Problems.degraded("node_slow", "gpu-02", "connection refused; asked last for 10 s"));
       during(10, false, problems);
       assertThat(problems.at(now)).isEmpty();
     }

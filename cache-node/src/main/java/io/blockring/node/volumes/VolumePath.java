@@ -1,4 +1,4 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.volumes;
 
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
@@ -8,14 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.stream.Collectors;
 
 /**
- * {@code /volume/key}, taken apart.
+ * A path {@code /volume/key}, split into its volume and its key.
  *
- * @param key what follows the volume's name, or the front of it; may be empty
+ * @param key a key or a prefix of keys; may be empty
  */
 public record VolumePath(VolumeInfo volume, String key) {
+  /** The longest path that a request may name, in bytes of UTF-8. */
+  public static final int MAX_BYTES = 1200;
 
   /**
-   * Of a path that nobody sent just now.
+   * Splits a path that is stored or was checked before.
    *
    * @throws ReadException of kind NOT_FOUND when there is no such volume; names those there are
    */
@@ -34,16 +36,15 @@ public record VolumePath(VolumeInfo volume, String key) {
   }
 
   /**
-   * Of a path as it was sent.
+   * Splits a path of a request. An error names only the volumes that the asker may see.
    *
-   * @param input its name in the request
+   * @param input what the request calls this path
    */
   public static VolumePath of(Namespace namespace, ApiKey asker, String input, String path)
       throws OperationException {
-    if (!path.startsWith("/")
-        || path.getBytes(StandardCharsets.UTF_8).length > AdminLimits.MAX_PATH_BYTES) {
+    if (!path.startsWith("/") || path.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
       throw OperationException.badInput(
-          input, path, "/VOLUME/KEY of at most " + AdminLimits.MAX_PATH_BYTES + " bytes");
+          input, path, "/VOLUME/KEY of at most " + MAX_BYTES + " bytes");
     }
     try {
       return of(namespace, path);
