@@ -41,7 +41,7 @@ node:
     requests: {cpu: "1", memory: 2Gi}
   javaOptions: ""
   env: []
-  # More volumes, such as the directory of a file:// mount.
+  # More Kubernetes volumes for the node's pod, such as the directory of a file:// origin.
   volumes: []
   volumeMounts: []
   podAnnotations: {}

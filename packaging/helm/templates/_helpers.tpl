@@ -24,7 +24,7 @@ labels: {{- include "blockring.labels" . | nindent 2 }}
 {{ include "blockring.uniqueName" . }}.svc
 {{- end }}
 
-{{/* Of the S3 and admin ports. */}}
+{{/* The URL scheme of the S3 and admin ports. */}}
 {{- define "blockring.scheme" -}}
 {{ if (include "blockring.settings" . | fromYaml).security.tls }}https{{ else }}http{{ end }}
 {{- end }}
@@ -34,6 +34,9 @@ labels: {{- include "blockring.labels" . | nindent 2 }}
 {{- $given := $.Values.settings }}
 {{- range splitList "." . }}{{ $given = get ($given | default dict) . }}{{ end }}
 {{- if $given }}{{ fail (printf "settings.%s is set, but the chart sets this key: remove it, and see values.yaml" .) }}{{ end }}
+{{- end }}
+{{- if and (hasKey .Values.settings "mounts") (hasKey .Values.settings "volumes") }}
+{{- fail "settings.mounts is the old name of settings.volumes, and both are set: move the entries to settings.volumes" }}
 {{- end }}
 {{- $settings := mergeOverwrite (include "blockring.ownSettings" . | fromYaml) (deepCopy .Values.settings) }}
 {{- $_ := set $settings.security "hostNames" (append ($settings.security.hostNames | default list) (include "blockring.host" .)) }}

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 /** Node processes in front of a counted bucket, and what operators do to them with cachectl. */
 public final class Fleet implements AutoCloseable {
   public static final int BLOCK = 4 << 20;
-  public static final String MOUNT = "models";
+  public static final String VOLUME = "models";
 
   private static final Duration READY = Duration.ofMinutes(3);
   private static final int MAX_TRIES = 20;
@@ -75,8 +75,7 @@ public final class Fleet implements AutoCloseable {
   }
 
   /**
-   * Starts nodes in front of a bucket, mounted as {@link #MOUNT}, and returns when they are one
-   * ring.
+   * Starts nodes in front of the bucket of {@link #VOLUME}, and returns when they are one ring.
    *
    * @param files that the bucket has
    * @param bucket closed with the fleet, or when it does not start
@@ -89,10 +88,10 @@ public final class Fleet implements AutoCloseable {
         VolumePlan.bucket("s3://" + bucket.name(), bucket.endpoint())
             .with("freshness", "immutable");
     try {
-      ClusterPlan mounted =
-          plan.withVolume(MOUNT, plan.volumes().getOrDefault(MOUNT, models))
+      ClusterPlan withBucket =
+          plan.withVolume(VOLUME, plan.volumes().getOrDefault(VOLUME, models))
               .withEnvironment(bucket.environment());
-      LocalCluster cluster = LocalCluster.start(folder, mounted, started);
+      LocalCluster cluster = LocalCluster.start(folder, withBucket, started);
       Fleet fleet = new Fleet(folder, bucket, cluster, files, started);
       fleet.awaitOneRing(started);
       return fleet;
@@ -170,7 +169,7 @@ public final class Fleet implements AutoCloseable {
 
   /** Brings every file in, by its owners. */
   public void warmUp() throws IOException, InterruptedException {
-    cachectl("warmup", "/" + MOUNT, "--wait").orFail();
+    cachectl("warmup", "/" + VOLUME, "--wait").orFail();
   }
 
   /**

@@ -150,7 +150,7 @@ public final class SteadyLoad implements AutoCloseable {
     int length = bytes.remaining();
     long start = System.nanoTime();
     try {
-      OpenObject object = client.open("/" + Fleet.MOUNT + "/" + file.path(), scope);
+      OpenObject object = client.open("/" + Fleet.VOLUME + "/" + file.path(), scope);
       TierName tier = client.read(object, offset, length, new BufferSink(bytes), scope);
       long micros = (System.nanoTime() - start) / 1_000;
       counts.all.recordValue(micros);

@@ -26,7 +26,7 @@ public enum ExitCode {
   CHANGED(5, "an object was overwritten or deleted meanwhile"),
   USAGE(64, "the command line or a value in it is wrong"),
   CONFLICT(65, "not in the state in which this may be done"),
-  NOT_FOUND(66, "no such path, mount, node, warm-up, import or context"),
+  NOT_FOUND(66, "no such path, volume, node, warm-up, import or context"),
   UNAVAILABLE(69, "no node answers, or the nodes cannot reach what they need"),
   INTERNAL(70, "a fault of ours, here or in the node"),
   CANNOT_WRITE(73, "the destination cannot be written"),

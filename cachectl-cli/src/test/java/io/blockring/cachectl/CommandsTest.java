@@ -183,7 +183,16 @@ class CommandsTest {
   }
 
   @Test
-  void nodes_and_mounts_are_tables() {
+  void mounts_is_a_hidden_old_name_of_volumes() {
+    Cli.Run old = cli.run("mounts");
+    assertThat(old.code()).isZero();
+    assertThat(old.out()).isEqualTo(cli.run("volumes").out());
+    assertThat(old.err().lines()).singleElement().asString().contains("cachectl volumes");
+    assertThat(cli.run("--help").out()).doesNotContain("  mounts ");
+  }
+
+  @Test
+  void nodes_and_volumes_are_tables() {
     assertThat(cli.run("nodes").out())
         .isEqualTo(
             """
@@ -194,7 +203,7 @@ class CommandsTest {
     assertThat(cli.run("volumes").out())
         .isEqualTo(
             """
-            MOUNT    LOCATION                ENDPOINT                  BLOCK  FRESHNESS  WRITES     BYPASS
+            VOLUME   LOCATION                ENDPOINT                  BLOCK  FRESHNESS  WRITES     BYPASS
             /models  s3://acme-models/prod/  https://s3.example.com  4.0 MiB  ttl: 30s   passed on  off
             """);
   }
@@ -416,7 +425,7 @@ class CommandsTest {
     Cli.Run run = cli.run("ls", "/models/b");
     assertThat(run.code()).isEqualTo(66);
     assertThat(run.err()).isEqualTo("cachectl: nothing is at or below /models/b\n");
-    assertThat(cli.run("ls", "/models").code()).as("an empty mount").isZero();
+    assertThat(cli.run("ls", "/models").code()).as("an empty volume").isZero();
   }
 
   @Test

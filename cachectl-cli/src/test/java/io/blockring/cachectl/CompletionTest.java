@@ -67,7 +67,7 @@ class CompletionTest {
   }
 
   @Test
-  void knows_nodes_mounts_and_contexts() {
+  void knows_nodes_volumes_and_contexts() {
     assertThat(patientTab("node drain --rate 1GB/s --wait g")).contains("gpu-01");
     assertThat(patientTab("ls /mod")).containsExactly("/models/");
     cli.run("context", "set", "prod", "127.0.0.1:1");

@@ -44,7 +44,7 @@ class ClearErrorsIT {
     this.page = ErrorsPage.read();
     Path badKey = Files.writeString(directory.resolve("bad-key"), "nobody\nwrong\n");
     this.stage =
-        Stage.open(directory, List.of(FILE, OTHER, EMPTY), plan -> withBadMounts(plan, badKey), 1);
+        Stage.open(directory, List.of(FILE, OTHER, EMPTY), plan -> withBadVolumes(plan, badKey), 1);
   }
 
   @AfterAll
@@ -59,8 +59,8 @@ class ClearErrorsIT {
   }
 
   @Test
-  void a_missing_mount() throws Exception {
-    assertTold("missing mount", get("/nowhere/file.bin", ""));
+  void a_missing_volume() throws Exception {
+    assertTold("missing volume", get("/nowhere/file.bin", ""));
   }
 
   @Test
@@ -174,8 +174,8 @@ class ClearErrorsIT {
     assertTold("state directory in use", run);
   }
 
-  private static ClusterPlan withBadMounts(ClusterPlan plan, Path badKey) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+  private static ClusterPlan withBadVolumes(ClusterPlan plan, Path badKey) {
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     URI endpoint = URI.create(Objects.requireNonNull(models.settings().get("origin.endpoint")));
     return plan.withVolume(
             "dead", VolumePlan.bucket("s3://" + Stage.BUCKET, URI.create("http://127.0.0.1:9")))

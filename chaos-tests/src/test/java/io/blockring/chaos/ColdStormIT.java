@@ -121,7 +121,7 @@ class ColdStormIT {
     long start = System.nanoTime();
     RepeatedRequests repeated =
         RepeatedRequests.at(stage.bucket().proxy(), OriginRequest::toString);
-    List<S3Reads> readers = stage.s3Readers(Stage.MOUNT);
+    List<S3Reads> readers = stage.s3Readers(Stage.VOLUME);
     Storm.read(readers, READERS, TIMES_EACH, samples.all());
     double seconds = (System.nanoTime() - start) / 1e9;
     for (S3Reads reader : readers) {
@@ -180,7 +180,7 @@ class ColdStormIT {
             "cp",
             "--recursive",
             "--only-show-errors",
-            "s3://" + Stage.MOUNT + "/" + COPIED + "sd",
+            "s3://" + Stage.VOLUME + "/" + COPIED + "sd",
             target.toString());
     builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
     Process process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();

@@ -136,7 +136,7 @@ class ConsoleIT {
   private static void read(LocalNode node, SampleFile file)
       throws IOException, InterruptedException {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      URI url = URI.create(node.s3Endpoint() + "/" + Stage.MOUNT + "/" + file.path());
+      URI url = URI.create(node.s3Endpoint() + "/" + Stage.VOLUME + "/" + file.path());
       HttpResponse<byte[]> response =
           http.send(
               HttpRequest.newBuilder(url).timeout(WITHIN).build(),

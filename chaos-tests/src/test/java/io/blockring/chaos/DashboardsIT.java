@@ -88,7 +88,7 @@ class DashboardsIT {
       awaitAnswer(prometheus, "sum(up{job=\"blockring\"}) == 3");
       double seriesBefore = most(prometheus, "max(scrape_samples_scraped)");
 
-      List<S3Reads> readers = stage.s3Readers(Stage.MOUNT);
+      List<S3Reads> readers = stage.s3Readers(Stage.VOLUME);
       List<SampleFile> files = List.copyOf(samples.all());
       try (Load load = Load.start(List.of(new InTurn(readers)), 1, files, seed, PAUSE)) {
         cachectl(stage, 0, "warmup", "--wait", "/models/sd");
@@ -108,13 +108,13 @@ class DashboardsIT {
   }
 
   private static VolumePlan below(String prefix, ClusterPlan plan) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     return new VolumePlan(models.origin() + "/" + prefix, models.settings());
   }
 
   /** A mirror within the one bucket there is, so that its metrics are shown. */
   static VolumePlan mirror(ClusterPlan plan) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     return below("copies", plan)
         .with("source.url", models.origin() + "/sd")
         .with("source.endpoint", Objects.requireNonNull(models.settings().get("origin.endpoint")))
@@ -198,7 +198,7 @@ class DashboardsIT {
     Map<String, String> asked = new LinkedHashMap<>();
     Map<String, String> all = variables(".*", ".*");
     Map<String, String> one =
-        variables("127\\\\.0\\\\.0\\\\.1:" + stage.node(2).ports().admin(), Stage.MOUNT);
+        variables("127\\\\.0\\\\.0\\\\.1:" + stage.node(2).ports().admin(), Stage.VOLUME);
     for (ShippedDashboard.Query query : dashboard.queries()) {
       if (!MAY_BE_EMPTY.containsKey(query.where())) {
         asked.put("panel " + query.where() + ", all nodes", query.with(all).expression());
@@ -233,7 +233,7 @@ class DashboardsIT {
   }
 
   /** As Grafana fills them in, with the data source's interval as it is provisioned. */
-  private static Map<String, String> variables(String node, String mount) throws IOException {
+  private static Map<String, String> variables(String node, String volume) throws IOException {
     Map<?, ?> provisioned =
         (Map<?, ?>)
             ShippedRules.yaml(
@@ -246,7 +246,7 @@ class DashboardsIT {
     Map<String, String> values = new HashMap<>();
     values.put("cluster", "blockring");
     values.put("node", node);
-    values.put("volume", mount);
+    values.put("volume", volume);
     values.put("__interval", seconds + "s");
     values.put("__rate_interval", 4 * seconds + "s");
     values.put("__range", "3600s");
@@ -335,7 +335,7 @@ class DashboardsIT {
             + " ms%n",
         before, series, seconds * 1e3);
     assertThat(series).as("series do not grow with what is read").isEqualTo(before);
-    assertThat(series).as("samples of one node with three mounts").isLessThan(1_000);
+    assertThat(series).as("samples of one node with three volumes").isLessThan(1_000);
     assertThat(seconds).as("median scrape").isLessThan(1);
   }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A mount that is declared is read through every node within seconds, changes and goes without a
+ * A volume that is declared is read through every node within seconds, changes and goes without a
  * restart, and is there again after one.
  */
 class DeclareIT {
@@ -24,7 +24,7 @@ class DeclareIT {
   private static final SampleFile FILE = SampleFile.ofBytes("a.bin", 5_000_000, 7);
 
   @Test
-  void declared_mounts_come_change_and_go_while_nodes_run(@TempDir Path directory)
+  void declared_volumes_come_change_and_go_while_nodes_run(@TempDir Path directory)
       throws Exception {
     Path file = directory.resolve("cluster.yaml");
     try (Stage stage = Stage.open(directory, List.of(), plan -> plan, 1, 1)) {

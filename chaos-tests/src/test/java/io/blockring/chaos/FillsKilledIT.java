@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Nodes killed while they fill leave nothing wrong behind: after their restart every byte of every
  * file is right.
  *
- * <p>Each round reads a mount of its own, with blocks of another size, so that all of it is cold.
+ * <p>Each round reads a volume of its own, with blocks of another size, so that all of it is cold.
  * The last round kills all nodes at once.
  */
 class FillsKilledIT {
@@ -43,7 +43,7 @@ class FillsKilledIT {
     RandomGenerator choices = seed.choices(-1);
     SampleFiles samples = new SampleFiles(seed.value(), SCALE);
     try (Stage stage =
-        Stage.open(directory, samples.all(), plan -> mounts(plan.withoutLocalCopies()), 1, 2, 3)) {
+        Stage.open(directory, samples.all(), plan -> volumes(plan.withoutLocalCopies()), 1, 2, 3)) {
       for (int round = 0; round < BLOCKS.size(); round++) {
         long moment = choices.nextLong(samples.bytes() / 20, samples.bytes() / 2);
         List<LocalNode> victims =
@@ -51,40 +51,40 @@ class FillsKilledIT {
                 ? stage.nodes()
                 : List.of(stage.node(1 + choices.nextInt(stage.nodes().size())));
         stage.bucket().proxy().breakWith(_ -> SLOW);
-        killDuringFills(stage, mount(round), samples, seed, moment, victims);
+        killDuringFills(stage, volume(round), samples, seed, moment, victims);
         stage.bucket().proxy().heal();
         restart(stage, victims);
-        readEverything(stage, mount(round), samples);
+        readEverything(stage, volume(round), samples);
       }
       for (int round = 0; round < BLOCKS.size(); round++) {
-        readEverything(stage, mount(round), samples);
+        readEverything(stage, volume(round), samples);
       }
     }
   }
 
-  private static String mount(int round) {
+  private static String volume(int round) {
     return "models-" + round;
   }
 
-  private static ClusterPlan mounts(ClusterPlan plan) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+  private static ClusterPlan volumes(ClusterPlan plan) {
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     ClusterPlan changed = plan;
     for (int round = 0; round < BLOCKS.size(); round++) {
-      changed = changed.withVolume(mount(round), models.with("blockBytes", BLOCKS.get(round)));
+      changed = changed.withVolume(volume(round), models.with("blockBytes", BLOCKS.get(round)));
     }
     return changed;
   }
 
   private static void killDuringFills(
       Stage stage,
-      String mount,
+      String volume,
       SampleFiles samples,
       Seed seed,
       long moment,
       List<LocalNode> victims)
       throws Exception {
     long before = fromBucket(stage);
-    List<S3Reads> readers = stage.s3Readers(mount);
+    List<S3Reads> readers = stage.s3Readers(volume);
     try (Load load = Load.start(readers, THREADS_EACH, List.copyOf(samples.all()), seed)) {
       Await.until(
           "the bucket has given " + moment + " bytes",
@@ -100,7 +100,7 @@ class FillsKilledIT {
     }
     System.out.printf(
         "FillsKilledIT: /%s: killed %s after %,d bytes of fills%n",
-        mount, victims.stream().map(LocalNode::name).toList(), moment);
+        volume, victims.stream().map(LocalNode::name).toList(), moment);
     for (S3Reads reader : readers) {
       assertThat(reader.findings().wrong()).as("wrong bytes during the kill").isEmpty();
       reader.close();
@@ -115,9 +115,9 @@ class FillsKilledIT {
     stage.awaitOneRing();
   }
 
-  private static void readEverything(Stage stage, String mount, SampleFiles samples)
+  private static void readEverything(Stage stage, String volume, SampleFiles samples)
       throws InterruptedException {
-    List<S3Reads> readers = stage.s3Readers(mount);
+    List<S3Reads> readers = stage.s3Readers(volume);
     List<SampleFile> files = new ArrayList<>(samples.all());
     Storm.read(readers, THREADS, 1, files);
     for (S3Reads reader : readers) {

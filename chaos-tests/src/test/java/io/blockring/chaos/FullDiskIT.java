@@ -47,7 +47,7 @@ class FullDiskIT {
   }
 
   private static void readEverything(Stage stage, SampleFiles samples) throws Exception {
-    List<S3Reads> readers = stage.s3Readers(Stage.MOUNT);
+    List<S3Reads> readers = stage.s3Readers(Stage.VOLUME);
     Storm.read(readers, THREADS, 1, samples.all());
     for (S3Reads reader : readers) {
       assertThat(reader.findings().wrong()).as("wrong bytes").isEmpty();

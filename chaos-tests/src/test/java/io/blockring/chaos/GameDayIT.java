@@ -60,7 +60,7 @@ class GameDayIT {
       CachectlRun.at(stage.node(1), "warmup", "/models", "--wait").assertSuccess();
       List<RangeReader> readers = new ArrayList<>(List.of(new MountReads(mounted)));
       for (LocalNode node : stage.nodes().subList(0, 3)) {
-        readers.add(new S3Reads("S3 of " + node.name(), Stage.MOUNT, node.s3Endpoint()));
+        readers.add(new S3Reads("S3 of " + node.name(), Stage.VOLUME, node.s3Endpoint()));
       }
       try (Load load = Load.start(readers, 1, FILES, Seed.of("GameDayIT"), PAUSE)) {
         Timeline timeline = new Timeline(stage.node(1), load);
@@ -109,9 +109,9 @@ class GameDayIT {
 
   /** Versions are soon out of date, and neither memory nor local copies hide an owner. */
   private static ClusterPlan plan(ClusterPlan plan) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     return plan.withVolume(
-            Stage.MOUNT,
+            Stage.VOLUME,
             models
                 .with("replicas", "2")
                 .with("freshness", "ttl:2s")

@@ -18,11 +18,11 @@ final class JavaReads implements RangeReader {
   private static final long DEADLINE_MILLIS = 60_000;
 
   private final CacheClient cache;
-  private final String mount;
+  private final String volume;
   private final Findings findings = new Findings("Java client");
 
-  JavaReads(List<LocalNode> nodes, String mount) throws IOException {
-    this.mount = mount;
+  JavaReads(List<LocalNode> nodes, String volume) throws IOException {
+    this.volume = volume;
     this.cache = connect(nodes);
   }
 
@@ -35,7 +35,7 @@ final class JavaReads implements RangeReader {
   public @Nullable String read(SampleFile file, long offset, int length) {
     ReadScope scope = ReadScope.forReader(DEADLINE_MILLIS);
     try {
-      OpenObject object = cache.open("/" + mount + "/" + file.path(), scope);
+      OpenObject object = cache.open("/" + volume + "/" + file.path(), scope);
       ByteBuffer bytes = ByteBuffer.allocate(length);
       int came = cache.read(object, offset, bytes, scope);
       findings.check(file, offset, bytes.flip());

@@ -38,7 +38,7 @@ class LocalCopiesIT {
   void the_second_read_is_local_until_the_file_is_removed(
       int requestBytes, String removal, Stage stage) throws Exception {
     SampleFile file = copyByReading(stage, "LocalCopies/" + removal, requestBytes);
-    String path = "/" + Stage.MOUNT + "/" + file.path();
+    String path = "/" + Stage.VOLUME + "/" + file.path();
     LocalNode node = stage.node(1);
     AdminClient admin =
         new AdminClient(List.of(new Address(node.host().bound(), node.ports().admin())), WITHIN);
@@ -118,7 +118,7 @@ class LocalCopiesIT {
   private static void readWithTrace(LocalNode node, SampleFile file, String trace)
       throws IOException {
     URLConnection get =
-        node.s3Endpoint().resolve("/" + Stage.MOUNT + "/" + file.path()).toURL().openConnection();
+        node.s3Endpoint().resolve("/" + Stage.VOLUME + "/" + file.path()).toURL().openConnection();
     get.setReadTimeout((int) WITHIN.toMillis());
     get.setRequestProperty("x-blockring-trace", trace);
     try (InputStream body = get.getInputStream()) {
@@ -139,7 +139,8 @@ class LocalCopiesIT {
     Findings findings = new Findings(node.name());
     Set<TierName> tiers = new HashSet<>();
     for (long at = file.size() - step; at >= 0; at -= step) {
-      S3Reader.Read read = new S3Reader(node.s3Endpoint()).read(Stage.MOUNT, file.path(), at, step);
+      S3Reader.Read read =
+          new S3Reader(node.s3Endpoint()).read(Stage.VOLUME, file.path(), at, step);
       findings.check(file, at, read.bytes());
       tiers.add(read.tier());
     }

@@ -28,7 +28,7 @@ import java.util.List;
 /**
  * Two regions: a bucket with a cluster of one node before it; and, across a link that is counted
  * and can be cut, a cluster of two nodes that mirrors what the first one serves, with a bucket of
- * its own. Both clusters call the mount {@code models}.
+ * its own. Both clusters call the volume {@code models}.
  */
 final class MirrorStage implements AutoCloseable {
   private static final Duration READY = Duration.ofSeconds(120);
@@ -49,10 +49,11 @@ final class MirrorStage implements AutoCloseable {
       far = opened(EmbeddedBucket.start(directory.resolve("far-bucket"), "far-models"));
       own = opened(EmbeddedBucket.start(directory.resolve("own-bucket"), "own-models"));
       LocalCluster farCluster =
-          opened(LocalCluster.start(directory.resolve("far"), plan(far, farMount(), 1)));
+          opened(LocalCluster.start(directory.resolve("far"), plan(far, farVolume(), 1)));
       InetSocketAddress farS3 = new InetSocketAddress("127.0.0.1", farCluster.node(1).ports().s3());
       link = opened(CountingProxy.start(farS3));
-      mirror = opened(LocalCluster.start(directory.resolve("near"), plan(own, ownMount(), 1, 1)));
+      mirror =
+          opened(LocalCluster.start(directory.resolve("near"), plan(own, localVolume(), 1, 1)));
       farCluster.awaitReady(READY);
       mirror.awaitReady(READY);
       ClusterStatus.awaitOneRing(mirror, READY);
@@ -67,23 +68,23 @@ final class MirrorStage implements AutoCloseable {
     return new MirrorStage(directory);
   }
 
-  private static ClusterPlan plan(EmbeddedBucket bucket, VolumePlan mount, Integer... weights)
+  private static ClusterPlan plan(EmbeddedBucket bucket, VolumePlan volume, Integer... weights)
       throws IOException {
     return ClusterPlan.ofWeights(weights)
         .withJvmFlags(NodeArchive.flags())
-        .withVolume(Stage.MOUNT, mount.with("freshness", "ttl:1s").with("blockBytes", "1MiB"))
+        .withVolume(Stage.VOLUME, volume.with("freshness", "ttl:1s").with("blockBytes", "1MiB"))
         .withEnvironment(bucket.credentials().environment())
         // Everything shares one machine: a node may get no processor for a while.
         .withSetting("timeouts.peer", "10s");
   }
 
-  private VolumePlan farMount() {
+  private VolumePlan farVolume() {
     return VolumePlan.bucket("s3://" + far.name(), far.endpoint());
   }
 
-  private VolumePlan ownMount() {
+  private VolumePlan localVolume() {
     return VolumePlan.bucket("s3://" + own.name(), own.endpoint())
-        .with("source.url", "s3://" + Stage.MOUNT)
+        .with("source.url", "s3://" + Stage.VOLUME)
         .with("source.endpoint", link.endpoint().toString())
         .with("source.pathStyle", "true")
         .with("source.hedgeAfter", "10m")
@@ -118,7 +119,7 @@ final class MirrorStage implements AutoCloseable {
 
   /** Reads a whole object from a node of the mirror. */
   Got get(int node, String key) throws IOException, InterruptedException {
-    URI uri = mirror.node(node).s3Endpoint().resolve("/" + Stage.MOUNT + "/" + key);
+    URI uri = mirror.node(node).s3Endpoint().resolve("/" + Stage.VOLUME + "/" + key);
     HttpResponse<byte[]> response =
         http.send(
             HttpRequest.newBuilder(uri).timeout(ANSWER).build(),
@@ -127,7 +128,7 @@ final class MirrorStage implements AutoCloseable {
     return new Got(response.statusCode(), cache, response.body());
   }
 
-  /** What a node of the mirror says of the mirrored mount. */
+  /** What a node of the mirror says of the mirrored volume. */
   Json status(int node) throws CommandFailure {
     return admin(node).ask(Request.get("mirrors")).objects("mirrors").getFirst();
   }
@@ -135,13 +136,13 @@ final class MirrorStage implements AutoCloseable {
   /** Lets the mirror's nodes read from buckets only, or no more. */
   void bypass(boolean isOn) throws CommandFailure {
     String body = isOn ? Json.object("on", true, "forSeconds", 600) : Json.object("on", false);
-    admin(1).ask(Request.post(body, "volumes", Stage.MOUNT, "bypass"));
+    admin(1).ask(Request.post(body, "volumes", Stage.VOLUME, "bypass"));
   }
 
   /** Whether a node of the mirror reads from buckets only. */
   boolean isBypassed(int node) throws CommandFailure {
-    Json mount = admin(node).ask(Request.get("volumes")).objects("volumes").getFirst();
-    return mount.number("bypassUntilEpochMillis") > 0;
+    Json volume = admin(node).ask(Request.get("volumes")).objects("volumes").getFirst();
+    return volume.number("bypassUntilEpochMillis") > 0;
   }
 
   private AdminClient admin(int node) {

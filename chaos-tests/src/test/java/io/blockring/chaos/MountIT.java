@@ -105,8 +105,8 @@ class MountIT {
             files,
             plan ->
                 plan.withVolume(
-                    Stage.MOUNT,
-                    Objects.requireNonNull(plan.volumes().get(Stage.MOUNT))
+                    Stage.VOLUME,
+                    Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
                         .with("freshness", "always")),
             1,
             1);

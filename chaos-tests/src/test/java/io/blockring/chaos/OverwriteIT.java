@@ -24,7 +24,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /**
  * An object that is overwritten while many read it is one version in each response or a clear
- * error, never a mix; and no node shows a version that was replaced longer ago than the mount's
+ * error, never a mix; and no node shows a version that was replaced longer ago than the volume's
  * freshness.
  */
 @OnSharedStage

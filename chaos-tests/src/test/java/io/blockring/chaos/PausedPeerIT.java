@@ -56,8 +56,8 @@ class PausedPeerIT {
     SampleFile file = SampleFile.ofBytes("PausedPeer/cold.bin", (long) BLOCKS * BLOCK_BYTES, 1);
     stage.bucket().putAll("", List.of(file), _ -> {});
     LocalNode victim = stage.node(3);
-    List<RangeReader> readers = new ArrayList<>(stage.s3Readers(Stage.MOUNT).subList(0, 2));
-    readers.add(new JavaReads(stage.nodes(), Stage.MOUNT));
+    List<RangeReader> readers = new ArrayList<>(stage.s3Readers(Stage.VOLUME).subList(0, 2));
+    readers.add(new JavaReads(stage.nodes(), Stage.VOLUME));
     RepeatedRequests repeated =
         RepeatedRequests.at(stage.bucket().proxy(), OriginRequest::toString);
     OriginTraffic before = stage.settledTraffic();

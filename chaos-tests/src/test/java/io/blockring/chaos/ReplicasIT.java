@@ -64,11 +64,11 @@ class ReplicasIT {
   }
 
   private static ClusterPlan withTwo(ClusterPlan plan) {
-    ClusterPlan.VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    ClusterPlan.VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     // A node that waits for a processor is not late: readers would go past it to the bucket.
     return plan.withSetting("timeouts.peer", "10s")
         .withoutLocalCopies()
-        .withVolume(Stage.MOUNT, models.with("replicas", "2"));
+        .withVolume(Stage.VOLUME, models.with("replicas", "2"));
   }
 
   private static long kept(Stage stage) {
@@ -84,7 +84,7 @@ class ReplicasIT {
   }
 
   private static void readAll(Stage stage, SampleFiles samples) throws Exception {
-    try (JavaReads reader = new JavaReads(stage.nodes(), Stage.MOUNT)) {
+    try (JavaReads reader = new JavaReads(stage.nodes(), Stage.VOLUME)) {
       Storm.read(List.of(reader), THREADS, 1, samples.all());
       assertThat(reader.findings().wrong()).isEmpty();
       assertThat(reader.findings().errors()).isEmpty();

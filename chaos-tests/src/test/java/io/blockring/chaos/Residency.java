@@ -50,7 +50,7 @@ record Residency(Set<String> own, String ring) {
         Set<String> own = new TreeSet<>();
         for (SampleFile file : samples) {
           ReadScope scope = ReadScope.forReader(ANSWER.toMillis());
-          OpenObject object = cache.open("/" + Stage.MOUNT + "/" + file.path(), scope);
+          OpenObject object = cache.open("/" + Stage.VOLUME + "/" + file.path(), scope);
           Version version = Objects.requireNonNull(object.version());
           for (int block : control.residency(node.controlAddress(), version, ANSWER)) {
             int slot = ring.slotOf(object.name().placement().hash(block));
@@ -113,7 +113,7 @@ record Residency(Set<String> own, String ring) {
   }
 
   static void readEverything(Stage stage, List<SampleFile> samples) throws Exception {
-    List<S3Reads> readers = stage.s3Readers(Stage.MOUNT);
+    List<S3Reads> readers = stage.s3Readers(Stage.VOLUME);
     Storm.read(readers, THREADS, 1, samples);
     for (S3Reads reader : readers) {
       assertThat(reader.findings().wrong()).as("wrong bytes").isEmpty();

@@ -34,13 +34,13 @@ final class S3Reads implements RangeReader {
   private static final int STEP_BYTES = 64 * 1024;
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
-  private final String mount;
+  private final String volume;
   private final List<S3Client> clients = new ArrayList<>();
   private final Findings findings;
   private final LongAdder switches = new LongAdder();
 
-  S3Reads(String reader, String mount, URI... endpoints) {
-    this.mount = mount;
+  S3Reads(String reader, String volume, URI... endpoints) {
+    this.volume = volume;
     this.findings = new Findings(reader);
     for (URI endpoint : endpoints) {
       clients.add(client(endpoint));
@@ -48,8 +48,8 @@ final class S3Reads implements RangeReader {
   }
 
   /** A reader that sees every broken connection and every 503 as an error. */
-  static S3Reads withoutRetries(String reader, String mount, URI endpoint) {
-    S3Reads reads = new S3Reads(reader, mount);
+  static S3Reads withoutRetries(String reader, String volume, URI endpoint) {
+    S3Reads reads = new S3Reads(reader, volume);
     reads.clients.add(
         builder(endpoint)
             .overrideConfiguration(
@@ -80,7 +80,7 @@ final class S3Reads implements RangeReader {
     boolean isWhole = offset == 0 && length == file.size();
     String range = isWhole ? null : "bytes=" + offset + "-" + (offset + length - 1);
     GetObjectRequest request =
-        GetObjectRequest.builder().bucket(mount).key(file.path()).range(range).build();
+        GetObjectRequest.builder().bucket(volume).key(file.path()).range(range).build();
     SdkException last = null;
     for (S3Client client : clients) {
       if (last != null) {

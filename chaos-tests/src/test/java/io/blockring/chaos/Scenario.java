@@ -65,8 +65,8 @@ final class Scenario implements AutoCloseable {
     Scenario scenario = new Scenario(stage, name, injected);
     stage.bucket().putAll("", scenario.warm, _ -> {});
     stage.bucket().putAll("", scenario.cold, _ -> {});
-    scenario.readers.add(new JavaReads(stage.nodes(), Stage.MOUNT));
-    scenario.readers.addAll(stage.s3Readers(Stage.MOUNT));
+    scenario.readers.add(new JavaReads(stage.nodes(), Stage.VOLUME));
+    scenario.readers.addAll(stage.s3Readers(Stage.VOLUME));
     return scenario;
   }
 
@@ -97,7 +97,7 @@ final class Scenario implements AutoCloseable {
         at,
         new S3Reads(
             "S3 of " + node.name() + ", then " + other.name(),
-            Stage.MOUNT,
+            Stage.VOLUME,
             node.s3Endpoint(),
             other.s3Endpoint()));
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * other limits are the defaults.
  */
 final class SharedStage implements ParameterResolver, AfterAllCallback {
-  /** Like {@link Stage#MOUNT}, with keys that change. */
+  /** Like {@link Stage#VOLUME}, with keys that change. */
   static final String LIVE = "live";
 
   private static final ExtensionContext.Namespace NAMESPACE =
@@ -73,8 +73,8 @@ final class SharedStage implements ParameterResolver, AfterAllCallback {
     }
 
     private static ClusterPlan plan(ClusterPlan plan) {
-      VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
-      return plan.withVolume(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
+      VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
+      return plan.withVolume(Stage.VOLUME, models.with("blockBytes", Scenario.BLOCK))
           .withVolume(LIVE, models.with("blockBytes", "512KiB").with("freshness", "ttl:1s"))
           .withoutLocalCopies()
           .withSetting(1, "store.localCopies", "25%")

@@ -73,8 +73,8 @@ class SixCauses {
   }
 
   private static ClusterPlan plan(ClusterPlan plan) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
-    return plan.withVolume(Stage.MOUNT, models.with("blockBytes", Scenario.BLOCK))
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
+    return plan.withVolume(Stage.VOLUME, models.with("blockBytes", Scenario.BLOCK))
         .withoutLocalCopies()
         .withSetting("memory.size", "4MiB");
   }

@@ -62,7 +62,7 @@ final class SlowJobs implements AutoCloseable {
     for (String reader : READERS) {
       put(reader, 0);
     }
-    CachectlRun.at(stage.node(1), "warmup", "/" + Stage.MOUNT + "/" + name, "--wait")
+    CachectlRun.at(stage.node(1), "warmup", "/" + Stage.VOLUME + "/" + name, "--wait")
         .assertSuccess();
   }
 
@@ -77,7 +77,7 @@ final class SlowJobs implements AutoCloseable {
           threads.submit(
               () -> {
                 for (int file = 0; file < files && !isClosed; file++) {
-                  read(reader, "/" + Stage.MOUNT + "/" + put(reader, isWarm ? 0 : file), work);
+                  read(reader, "/" + Stage.VOLUME + "/" + put(reader, isWarm ? 0 : file), work);
                 }
                 return null;
               }));
@@ -89,7 +89,7 @@ final class SlowJobs implements AutoCloseable {
    */
   String why(String reader, String... options) {
     List<String> command =
-        new ArrayList<>(List.of("why", "/" + Stage.MOUNT + "/" + name + "/" + reader));
+        new ArrayList<>(List.of("why", "/" + Stage.VOLUME + "/" + name + "/" + reader));
     command.addAll(List.of(options));
     CachectlRun run = CachectlRun.at(stage.node(3), command.toArray(String[]::new));
     return run.out() + run.err();

@@ -46,7 +46,7 @@ class SmallObjectsIT {
         ClusterPlan.ofWeights(1, 1, 2)
             .withJvmFlags(NodeArchive.flags())
             .withVolume(
-                Stage.MOUNT, new VolumePlan("file://" + directory.resolve("origin"), Map.of()))
+                Stage.VOLUME, new VolumePlan("file://" + directory.resolve("origin"), Map.of()))
             .withSetting("timeouts.peer", "10s");
     try (LocalCluster cluster = LocalCluster.start(directory.resolve("nodes"), plan)) {
       cluster.awaitReady(READY);
@@ -93,7 +93,7 @@ class SmallObjectsIT {
   }
 
   private static OpenObject open(CacheClient cache, String key) throws ReadException {
-    return cache.open("/" + Stage.MOUNT + "/" + key, ReadScope.forReader(60_000));
+    return cache.open("/" + Stage.VOLUME + "/" + key, ReadScope.forReader(60_000));
   }
 
   private static List<ByteBuffer> read(CacheClient cache, List<OpenObject> objects)

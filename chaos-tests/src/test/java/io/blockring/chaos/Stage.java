@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bucket with files, served over S3 and counted, and a cluster of node processes before it. The
- * bucket is mounted as {@code models}, and its keys never change unless a scenario says otherwise.
+ * bucket is the volume {@code models}, and its keys never change unless a scenario says otherwise.
  *
  * <p>With Toxiproxy, every byte between readers and nodes, between nodes, and between nodes and
  * bucket crosses it, Hazelcast's too. A link is one port of one node (or the bucket) for all who
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * a {@link Firewall}.
  */
 final class Stage implements AutoCloseable {
-  static final String MOUNT = "models";
+  static final String VOLUME = "models";
   static final String BUCKET = "acme-models";
 
   private static final Duration READY = Duration.ofSeconds(120);
@@ -87,7 +87,7 @@ final class Stage implements AutoCloseable {
       ClusterPlan plan =
           ClusterPlan.ofWeights(weights)
               .withJvmFlags(NodeArchive.flags())
-              .withVolume(MOUNT, models.with("freshness", "immutable"))
+              .withVolume(VOLUME, models.with("freshness", "immutable"))
               .withEnvironment(bucket.credentials().environment());
       ClusterPlan changed = changes.apply(toxiproxy == null ? plan : plan.proxied());
       LocalCluster cluster = LocalCluster.start(directory, changed);
@@ -132,9 +132,9 @@ final class Stage implements AutoCloseable {
   }
 
   /** One S3 reader for each node. */
-  List<S3Reads> s3Readers(String mount) {
+  List<S3Reads> s3Readers(String volume) {
     return nodes().stream()
-        .map(node -> new S3Reads("S3 of " + node.name(), mount, node.s3Endpoint()))
+        .map(node -> new S3Reads("S3 of " + node.name(), volume, node.s3Endpoint()))
         .toList();
   }
 

@@ -116,10 +116,10 @@ class WarmSetIT {
   }
 
   private static ClusterPlan ofSmallBlocks(ClusterPlan plan) {
-    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.MOUNT));
+    VolumePlan models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
     // A node that waits for a processor is not slow: others would prefer the bucket to a peek.
     return plan.withSetting("timeouts.peer", "10s")
-        .withVolume(Stage.MOUNT, models.with("blockBytes", "1MiB"));
+        .withVolume(Stage.VOLUME, models.with("blockBytes", "1MiB"));
   }
 
   /** Also what is pinned, and what the bucket lost while nobody asked it. */

@@ -91,7 +91,7 @@ class WeekIT {
   @BeforeEach
   void start() throws Exception {
     stage = closing(Stage.open(directory, FILES, WeekIT::plan, 1, 1, 1, 0));
-    readers.add(closing(new JavaReads(stage.nodes(), Stage.MOUNT)));
+    readers.add(closing(new JavaReads(stage.nodes(), Stage.VOLUME)));
     if (MountedDirectory.isPermitted()) {
       Path point = Files.createDirectory(directory.resolve("models"));
       readers.add(new MountReads(closing(MountedDirectory.mount("/models", point, stage.node(2)))));
@@ -131,7 +131,7 @@ class WeekIT {
     readers.addAll(List.of(withTwoEndpoints, s3(stage.node(1), stage.node(2))));
     if (HaProxy.isInstalled()) {
       URI proxy = closing(HaProxy.before(unlucky, stage.nodes())).endpoint();
-      readers.add(closing(new S3Reads("HAProxy", Stage.MOUNT, proxy)));
+      readers.add(closing(new S3Reads("HAProxy", Stage.VOLUME, proxy)));
     } else {
       unproved.add("haproxy is not on the PATH");
     }
@@ -158,7 +158,7 @@ class WeekIT {
 
   private S3Reads s3(LocalNode first, LocalNode second) {
     String name = "S3 of " + first.name() + ", then " + second.name();
-    return closing(new S3Reads(name, Stage.MOUNT, first.s3Endpoint(), second.s3Endpoint()));
+    return closing(new S3Reads(name, Stage.VOLUME, first.s3Endpoint(), second.s3Endpoint()));
   }
 
   /** The short form's grace is shorter than a start on a busy machine. */
@@ -245,7 +245,7 @@ class WeekIT {
       List<RangeReader> all = new ArrayList<>(readers);
       if (HaProxy.isInstalled()) {
         URI proxy = closing(HaProxy.before(node, stage.nodes())).endpoint();
-        all.add(closing(S3Reads.withoutRetries("HAProxy, no retries", Stage.MOUNT, proxy)));
+        all.add(closing(S3Reads.withoutRetries("HAProxy, no retries", Stage.VOLUME, proxy)));
       }
       under(
           node.name() + " restarts",

@@ -41,7 +41,7 @@ final class ClientReader implements CheckedReads.Reader, AutoCloseable {
     BufferSink sink = new BufferSink(bytes);
     long start = System.nanoTime();
     try {
-      OpenObject object = client.open("/" + Demo.MOUNT + "/" + key, scope);
+      OpenObject object = client.open("/" + Demo.VOLUME + "/" + key, scope);
       TierName tier = client.read(object, offset, length, sink, scope);
       return new S3Reader.Read(tier, bytes.flip(), System.nanoTime() - start, sink.firstNanos());
     } catch (ReadException e) {

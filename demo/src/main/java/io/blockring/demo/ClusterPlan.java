@@ -87,7 +87,7 @@ public record ClusterPlan(
     jvmFlags = List.copyOf(jvmFlags);
   }
 
-  /** Nodes of these weights, nothing mounted yet. */
+  /** Nodes of these weights, without volumes. */
   public static ClusterPlan ofWeights(Integer... weights) {
     return new ClusterPlan(
         List.of(weights), Map.of(), Map.of(), SETTINGS, "2GiB", JVM_FLAGS, false);

@@ -9,7 +9,7 @@ public interface CountedBucket extends Closeable {
   /** As in {@code s3://name}. */
   String name();
 
-  /** What a mount's endpoint is set to. */
+  /** What a volume's endpoint is set to. */
   URI endpoint();
 
   /** Credentials for its clients, as every AWS SDK reads them from the environment. */

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 /** The main job in one command: a real cluster serves real files, and every byte is checked. */
 public final class Demo implements Callable<Integer> {
   static final Duration TIMEOUT = Duration.ofMinutes(3);
-  static final String MOUNT = "models";
+  static final String VOLUME = "models";
 
   @Mixin private final DemoOptions options = new DemoOptions();
 
@@ -75,7 +75,7 @@ public final class Demo implements Callable<Integer> {
   private ClusterPlan plan(DemoOrigin origin) {
     ClusterPlan plan =
         ClusterPlan.ofWeights(1, 2, 3)
-            .withVolume(MOUNT, origin.mount())
+            .withVolume(VOLUME, origin.volume())
             .withEnvironment(origin.environment())
             // A node that waits for a processor of this machine is neither slow nor dead.
             .withSetting("timeouts.peer", "10s")

@@ -30,7 +30,7 @@ record DemoFiles(List<Entry> entries, Proof proof) {
   }
 
   /**
-   * @param key below the mount, without a leading slash
+   * @param key below the volume, without a leading slash
    */
   record Entry(String key, long size) {}
 

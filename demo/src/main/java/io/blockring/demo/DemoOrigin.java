@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Where the demo's bytes are, and how to check them.
  *
- * @param mount for the nodes
+ * @param volume for the nodes
  * @param bucket the embedded one, whose requests can be counted; null with the user's own data
  * @param direct the way to the user's own data past the cache; null without
  */
 record DemoOrigin(
-    DemoFiles files, VolumePlan mount, @Nullable EmbeddedBucket bucket, @Nullable Origin direct)
+    DemoFiles files, VolumePlan volume, @Nullable EmbeddedBucket bucket, @Nullable Origin direct)
     implements AutoCloseable {
   private static final String NAME = "acme-models";
   private static final String PREFIX = "prod/";
@@ -36,20 +36,20 @@ record DemoOrigin(
     EmbeddedBucket bucket = EmbeddedBucket.start(work.resolve("bucket"), NAME);
     List<SampleFile> stored = samples.under(options.isFull ? "" : "sd/");
     bucket.putAll(PREFIX, stored, _ -> {});
-    VolumePlan mount = VolumePlan.bucket("s3://" + NAME + "/" + PREFIX, bucket.endpoint());
-    return new DemoOrigin(DemoFiles.of(samples, stored), mount, bucket, null);
+    VolumePlan volume = VolumePlan.bucket("s3://" + NAME + "/" + PREFIX, bucket.endpoint());
+    return new DemoOrigin(DemoFiles.of(samples, stored), volume, bucket, null);
   }
 
   private static DemoOrigin ofOwn(DemoOptions options, String location) throws IOException {
-    VolumePlan mount = new VolumePlan(location, Map.of());
+    VolumePlan volume = new VolumePlan(location, Map.of());
     OriginSettings settings = OriginSettings.at(location);
     if (options.endpoint != null) {
-      mount = VolumePlan.bucket(location, options.endpoint);
+      volume = VolumePlan.bucket(location, options.endpoint);
       settings = settings.withEndpoint(options.endpoint.toString(), "", true);
     }
     Origin direct = Origins.open(settings);
     DemoFiles files = DemoFiles.of(direct, options.limitMib << 20, location);
-    return new DemoOrigin(files, mount, null, direct);
+    return new DemoOrigin(files, volume, null, direct);
   }
 
   /** Bytes of objects that the embedded bucket has sent; 0 with the user's own data. */

@@ -20,13 +20,13 @@ final class MountReader implements CheckedReads.Reader, AutoCloseable {
 
   /** Starts the process and returns at once. */
   MountReader(Path work, LocalNode node, List<String> jvmFlags) throws IOException {
-    directory = Files.createDirectory(work.resolve(Demo.MOUNT));
+    directory = Files.createDirectory(work.resolve(Demo.VOLUME));
     log = work.resolve("mount.log");
     ProcessBuilder builder = new ProcessBuilder(Programs.ofJdk("java")).redirectErrorStream(true);
     List<String> command = builder.command();
     command.addAll(jvmFlags);
     command.addAll(List.of("-cp", LocalNode.classPath(), "io.blockring.mount.Mount", "mount"));
-    command.addAll(List.of("/" + Demo.MOUNT, directory.toString(), "--no-restart"));
+    command.addAll(List.of("/" + Demo.VOLUME, directory.toString(), "--no-restart"));
     command.add("--node=127.0.0.1:" + node.ports().control());
     process = builder.redirectOutput(log.toFile()).start();
     guard.guards(process);

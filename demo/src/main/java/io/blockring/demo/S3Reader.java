@@ -22,11 +22,11 @@ public record S3Reader(URI endpoint) {
   public record Read(TierName tier, ByteBuffer bytes, long nanos, long firstNanos) {}
 
   /** Exactly these bytes, or an exception. */
-  public Read read(String mount, String key, long offset, int length) throws IOException {
+  public Read read(String volume, String key, long offset, int length) throws IOException {
     // Before anybody waits: to make room for many blocks takes a collection of garbage.
     byte[] bytes = new byte[length];
     long start = System.nanoTime();
-    HttpURLConnection connection = (HttpURLConnection) uri(mount, key).toURL().openConnection();
+    HttpURLConnection connection = (HttpURLConnection) uri(volume, key).toURL().openConnection();
     connection.setConnectTimeout(CONNECT_MILLIS);
     connection.setReadTimeout(DEADLINE_MILLIS);
     connection.setRequestProperty("range", "bytes=" + offset + "-" + (offset + length - 1));
@@ -51,9 +51,9 @@ public record S3Reader(URI endpoint) {
     }
   }
 
-  private URI uri(String mount, String key) throws IOException {
+  private URI uri(String volume, String key) throws IOException {
     try {
-      String path = "/" + mount + "/" + key;
+      String path = "/" + volume + "/" + key;
       URI uri = new URI("http", null, endpoint.getHost(), endpoint.getPort(), path, null, null);
       return URI.create(uri.toASCIIString());
     } catch (URISyntaxException e) {

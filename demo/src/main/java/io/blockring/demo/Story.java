@@ -70,7 +70,7 @@ final class Story {
   private void warmUp(List<Entry> files, MountReader mount) throws InterruptedException {
     chapter("Files are in place before the job starts: cachectl warmup --wait");
     List<String> command = new ArrayList<>(List.of("warmup", "--wait"));
-    files.forEach(entry -> command.add("/" + Demo.MOUNT + "/" + entry.key()));
+    files.forEach(entry -> command.add("/" + Demo.VOLUME + "/" + entry.key()));
     command.add("--address=127.0.0.1:" + cluster.node(1).ports().admin());
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     PrintStream text = new PrintStream(printed, true, StandardCharsets.UTF_8);
@@ -155,7 +155,7 @@ final class Story {
           for (Json problem : ClusterStatus.status(cluster.node(1)).objects("problems")) {
             problems.add(problem.text("code") + " (" + problem.text("subject") + ")");
           }
-          if (!problems.contains("bucket_unreachable (" + Demo.MOUNT + ")")) {
+          if (!problems.contains("bucket_unreachable (" + Demo.VOLUME + ")")) {
             return "it reports " + problems;
           }
           say("cachectl status reports " + String.join(", ", problems) + ".");
@@ -167,7 +167,7 @@ final class Story {
 
   private Reader s3(int node) {
     S3Reader reader = new S3Reader(cluster.node(node).s3Endpoint());
-    return (key, offset, length) -> reader.read(Demo.MOUNT, key, offset, length);
+    return (key, offset, length) -> reader.read(Demo.VOLUME, key, offset, length);
   }
 
   private Pass read(Reader reader) {

@@ -78,6 +78,14 @@ class HelmChartIT {
   }
 
   @Test
+  void mounts_is_the_old_name_of_volumes() throws Exception {
+    init("--disks /nvme");
+    String old = "--set settings.mounts.old.origin.url=s3://old";
+    assertThat(settings(old + ",settings.volumes=null").volumes()).containsOnlyKeys("old");
+    assertThat(run(1, TEMPLATE + FROM_INIT + old)).contains("both are set");
+  }
+
+  @Test
   void wrong_values_are_refused_by_name() throws Exception {
     assumeInstalled("helm");
     assertThat(run(1, TEMPLATE + "--set mount.enable=true,stateDir=here"))

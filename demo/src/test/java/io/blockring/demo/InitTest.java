@@ -109,7 +109,7 @@ class InitTest {
             "--disks /dev/sda",
             "--disks /a';x",
             "--disks /a:101%",
-            "--mount A")) {
+            "--volume A")) {
       assertThat(init("--bucket s3://acme " + wrong)).as(wrong).isEqualTo(64);
     }
     assertThat(init("")).isEqualTo(64);

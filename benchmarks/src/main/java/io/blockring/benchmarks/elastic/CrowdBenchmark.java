@@ -65,7 +65,7 @@ public final class CrowdBenchmark {
   private static Void read(CacheClient client, boolean isStream) throws ReadException, IOException {
     try (client) {
       ReadScope scope = ReadScope.forReader(120_000);
-      OpenObject object = client.open("/" + Fleet.MOUNT + "/" + FILE.path(), scope);
+      OpenObject object = client.open("/" + Fleet.VOLUME + "/" + FILE.path(), scope);
       Check check = new Check(isStream ? 1 << 18 : 32 << 20);
       if (isStream) {
         client.read(object, 0, FILE.size(), check, scope);

@@ -17,7 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** How soon all nodes learn of a change made at one: a weight, a mount, an object. */
+/** How soon all nodes learn of a change made at one: a weight, a volume, an object. */
 final class Propagation {
   private static final int TIMES = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -28,20 +28,20 @@ final class Propagation {
     SampleFile file = SampleFile.ofBytes("file.bin", 100_000, 0);
     GeneratedBucket bucket = GeneratedBucket.start("bench", List.of(file));
     try (Fleet fleet = Fleet.open(folder, List.of(file), Fleet.nodes(5), bucket, 5)) {
-      awaitRead(fleet, Fleet.MOUNT, file);
+      awaitRead(fleet, Fleet.VOLUME, file);
       double weight = 0;
-      double mount = 0;
+      double volume = 0;
       double change = 0;
       for (int i = 1; i <= TIMES; i++) {
         weight = Math.max(weight, weight(fleet, 10 + i));
-        mount = Math.max(mount, mount(fleet, bucket, i, file));
+        volume = Math.max(volume, volume(fleet, bucket, i, file));
         file = SampleFile.ofBytes(file.path(), 100_000 + i, i);
         bucket.put(file);
         change = Math.max(change, change(fleet, file));
       }
       System.out.printf("longest of %d times, from the request%n", TIMES);
       Goal.atMost("propagation: seconds until all nodes have a weight", weight, 2);
-      Goal.atMost("propagation: seconds until all nodes serve a declared mount", mount, 2);
+      Goal.atMost("propagation: seconds until all nodes serve a declared volume", volume, 2);
       Goal.atMost("propagation: seconds until all nodes serve a changed object", change, 5);
     }
   }
@@ -69,8 +69,8 @@ final class Propagation {
     return rings;
   }
 
-  /** With blocks of its own size: else it would share those of the other mounts. */
-  private static double mount(Fleet fleet, GeneratedBucket bucket, int number, SampleFile file)
+  /** With blocks of its own size: else it would share those of the other volumes. */
+  private static double volume(Fleet fleet, GeneratedBucket bucket, int number, SampleFile file)
       throws Exception {
     String declared =
         """
@@ -94,11 +94,11 @@ final class Propagation {
             .formatted(file.path());
     long begun = System.nanoTime();
     ClusterStatus.ask(fleet.node(1), Request.post(event, "events"));
-    awaitRead(fleet, Fleet.MOUNT, file);
+    awaitRead(fleet, Fleet.VOLUME, file);
     return secondsSince(begun);
   }
 
-  private static void awaitRead(Fleet fleet, String mount, SampleFile file)
+  private static void awaitRead(Fleet fleet, String volume, SampleFile file)
       throws InterruptedException {
     for (LocalNode node : fleet.up()) {
       S3Reader reader = new S3Reader(node.s3Endpoint());
@@ -106,7 +106,7 @@ final class Propagation {
           node.name() + " answers with " + file,
           TIMEOUT,
           () -> {
-            ByteBuffer bytes = reader.read(mount, file.path(), 0, (int) file.size()).bytes();
+            ByteBuffer bytes = reader.read(volume, file.path(), 0, (int) file.size()).bytes();
             return file.firstDifference(0, bytes) < 0 ? null : "other bytes";
           });
     }

@@ -10,23 +10,23 @@ import java.nio.file.Path;
  * An ext4 in a file, on a loop device of its own, that can be made slow for one process. Needs
  * root, and the block controller of cgroup v1.
  */
-record SlowDisk(Path image, Path mount) implements AutoCloseable {
+record SlowDisk(Path image, Path mountPoint) implements AutoCloseable {
   private static final Path CGROUP = Path.of("/sys/fs/cgroup/blkio/blockring-slow-disk");
 
   /** Makes a file system and mounts it; belongs to the caller. */
-  static SlowDisk make(Path image, Path mount, long bytes) throws IOException {
-    Files.createDirectories(mount);
+  static SlowDisk make(Path image, Path mountPoint, long bytes) throws IOException {
+    Files.createDirectories(mountPoint);
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(bytes);
     }
     Programs.run("mkfs.ext4", "-q", "-F", image.toString());
-    Programs.run("mount", "-o", "loop", image.toString(), mount.toString());
-    return new SlowDisk(image, mount);
+    Programs.run("mount", "-o", "loop", image.toString(), mountPoint.toString());
+    return new SlowDisk(image, mountPoint);
   }
 
   /** Lets go of the page cache of the store's segments, so that reads reach the device. */
   void forgetPages() throws IOException {
-    try (var files = Files.newDirectoryStream(mount, "segment-*")) {
+    try (var files = Files.newDirectoryStream(mountPoint, "segment-*")) {
       for (Path file : files) {
         Programs.run("dd", "if=" + file, "iflag=nocache", "count=0", "status=none");
       }
@@ -52,6 +52,6 @@ record SlowDisk(Path image, Path mount) implements AutoCloseable {
   @Override
   public void close() throws IOException {
     Files.deleteIfExists(CGROUP);
-    Programs.run("umount", "-l", mount.toString());
+    Programs.run("umount", "-l", mountPoint.toString());
   }
 }

@@ -87,7 +87,7 @@ public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
       throws Exception {
     open(file);
     OpenObject object =
-        client.open("/" + Fleet.MOUNT + "/" + file.path(), ReadScope.forReader(60_000));
+        client.open("/" + Fleet.VOLUME + "/" + file.path(), ReadScope.forReader(60_000));
     Histogram micros = new Histogram(3);
     bucket.reset();
     bucket.thinksFor(THINKS);
@@ -163,7 +163,7 @@ public record FillBenchmark(Fleet fleet, SlowBucket bucket, int blocks) {
   /** Returns when the first byte of the body was there. */
   private long overS3(int node, SampleFile file, long offset, int length) throws IOException {
     S3Reader reader = new S3Reader(fleet.node(node).s3Endpoint());
-    S3Reader.Read read = reader.read(Fleet.MOUNT, file.path(), offset, length);
+    S3Reader.Read read = reader.read(Fleet.VOLUME, file.path(), offset, length);
     Fleet.check(file, offset, read.bytes());
     return read.firstNanos();
   }

@@ -42,7 +42,7 @@ final class Downloads {
   /** The object from the node's own disk and from nginx, in turns. */
   static void warm(Servers servers, ServingNode node, Nginx nginx, int turns) throws IOException {
     servers.add(FILE);
-    String path = "/" + ServingNode.MOUNT + "/" + FILE.path();
+    String path = "/" + ServingNode.VOLUME + "/" + FILE.path();
     get("node, first read", node.node().ports().s3(), path, node.pids());
     // A disk that lags stores only a part of the first read.
     besideNginx("own disk", node.node().ports().s3(), path, node.pids(), nginx, turns);
@@ -70,7 +70,7 @@ final class Downloads {
 
   /** Three nodes have an object, and one of them is asked for it again and again. */
   static void fromPeers(Path folder, Servers servers, Nginx nginx, int turns) throws Exception {
-    GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
+    GeneratedBucket bucket = GeneratedBucket.start(Fleet.VOLUME, FIRST_READS);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1, 1, 1), bucket, 3)) {
       servers.pin(fleet.pids());
       List<Double> first = new ArrayList<>();
@@ -114,7 +114,7 @@ final class Downloads {
 
   /** One node in front of a bucket, with and without a limit on each of the bucket's streams. */
   static void cold(Path folder, Servers servers) throws Exception {
-    GeneratedBucket bucket = GeneratedBucket.start(Fleet.MOUNT, FIRST_READS);
+    GeneratedBucket bucket = GeneratedBucket.start(Fleet.VOLUME, FIRST_READS);
     try (Fleet fleet = Fleet.open(folder, FIRST_READS, plan(1), bucket, 1)) {
       servers.pin(fleet.pids());
       List<Double> ratios = new ArrayList<>();
@@ -148,7 +148,7 @@ final class Downloads {
   }
 
   private static String pathOf(SampleFile file) {
-    return "/" + Fleet.MOUNT + "/" + file.path();
+    return "/" + Fleet.VOLUME + "/" + file.path();
   }
 
   private static ClusterPlan plan(Integer... weights) {

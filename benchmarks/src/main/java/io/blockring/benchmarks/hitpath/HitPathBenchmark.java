@@ -154,12 +154,12 @@ public final class HitPathBenchmark {
 
   /** Two nodes have all blocks, as owners or as copies. One of them has to ask for the version. */
   private void members(Path folder) throws Exception {
-    ClusterPlan plan = servers.plan(1, 1).withVolume(Fleet.MOUNT, servers.mount());
+    ClusterPlan plan = servers.plan(1, 1).withVolume(Fleet.VOLUME, servers.volume());
     try (Fleet fleet = Fleet.open(folder, List.of(), plan)) {
       List<Long> pids = fleet.pids();
       List<Side> sides = new ArrayList<>();
       for (LocalNode member : fleet.up()) {
-        String path = "/" + Fleet.MOUNT + "/" + Servers.OBJECT;
+        String path = "/" + Fleet.VOLUME + "/" + Servers.OBJECT;
         sides.add(
             new Side(member.name(), pids, HttpReader.file(Wire.plain(member.ports().s3()), path)));
         readAllBlocks(sides.getLast());

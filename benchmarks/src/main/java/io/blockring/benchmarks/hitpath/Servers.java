@@ -77,7 +77,7 @@ final class Servers implements AutoCloseable {
     }
   }
 
-  VolumePlan mount() {
+  VolumePlan volume() {
     return new VolumePlan("file://" + data, Map.of("freshness", "immutable"));
   }
 
@@ -117,7 +117,7 @@ final class Servers implements AutoCloseable {
         Files.writeString(
             folder.resolve("keys.yaml"),
             "keys: {bench: {accessKeyId: BENCH, secretAccessKey: %s, paths: [/%s]}}"
-                .formatted(ServingNode.SECRET, ServingNode.MOUNT));
+                .formatted(ServingNode.SECRET, ServingNode.VOLUME));
     Files.setPosixFilePermissions(keys, PosixFilePermissions.fromString("rw-------"));
     return node(
         "keyed", plan(1).withSetting("security.keysFile", keys.toString()), PeerCredentials.none());
@@ -146,7 +146,7 @@ final class Servers implements AutoCloseable {
 
   ClusterPlan plan(Integer... weights) {
     return ClusterPlan.ofWeights(weights)
-        .withVolume(ServingNode.MOUNT, mount())
+        .withVolume(ServingNode.VOLUME, volume())
         .withSetting("memory.size", "0")
         .withSetting("limits.cpu", "" + LOOPS)
         .withSetting("limits.connections", "4096")

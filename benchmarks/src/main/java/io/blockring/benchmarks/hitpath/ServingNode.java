@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** A node alone, as a process, with the object on its SSD, and the ways to read it. */
 record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, OpenObject cold)
     implements AutoCloseable {
-  static final String MOUNT = "data";
+  static final String VOLUME = "data";
   static final String SECRET = "a-secret-for-this-benchmark-only";
   private static final Duration READY = Duration.ofSeconds(60);
   private static final int CHECKSUM_BYTES = Integer.BYTES;
@@ -46,8 +46,8 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
     CacheClient client =
         Fleet.connect(
             CacheClientSettings.of(cluster.node(1).controlAddress()).withCredentials(credentials));
-    OpenObject object = client.open("/" + MOUNT + "/" + file.path(), scope());
-    OpenObject cold = client.open("/" + MOUNT + "/" + Servers.COLD_OBJECT, scope());
+    OpenObject object = client.open("/" + VOLUME + "/" + file.path(), scope());
+    OpenObject cold = client.open("/" + VOLUME + "/" + Servers.COLD_OBJECT, scope());
     ServingNode node = new ServingNode(cluster, client, object, cold);
     Await.until("all blocks are resident", READY, () -> node.missing(file));
     return node;
@@ -122,7 +122,7 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
   }
 
   RangeReader.Source overS3(Wire.Dial dial) {
-    return HttpReader.file(dial, "/" + MOUNT + "/" + object.name().key());
+    return HttpReader.file(dial, "/" + VOLUME + "/" + object.name().key());
   }
 
   /** The S3 port with SigV4. Each range has its own signature, which is good for 15 minutes. */
@@ -133,7 +133,7 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
   private String signedRequest(long offset, int bytes) {
     String now = Instant.now().toString().replaceAll("[-:]|\\.\\d+", "");
     String scope = now.substring(0, 8) + "/us-east-1/s3/aws4_request";
-    String path = "/" + MOUNT + "/" + object.name().key();
+    String path = "/" + VOLUME + "/" + object.name().key();
     String names = "host;range;x-amz-content-sha256;x-amz-date";
     String fields =
         "host:127.0.0.1\nrange:bytes=%s-%s\nx-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:%s\n"

@@ -144,11 +144,11 @@ public final class ImportBenchmark {
 
   /** Compares one node without and with an index, each time after a start and the same listings. */
   private static void nodeMemory(Path folder, String port, ImageNames names) throws Exception {
-    VolumePlan mount =
+    VolumePlan volume =
         VolumePlan.bucket("s3://bench", URI.create("http://127.0.0.1:" + port))
             .with("origin.credentials.anonymous", "true");
     try (LocalCluster cluster =
-            LocalCluster.start(folder, ClusterPlan.ofWeights(1024).withVolume("bench", mount));
+            LocalCluster.start(folder, ClusterPlan.ofWeights(1024).withVolume("bench", volume));
         HttpClient http = HttpClient.newHttpClient()) {
       cluster.awaitReady(Duration.ofMinutes(2));
       LocalNode node = cluster.node(1);

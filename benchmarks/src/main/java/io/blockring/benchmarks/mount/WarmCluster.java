@@ -42,7 +42,7 @@ final class WarmCluster implements AutoCloseable {
     Programs.run("find", "" + source, "" + chunks, "-exec", "touch", "-d", "yesterday", "{}", "+");
     ClusterPlan plan = Fleet.nodes(2).withStoreBudget("4GiB").withVolume("chunks", origin(chunks));
     if (objects.isEmpty()) {
-      plan = plan.withVolume(Fleet.MOUNT, origin(source));
+      plan = plan.withVolume(Fleet.VOLUME, origin(source));
     }
     this.bucket = GeneratedBucket.start("bench", objects);
     this.fleet = Fleet.open(work, objects, plan, bucket, 2);

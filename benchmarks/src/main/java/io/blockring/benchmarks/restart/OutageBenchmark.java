@@ -66,12 +66,12 @@ public final class OutageBenchmark {
         VolumePlan.bucket("s3://bench", bucket.endpoint()).with("replicas", "" + REPLICAS);
     ClusterPlan plan =
         Fleet.nodes(4)
-            .withVolume(Fleet.MOUNT, data)
+            .withVolume(Fleet.VOLUME, data)
             .withStoreBudget("" + BUDGET_BYTES)
             .withJvmFlags("-Xmx384m"); // as cachectl serve
     try (Fleet fleet = Fleet.open(Path.of(arguments[0]), files, plan, bucket, 4)) {
       makeResident(fleet);
-      System.out.print(fleet.cachectl("import", "/" + Fleet.MOUNT).orFail().out());
+      System.out.print(fleet.cachectl("import", "/" + Fleet.VOLUME).orFail().out());
       awaitOnEachNode(fleet, "blockring_listing_index_bytes");
       double blocks = fleet.metric("blockring_store_blocks");
       bucket.close();
@@ -88,16 +88,16 @@ public final class OutageBenchmark {
 
   private static void makeResident(Fleet fleet) throws Exception {
     Ring ring;
-    VolumeInfo mount;
+    VolumeInfo volume;
     try (CacheClient client = fleet.connect()) {
       ring = client.ring();
-      mount = client.volumes().getFirst();
+      volume = client.volumes().getFirst();
     }
     for (LocalNode node : fleet.up()) {
       node.terminate(WAIT);
     }
     for (LocalNode node : fleet.up()) {
-      write(node, ring, mount, fleet.files());
+      write(node, ring, volume, fleet.files());
     }
     for (LocalNode node : fleet.up()) {
       node.start();
@@ -105,7 +105,7 @@ public final class OutageBenchmark {
     fleet.awaitOneRing(fleet.up().size());
   }
 
-  private static void write(LocalNode node, Ring ring, VolumeInfo mount, List<SampleFile> files)
+  private static void write(LocalNode node, Ring ring, VolumeInfo volume, List<SampleFile> files)
       throws IOException, InterruptedException {
     var disk =
         new StoreSettings.DiskSettings(
@@ -117,7 +117,7 @@ public final class OutageBenchmark {
     }
     try (BlockStore store = SsdBlockStore.open(StoreSettings.of(List.of(disk)))) {
       for (SampleFile file : files) {
-        ObjectName name = new ObjectName(mount.id(), file.path());
+        ObjectName name = new ObjectName(volume.id(), file.path());
         long hash = name.placement().hash(0);
         if (ring.owners(ring.slotOf(hash), REPLICAS).stream()
             .noneMatch(owner -> owner.id().equals(node.name()))) {
@@ -129,12 +129,12 @@ public final class OutageBenchmark {
         known.add(new KnownVersions.Entry(name, metadata, System.currentTimeMillis()));
         ByteBuffer bytes = free.take().clear();
         file.read(0, bytes);
-        BlockKey key = new Version(name, etag, BYTES, mount.blockBytes()).block(0);
+        BlockKey key = new Version(name, etag, BYTES, volume.blockBytes()).block(0);
         Await.until(
             "the store takes a block",
             WAIT,
             () -> {
-              BlockStore.Reservation room = store.reserve(key, mount.id(), hash, BYTES);
+              BlockStore.Reservation room = store.reserve(key, volume.id(), hash, BYTES);
               if (room == null) {
                 return "it refuses " + name;
               }
@@ -169,7 +169,7 @@ public final class OutageBenchmark {
       ReadScope scope = ReadScope.forReader(30_000);
       long start = System.nanoTime();
       try {
-        OpenObject object = client.open("/" + Fleet.MOUNT + "/" + file.path(), scope);
+        OpenObject object = client.open("/" + Fleet.VOLUME + "/" + file.path(), scope);
         if (client.read(object, 0, bytes.clear(), scope) != BYTES
             || file.firstDifference(0, bytes.flip()) >= 0) {
           errors.add("wrong bytes of " + file);

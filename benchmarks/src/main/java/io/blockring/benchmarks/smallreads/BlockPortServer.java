@@ -31,7 +31,7 @@ record BlockPortServer(BlockStore store) implements ServedBlocks {
   static final int OBJECT_BYTES = 10 * 1024;
 
   private static final int BLOCK_BYTES = 4 << 20;
-  private static final VolumeId MOUNT = VolumeId.of("bench://object", "", BLOCK_BYTES, "etag");
+  private static final VolumeId VOLUME = VolumeId.of("bench://object", "", BLOCK_BYTES, "etag");
 
   /** Arguments: a folder for the blocks, how many objects. Prints its port. */
   public static void main(String[] arguments) throws Exception {
@@ -60,7 +60,7 @@ record BlockPortServer(BlockStore store) implements ServedBlocks {
   static Version object(int number) {
     return new Version(
         new ObjectName(
-            MOUNT, "dataset/train/shard-%03d/sample-%08d".formatted(number % 512, number)),
+            VOLUME, "dataset/train/shard-%03d/sample-%08d".formatted(number % 512, number)),
         new Identity(Identity.Kind.ETAG, "\"9b2cf535f27731c97434%012d\"".formatted(number)),
         OBJECT_BYTES,
         BLOCK_BYTES);
@@ -81,8 +81,8 @@ record BlockPortServer(BlockStore store) implements ServedBlocks {
   }
 
   @Override
-  public int blockBytes(VolumeId mount) {
-    return mount.equals(MOUNT) ? BLOCK_BYTES : -1;
+  public int blockBytes(VolumeId volume) {
+    return volume.equals(VOLUME) ? BLOCK_BYTES : -1;
   }
 
   @Override

@@ -68,13 +68,13 @@ public final class UploadsBenchmark {
     return ClusterPlan.VolumePlan.bucket("s3://" + name, endpoint).with("writable", "true");
   }
 
-  private static long peakMib(LocalNode node, String mount, int partMib) throws Exception {
+  private static long peakMib(LocalNode node, String volume, int partMib) throws Exception {
     long peak = 0;
     Duration before = node.cpuTime();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<String>> etags = new ArrayList<>();
       for (int part = 1; part <= UPLOADS; part++) {
-        URI uri = node.s3Endpoint().resolve("/" + mount + "/k?uploadId=u&partNumber=" + part);
+        URI uri = node.s3Endpoint().resolve("/" + volume + "/k?uploadId=u&partNumber=" + part);
         etags.add(threads.submit(() -> upload(uri, partMib)));
       }
       for (Future<String> etag : etags) {
@@ -90,7 +90,7 @@ public final class UploadsBenchmark {
     double gigabytes = UPLOADS * (double) partMib * MIB.length / 1e9;
     System.out.printf(
         "%s, %d parts of %d MiB: at most %d MiB resident, %.1f CPU-s per GB%n",
-        mount, UPLOADS, partMib, peak, node.cpuTime().minus(before).toMillis() / 1e3 / gigabytes);
+        volume, UPLOADS, partMib, peak, node.cpuTime().minus(before).toMillis() / 1e3 / gigabytes);
     return peak;
   }
 

@@ -36,7 +36,7 @@ record Warmed(
   static Warmed up(Fleet fleet, String path, int nice)
       throws IOException, InterruptedException, CommandFailure {
     Fleet.Said said =
-        fleet.cachectl(nice, "warmup", "/" + Fleet.MOUNT + "/" + path, "--wait", "--output=json");
+        fleet.cachectl(nice, "warmup", "/" + Fleet.VOLUME + "/" + path, "--wait", "--output=json");
     if (said.out().isBlank()) {
       said.orFail();
     }

@@ -48,8 +48,8 @@ final class ApplyCommand implements Callable<Integer> {
   public Integer call() throws CommandFailure {
     Changes changes =
         isDryRun
-            ? Changes.wouldBe(invocation.client(), file, isPruning)
-            : Changes.of(invocation.client(), file, isPruning);
+            ? Changes.wouldBe(invocation.client(), file, isPruning, invocation.err())
+            : Changes.of(invocation.client(), file, isPruning, invocation.err());
     changes.show(invocation.out(), invocation.isJson());
     return 0;
   }
@@ -79,7 +79,7 @@ final class ApplyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandFailure {
-      Changes changes = Changes.wouldBe(invocation.client(), file, true);
+      Changes changes = Changes.wouldBe(invocation.client(), file, true, invocation.err());
       changes.show(invocation.out(), invocation.isJson());
       return (changes.isNone() ? ExitCode.OK : ExitCode.DEGRADED).code();
     }

@@ -127,6 +127,9 @@ public final class Cachectl {
     line.getCommandSpec().version("blockring " + (version == null ? "development" : version));
     List<String> given = Arrays.asList(arguments);
     boolean isAll = COMMANDS.keySet().stream().noneMatch(given::contains);
+    if (given.contains("mounts")) {
+      line.addSubcommand(new VolumesCommand.OldName(root.invocation));
+    }
     COMMANDS.forEach(
         (name, command) -> {
           if (isAll || given.contains(name)) {

@@ -76,7 +76,7 @@ final class Candidates {
   private void take(String word) {
     CommandLine below = command.subcommands().get(word);
     if (option != null) {
-      // A volume's --token-file and --timeout are not for the admin port.
+      // A mount's --token-file and --timeout are not for the admin port.
       String name = option.longestName();
       if (isOtherProgram() ? name.equals("--context") : CLUSTER_OPTIONS.contains(name)) {
         clusterOptions.put(

@@ -55,10 +55,10 @@ final class InitCommand implements Callable<Integer> {
   private boolean isPathStyle;
 
   @Option(
-      names = "--mount",
+      names = {"--volume", "--mount"},
       paramLabel = "NAME",
-      description = "Readers see the bucket as /NAME. Default: models.")
-  private String mount = "models";
+      description = "Readers see the bucket as /NAME. Default: models. The old name is --mount.")
+  private String volume = "models";
 
   @Option(
       names = "--disks",
@@ -87,7 +87,7 @@ final class InitCommand implements Callable<Integer> {
   @Option(
       names = "--valid-for",
       paramLabel = "TIME",
-      description = "Of certificates and mounts' tokens. Default: 365d.")
+      description = "How long certificates and mounts' tokens last. Default: 365d.")
   private Duration validity = Duration.ofDays(365);
 
   @Option(
@@ -119,7 +119,7 @@ final class InitCommand implements Callable<Integer> {
       }
       Installation installation =
           new Installation(
-              new Installation.Bucket(mount, bucket, endpoint, region, isPathStyle, readKey()),
+              new Installation.Bucket(volume, bucket, endpoint, region, isPathStyle, readKey()),
               split(disks).stream().map(Installation.Disk::parse).toList(),
               split(members),
               isNetworkTrusted);
@@ -250,7 +250,7 @@ final class InitCommand implements Callable<Integer> {
     out.println("  cachectl --context blockring status");
     out.printf(
         "%nRead on a server, with the S3 key in %s or from a mount:%n", root.resolve("s3.env"));
-    out.printf("  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n", mount);
+    out.printf("  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n", volume);
   }
 
   private static String forShell(Path path) {

@@ -98,6 +98,10 @@ public final class Invocation {
     return environment.out();
   }
 
+  PrintStream err() {
+    return environment.err();
+  }
+
   public boolean isJson() {
     return output == Output.json;
   }

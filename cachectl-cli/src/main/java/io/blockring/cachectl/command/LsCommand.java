@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "ls",
     description = {
-      "Lists a directory of a mount, or one object; / lists the volumes.",
+      "Lists a directory of a volume, or one object; / lists the volumes.",
       "With -o json one entry a line, exact sizes."
     },
     footer = {
@@ -45,11 +45,11 @@ final class LsCommand implements Callable<Integer> {
     String directory = path.endsWith("/") ? path : path + "/";
     long shown =
         entries.print(invocation, client, most -> request(entries.from(), directory, most));
-    boolean isMount = directory.indexOf('/', 1) == directory.length() - 1;
-    if (shown == 0 && !path.endsWith("/") && !isMount) {
+    boolean isVolume = directory.indexOf('/', 1) == directory.length() - 1;
+    if (shown == 0 && !path.endsWith("/") && !isVolume) {
       shown = listObject(client);
     }
-    if (shown == 0 && !isMount && !path.equals("/")) {
+    if (shown == 0 && !isVolume && !path.equals("/")) {
       throw new CommandFailure(ExitCode.NOT_FOUND, "nothing is at or below " + path);
     }
     return 0;

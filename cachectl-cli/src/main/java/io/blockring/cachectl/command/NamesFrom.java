@@ -11,7 +11,7 @@ final class NamesFrom {
 
   /** As the admin API calls them. */
   enum Place {
-    /** The mount's listing index, where it has one; else the bucket. */
+    /** The volume's listing index, where it has one; else the bucket. */
     index,
     bucket
   }

@@ -52,6 +52,16 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
     return untilEpochMillis == 0 ? "off" : "until " + Human.instant(untilEpochMillis);
   }
 
+  /** What version 0.2 called this command. Help and completion do not show it. */
+  @Command(name = "mounts", hidden = true, description = "The old name of cachectl volumes.")
+  record OldName(Invocation invocation) implements Callable<Integer> {
+    @Override
+    public Integer call() throws CommandFailure {
+      invocation.err().println("cachectl: 'cachectl mounts' is called 'cachectl volumes' now");
+      return new VolumesCommand(invocation).call();
+    }
+  }
+
   private static String withoutSlash(String volume) {
     return volume.startsWith("/") ? volume.substring(1) : volume;
   }
@@ -172,7 +182,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
 
   @Command(
       name = "origin",
-      description = "Looks at buckets before they are mounted.",
+      description = "Looks at buckets before they become volumes.",
       synopsisSubcommandLabel = "COMMAND",
       footer = "  cachectl origin probe s3://acme-models/prod/")
   record Origin(Invocation invocation) {

@@ -78,7 +78,7 @@ final class WarmupCommand implements Callable<Integer> {
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      description = "How many nodes keep each block, 1 to 3; never fewer than the mount says.")
+      description = "How many nodes keep each block, 1 to 3; never fewer than the volume says.")
   private int replicas;
 
   @Option(names = "--pin", description = "Never evict it, until it is removed or --ttl is over.")

@@ -31,9 +31,10 @@ public final class Changes {
    * @param file {@code -} for standard input
    * @param isPruning whether the latter would be removed
    */
-  public static Changes wouldBe(AdminClient client, String file, boolean isPruning)
+  public static Changes wouldBe(
+      AdminClient client, String file, boolean isPruning, PrintStream warnings)
       throws CommandFailure {
-    Changes changes = new Changes(client, Document.read(file));
+    Changes changes = new Changes(client, Document.read(file, warnings));
     changes.ask(true, isPruning);
     return changes;
   }
@@ -44,9 +45,9 @@ public final class Changes {
    *
    * @param isPruning also removes what the owners declared and the file does not have
    */
-  public static Changes of(AdminClient client, String file, boolean isPruning)
+  public static Changes of(AdminClient client, String file, boolean isPruning, PrintStream warnings)
       throws CommandFailure {
-    List<Document> documents = Document.read(file);
+    List<Document> documents = Document.read(file, warnings);
     new Changes(client, documents).ask(true, false);
     Changes changes = new Changes(client, documents);
     changes.ask(false, isPruning);

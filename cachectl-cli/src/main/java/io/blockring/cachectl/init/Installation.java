@@ -28,21 +28,21 @@ public record Installation(
   }
 
   /**
-   * The first mount. Its text never shows the key.
+   * The first volume. Its text never shows the key.
    *
    * @param key access key id and secret on two lines; empty for the AWS SDK's default chain
    */
   public record Bucket(
-      String mount, String url, String endpoint, String region, boolean isPathStyle, String key) {
+      String volume, String url, String endpoint, String region, boolean isPathStyle, String key) {
     public Bucket {
       require("--bucket", url, "(s3://|file:///).+", "s3://BUCKET[/PREFIX] or file:///DIRECTORY");
-      require("--mount", mount, "[a-z0-9][a-z0-9.-]{0,62}", "1 to 63 of a-z, 0-9, dot and dash");
+      require("--volume", volume, "[a-z0-9][a-z0-9.-]{0,62}", "1 to 63 of a-z, 0-9, dot and dash");
       require("--endpoint", endpoint, "(https?://.+)?", "a URL such as https://minio:9000");
     }
 
-    /** Section {@code mounts} for a node that finds {@code bucket.key} in this directory. */
+    /** Section {@code volumes} for a node that finds {@code bucket.key} in this directory. */
     String settings(String directory) {
-      return "volumes:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(mount), quoted(url))
+      return "volumes:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(volume), quoted(url))
           + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")
           + (region.isEmpty() ? "" : "      region: " + quoted(region) + "\n")
           + (isPathStyle ? "      pathStyle: true\n" : "")
