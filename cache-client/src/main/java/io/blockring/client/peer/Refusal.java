@@ -15,7 +15,8 @@ public enum Refusal {
   /** A reader sent a request that only members may send. */
   FORBIDDEN(403, "forbidden", "Forbidden"),
   ABSENT(404, "absent", "Not Found"),
-  UNKNOWN_VOLUME(404, "unknown-volume", "Not Found"),
+  /** The label keeps the word of version 0.2, because its nodes and clients read it. */
+  UNKNOWN_VOLUME(404, "unknown-mount", "Not Found"),
   UNKNOWN_PATH(404, "unknown-path", "Not Found"),
   METHOD(405, "method", "Method Not Allowed"),
   HEAD_TIMEOUT(408, "head-timeout", "Request Timeout"),

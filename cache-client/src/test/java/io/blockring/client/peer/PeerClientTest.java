@@ -168,7 +168,7 @@ class PeerClientTest {
   @Test
   void refusals_mean_what_status_and_reason_say_together() throws Exception {
     assertThat(refused(404, "absent", "")).isInstanceOf(Answer.Absent.class);
-    assertThat(refused(404, "unknown-volume", "")).isInstanceOf(Answer.Absent.class);
+    assertThat(refused(404, "unknown-mount", "")).isInstanceOf(Answer.Absent.class);
     assertThat(refused(412, "changed", "")).isInstanceOf(Answer.Changed.class);
     assertThat(refused(502, "failed", "")).isInstanceOf(Answer.Failed.class);
     assertThat(refused(504, "deadline", "")).isInstanceOf(Answer.Failed.class);

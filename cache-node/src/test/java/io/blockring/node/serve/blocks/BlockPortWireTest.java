@@ -157,7 +157,7 @@ class BlockPortWireTest {
     }
     try (RawReader reader = fixture.reader()) {
       String other = path.replace(OBJECT.name().volume().toString(), "0".repeat(32));
-      expect(reader.get(other, fields), 404, "unknown-volume");
+      expect(reader.get(other, fields), 404, "unknown-mount");
       expect(get(reader, "range: bytes=300001-"), 416, "out-of-range");
       expect(reader.get(PortFixture.target(OBJECT, 1), fields), 416, "out-of-range");
       expect(
