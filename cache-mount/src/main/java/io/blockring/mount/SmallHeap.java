@@ -1,5 +1,6 @@
 package io.blockring.mount;
 
+import io.blockring.client.flow.PeriodicTask;
 import java.time.Duration;
 
 /**
@@ -11,24 +12,18 @@ final class SmallHeap {
   private static final long MIN_GARBAGE_BYTES = 24 << 20;
   private static final Duration INTERVAL = Duration.ofMillis(500);
 
+  private long liveBytes = usedBytes();
+
   private SmallHeap() {}
 
   static void start() {
-    Thread.ofPlatform().name("small-heap").daemon().start(SmallHeap::watch);
+    PeriodicTask.onPlatformThread("small-heap", INTERVAL, new SmallHeap()::collectIfDue).start();
   }
 
-  private static void watch() {
-    long live = usedBytes();
-    try {
-      while (true) {
-        Thread.sleep(INTERVAL);
-        if (usedBytes() > live + Math.max(MIN_GARBAGE_BYTES, live / 2)) {
-          System.gc();
-          live = usedBytes();
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void collectIfDue() {
+    if (usedBytes() > liveBytes + Math.max(MIN_GARBAGE_BYTES, liveBytes / 2)) {
+      System.gc();
+      liveBytes = usedBytes();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.blockring.mirror;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -55,7 +56,11 @@ public final class Replicator implements AutoCloseable {
   private final TokenBucket rate;
   private final BucketDiff comparison;
   private final Counts progress;
-  private final Thread thread;
+  private final PeriodicTask task;
+
+  /** The pause before the next look. Only the task uses it. */
+  private Duration pause = POLL_INTERVAL;
+
   private volatile boolean isClosed;
 
   /**
@@ -81,11 +86,13 @@ public final class Replicator implements AutoCloseable {
     this.rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
     this.comparison = new BucketDiff(source, own, limits.callTimeout().toNanos());
     this.progress = new Counts(node);
-    this.thread = Thread.ofVirtual().name("mirror-" + volume).unstarted(this::runOn);
+    this.task =
+        new PeriodicTask(
+            Thread.ofVirtual().name("mirror-" + volume).factory(), () -> pause, this::runIfRunner);
   }
 
   public void start() {
-    thread.start();
+    task.startAfter(limits.settling());
   }
 
   /** How far this node's own runs are. */
@@ -93,19 +100,11 @@ public final class Replicator implements AutoCloseable {
     return progress.report();
   }
 
-  private void runOn() {
-    try {
-      Thread.sleep(limits.settling());
-      while (!isClosed) {
-        if (isRunner.getAsBoolean()) {
-          run();
-          Thread.sleep(limits.interval());
-        } else {
-          Thread.sleep(POLL_INTERVAL);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closing
+  private void runIfRunner() throws InterruptedException {
+    pause = POLL_INTERVAL;
+    if (isRunner.getAsBoolean()) {
+      run();
+      pause = limits.interval();
     }
   }
 
@@ -145,9 +144,9 @@ public final class Replicator implements AutoCloseable {
       workers.add(
           Thread.ofVirtual().name("mirror-" + volume + "-" + i).start(() -> work(queue, isWalked)));
     }
-    Thread reporter =
-        Thread.ofVirtual().name("mirror-report-" + volume).start(this::publishPeriodically);
-    try {
+    try (PeriodicTask reporter =
+        PeriodicTask.onVirtualThread("mirror-report-" + volume, REPORT_INTERVAL, this::publish)) {
+      reporter.start();
       comparison.walk(object -> offered(queue, object, workers));
       isWalked.set(true);
       for (Thread worker : workers) {
@@ -156,7 +155,6 @@ public final class Replicator implements AutoCloseable {
     } finally {
       isWalked.set(true);
       workers.forEach(Thread::interrupt);
-      reporter.interrupt();
     }
   }
 
@@ -210,17 +208,6 @@ public final class Replicator implements AutoCloseable {
     }
   }
 
-  private void publishPeriodically() {
-    try {
-      while (true) {
-        Thread.sleep(REPORT_INTERVAL);
-        publish();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the run ends
-    }
-  }
-
   private void publish() {
     listener.accept(progress.report());
   }
@@ -228,7 +215,7 @@ public final class Replicator implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    thread.interrupt();
+    task.close();
     own.close();
   }
 

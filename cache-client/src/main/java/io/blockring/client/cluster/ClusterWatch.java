@@ -1,5 +1,6 @@
 package io.blockring.client.cluster;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Routes;
@@ -19,8 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterWatch implements Routes, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(2);
   private static final Duration CALL_DEADLINE = Duration.ofSeconds(2);
+
+  /** A ring that changes makes many replies differ. One answer serves them all. */
+  private static final Duration BURST = Duration.ofMillis(50);
 
   private record View(
       Topology topology,
@@ -41,10 +43,8 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private final List<ControlAddress> seeds;
   private final String zone;
   private final @Nullable Path file;
-  private final Thread watcher;
-  // A permit means that a reply has named another ring since the last request for the topology.
-  private final Semaphore wake = new Semaphore(0);
-  private volatile boolean isClosed;
+  private final PeriodicTask watcher =
+      PeriodicTask.onVirtualThread("cluster-watch", EVERY, this::refresh).gatheringWakeUps(BURST);
   private volatile View view;
 
   /**
@@ -64,7 +64,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     Topology saved = load(file);
     this.view = view(saved != null ? saved : firstAnswer(this.seeds), null);
     save(view.topology());
-    this.watcher = Thread.ofVirtual().name("cluster-watch").start(this::watch);
+    watcher.start();
   }
 
   /** The ring that the members make now. */
@@ -147,30 +147,23 @@ public final class ClusterWatch implements Routes, AutoCloseable {
 
   /** A reply came from another ring than ours: ask again now. Returns at once. */
   public void isOutdated() {
-    wake.release();
+    watcher.wake();
   }
 
   @Override
   public void close() {
-    isClosed = true;
-    watcher.interrupt();
+    watcher.close();
   }
 
-  private void watch() {
-    while (!isClosed) {
-      try {
-        pause();
-        Topology topology = ask(known());
-        if (!topology.equals(view.topology())) {
-          save(topology);
-        }
-        view = view(topology, view);
-      } catch (InterruptedException e) {
-        return; // closed
-      } catch (ControlException e) {
-        // Nobody answers: what is known stays, and reads say what they meet.
-        continue;
+  private void refresh() {
+    try {
+      Topology topology = ask(known());
+      if (!topology.equals(view.topology())) {
+        save(topology);
       }
+      view = view(topology, view);
+    } catch (ControlException e) {
+      // Nobody answers. The known topology stays, and each read reports its own failure.
     }
   }
 
@@ -192,15 +185,6 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     } catch (IOException e) {
       // The next process starts from an older topology, or asks the seeds.
     }
-  }
-
-  private void pause() throws InterruptedException {
-    boolean isDue = wake.tryAcquire();
-    if (!isDue && wake.tryAcquire(EVERY.toMillis(), TimeUnit.MILLISECONDS)) {
-      // A ring that changes makes many replies differ; one answer serves them all.
-      wake.tryAcquire(50, TimeUnit.MILLISECONDS);
-    }
-    wake.drainPermits();
   }
 
   /** Living members first, then the seeds: those remain when every known member has moved. */

@@ -1,6 +1,7 @@
 package io.blockring.client.credentials;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.PeriodicTask;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -59,27 +60,17 @@ public final class WatchedFiles<T> implements Supplier<T> {
   public static <T> WatchedFiles<T> open(List<Path> files, Reader<T> reader) throws IOException {
     WatchedFiles<T> watched = new WatchedFiles<>(files, reader);
     WeakReference<WatchedFiles<T>> weak = new WeakReference<>(watched);
-    Thread.ofVirtual().name("watch " + files).start(() -> watch(weak));
+    PeriodicTask.onVirtualThread("watch " + files, INTERVAL, () -> lookWhileUsed(weak)).startNow();
     return watched;
   }
 
-  private static <T> void watch(WeakReference<WatchedFiles<T>> weak) {
-    try {
-      while (isLookedAt(weak)) {
-        Thread.sleep(INTERVAL);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  /** A method of its own, so that nothing holds the files' value while the thread sleeps. */
-  private static <T> boolean isLookedAt(WeakReference<WatchedFiles<T>> weak) {
+  private static <T> void lookWhileUsed(WeakReference<WatchedFiles<T>> weak)
+      throws InterruptedException {
     WatchedFiles<T> watched = weak.get();
-    if (watched != null) {
-      watched.look();
+    if (watched == null) {
+      throw new InterruptedException("nobody uses the files any more");
     }
-    return watched != null;
+    watched.look();
   }
 
   @Override

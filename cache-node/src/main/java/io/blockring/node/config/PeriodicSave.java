@@ -1,5 +1,6 @@
 package io.blockring.node.config;
 
+import io.blockring.client.flow.PeriodicTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +33,7 @@ public final class PeriodicSave implements AutoCloseable {
 
   private final Snapshots snapshots;
   private final Path file;
-  private final Thread thread;
+  private final PeriodicTask task;
   private volatile int written;
 
   /**
@@ -46,18 +47,12 @@ public final class PeriodicSave implements AutoCloseable {
     } catch (IOException e) {
       log.warn("{}; {}", e.getMessage(), loss);
     }
-    this.thread = Thread.ofPlatform().name("keep-" + file.getFileName()).daemon().start(this::run);
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        Thread.sleep(EVERY.plusSeconds(written / BYTES_PER_SECOND));
-        save();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // closing
-    }
+    this.task =
+        new PeriodicTask(
+            Thread.ofPlatform().name("keep-" + file.getFileName()).daemon().factory(),
+            () -> EVERY.plusSeconds(written / BYTES_PER_SECOND),
+            this::save);
+    task.start();
   }
 
   private synchronized void save() {
@@ -74,7 +69,7 @@ public final class PeriodicSave implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    task.stop();
     save();
   }
 }

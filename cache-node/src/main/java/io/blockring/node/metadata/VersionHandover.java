@@ -1,6 +1,7 @@
 package io.blockring.node.metadata;
 
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.ObjectName;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
@@ -19,8 +20,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -54,8 +53,10 @@ public final class VersionHandover implements AutoCloseable {
   /** Members that have to catch up. They get no single changes until then. */
   private final Set<String> behind = ConcurrentHashMap.newKeySet();
 
-  private final ScheduledExecutorService threads =
-      Executors.newScheduledThreadPool(2, Thread.ofVirtual().name("version-handover").factory());
+  private final List<PeriodicTask> tasks =
+      List.of(
+          PeriodicTask.onVirtualThread("version-handover", PAUSE, this::sendChanges),
+          PeriodicTask.onVirtualThread("version-catch-up", PAUSE, this::catchUp));
 
   /** The members that could be asked in the last view; used by {@link #follow} alone. */
   private Set<String> asked = Set.of();
@@ -78,9 +79,7 @@ public final class VersionHandover implements AutoCloseable {
             view.get().members().forEach(member -> behind.add(member.id()));
           }
         });
-    for (Runnable round : List.<Runnable>of(this::sendChanges, this::catchUp)) {
-      threads.scheduleWithFixedDelay(round, 0, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
-    }
+    tasks.forEach(PeriodicTask::startNow);
   }
 
   /**
@@ -187,6 +186,6 @@ public final class VersionHandover implements AutoCloseable {
 
   @Override
   public void close() {
-    threads.shutdownNow();
+    tasks.forEach(PeriodicTask::close);
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.admin.stats;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.wire.v1.FigureSample;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -9,16 +10,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The last hour of this node's counters, one sample every {@link #STEP}, in memory of a fixed size.
  * It begins with the process: counters before it were 0. Safe for many threads.
  */
 public final class SampleHistory implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(SampleHistory.class);
-
   /** Time between two samples. */
   public static final Duration STEP = Duration.ofSeconds(5);
 
@@ -34,7 +31,8 @@ public final class SampleHistory implements AutoCloseable {
   @GuardedBy("this")
   private final Deque<FigureSample> samples = new ArrayDeque<>(CAPACITY);
 
-  private final Thread thread;
+  private final PeriodicTask task =
+      PeriodicTask.onVirtualThread("stats-history", STEP, this::sample);
 
   /**
    * @param counters gives them as of now, stamped with the argument; never blocks
@@ -44,12 +42,11 @@ public final class SampleHistory implements AutoCloseable {
     this.counters = counters;
     this.clockMillis = clockMillis;
     keep(FigureSample.newBuilder().setEpochMillis(clockMillis.getAsLong()).build());
-    this.thread = Thread.ofVirtual().name("stats-history").unstarted(this::run);
   }
 
   /** Begins to take samples by itself. */
   public void start() {
-    thread.start();
+    task.start();
   }
 
   /** As of now; not kept. */
@@ -91,24 +88,8 @@ public final class SampleHistory implements AutoCloseable {
     return last;
   }
 
-  private void run() {
-    try {
-      while (true) {
-        Thread.sleep(STEP);
-        try {
-          sample();
-        } catch (RuntimeException e) {
-          // A gap in the history: the next sample closes it.
-          LOG.error("a sample of this node's stats could not be taken", e);
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
   @Override
   public void close() {
-    thread.interrupt();
+    task.close();
   }
 }

@@ -1,25 +1,25 @@
 package io.blockring.node.admin.why;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.node.serve.http.ReadTrace;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Looks at every connection at the start of each tick, and notes in the history what it waits for.
  * Ticks follow the wall clock, so that all nodes look at the same moment.
  */
 public final class ReadSampler implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ReadSampler.class);
-
   private final ReadHistory history;
   private final BlockWaits waits;
   private final List<Supplier<List<ReadTrace>>> ports = new CopyOnWriteArrayList<>();
-  private volatile boolean isClosed;
+  private final PeriodicTask task =
+      new PeriodicTask(
+          Thread.ofPlatform().daemon().name("read-sampler").factory(),
+          ReadSampler::untilNextTick,
+          this::tick);
 
   public ReadSampler(ReadHistory history, BlockWaits waits) {
     this.history = history;
@@ -32,20 +32,19 @@ public final class ReadSampler implements AutoCloseable {
   }
 
   public void start() {
-    Thread.ofPlatform().daemon().name("read-sampler").start(this::run);
+    task.start();
   }
 
-  private void run() {
-    while (!isClosed) {
-      long pause = Window.TICK_MILLIS - System.currentTimeMillis() % Window.TICK_MILLIS;
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pause));
-      long nowMillis = System.currentTimeMillis();
-      try {
-        sample(nowMillis);
-      } catch (RuntimeException e) {
-        LOG.warn("reads could not be sampled", e);
-      }
-      history.endTick(nowMillis); // Also after a failure, because this call bounds the history.
+  private static Duration untilNextTick() {
+    return Duration.ofMillis(Window.TICK_MILLIS - System.currentTimeMillis() % Window.TICK_MILLIS);
+  }
+
+  private void tick() {
+    long nowMillis = System.currentTimeMillis();
+    try {
+      sample(nowMillis);
+    } finally {
+      history.endTick(nowMillis); // This call bounds the history, so it follows a failure too.
     }
   }
 
@@ -62,6 +61,6 @@ public final class ReadSampler implements AutoCloseable {
 
   @Override
   public void close() {
-    isClosed = true;
+    task.stop();
   }
 }

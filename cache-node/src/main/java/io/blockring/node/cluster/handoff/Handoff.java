@@ -4,6 +4,7 @@ import static io.blockring.client.cluster.ControlWire.key;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.units.Durations;
@@ -24,10 +25,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -101,8 +100,16 @@ public final class Handoff implements AutoCloseable {
   private final Limits limits;
   private final Counters counters = new Counters();
   private final TokenBucket rate;
-  private final Semaphore wake = new Semaphore(0);
-  private final Thread thread = Thread.ofPlatform().name("handoff").daemon().unstarted(this::run);
+  private final PeriodicTask task =
+      new PeriodicTask(
+          Thread.ofPlatform().name("handoff").daemon().factory(), this::pause, this::step);
+
+  // Only the task uses these five.
+  private @Nullable Situation known;
+  private Phase phase = Phase.IDLE;
+  private Set<String> asked = Set.of();
+  private int retries;
+  private @Nullable Long retryAtNanos;
 
   /**
    * By this one all had what this node keeps of theirs; taken for granted at the start: others may
@@ -136,8 +143,8 @@ public final class Handoff implements AutoCloseable {
 
   /** Begins to follow the cluster; to be called once, after it was started. */
   public void start() {
-    cluster.onChange(view -> wake.release());
-    thread.start();
+    cluster.onChange(view -> task.wake());
+    task.startNow();
   }
 
   public Counters counters() {
@@ -221,36 +228,53 @@ public final class Handoff implements AutoCloseable {
 
   private double bytesPerSecond() {
     ClusterView view = view();
-    long asked = view.member(view.selfId()).map(Member::drainRateBytes).orElse(0L);
-    return asked > 0 ? asked : limits.bytesPerSecond();
+    long drainRate = view.member(view.selfId()).map(Member::drainRateBytes).orElse(0L);
+    return drainRate > 0 ? drainRate : limits.bytesPerSecond();
   }
 
-  private void run() {
-    Situation known = null;
-    Phase phase = Phase.IDLE;
-    int waits = 0;
-    while (!isClosed) {
-      try {
-        Situation now = Situation.of(view(), volumes);
-        if (!now.equals(known)) {
-          account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
-          ownCopies();
-          known = now;
-          phase = Phase.IDLE;
-          account = new Account(expectedBytes());
-        }
-        if (isWork(now) && phase != Phase.SAFE_TO_STOP) {
-          phase = handOver(now, phase);
-          account.enter(phase);
-        }
-        waits = awaitChange(now, phase, waits) ? 0 : waits + 1;
-      } catch (InterruptedException e) {
-        return;
-      } catch (RuntimeException e) {
-        LOG.error("handing blocks over failed; trying again", e);
-        LockSupport.parkNanos(limits.retry().toNanos());
-      }
+  private void step() throws InterruptedException {
+    Situation now = Situation.of(view(), volumes);
+    if (!now.equals(known) || (phase == Phase.WAITING && !asked.equals(view().asked()))) {
+      retries = 0;
+    } else if (retryAtNanos != null && System.nanoTime() - retryAtNanos >= 0) {
+      retries++;
+    } else {
+      return;
     }
+    try {
+      follow(now);
+    } catch (RuntimeException e) {
+      retryAtNanos = System.nanoTime() + limits.retry().toNanos();
+      throw e;
+    }
+  }
+
+  private void follow(Situation now) throws InterruptedException {
+    if (!now.equals(known)) {
+      account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
+      ownCopies();
+      known = now;
+      phase = Phase.IDLE;
+      account = new Account(expectedBytes());
+    }
+    if (isWork(now) && phase != Phase.SAFE_TO_STOP) {
+      phase = handOver(now);
+      account.enter(phase);
+    }
+    asked = view().asked();
+    retryAtNanos =
+        switch (phase) {
+          case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> null;
+          case MOVING -> System.nanoTime();
+          case WAITING ->
+              System.nanoTime() + (limits.retry().toNanos() << Math.min(retries, MAX_DOUBLINGS));
+        };
+  }
+
+  /** A change of the volumes does not wake the task, so no pause is longer than one retry. */
+  private Duration pause() {
+    long left = retryAtNanos == null ? Long.MAX_VALUE : retryAtNanos - System.nanoTime();
+    return Duration.ofNanos(Math.min(left, limits.retry().toNanos()));
   }
 
   /** Runs before the handoff, which offers these blocks to their other owners. */
@@ -283,9 +307,9 @@ public final class Handoff implements AutoCloseable {
     return isClosed || view.member(view.selfId()).map(Member::isIsolated).orElse(true);
   }
 
-  private Phase handOver(Situation now, Phase before) throws InterruptedException {
+  private Phase handOver(Situation now) throws InterruptedException {
     // One that has just started with empty disks holds nothing for anybody, and says so at once.
-    if (before == Phase.IDLE && store.statistics().blocks() > 0) {
+    if (phase == Phase.IDLE && store.statistics().blocks() > 0) {
       TimeUnit.NANOSECONDS.sleep(limits.settling().toNanos());
       versions.accept(view());
     }
@@ -323,31 +347,6 @@ public final class Handoff implements AutoCloseable {
     return now.isDraining() ? Phase.SAFE_TO_STOP : Phase.IDLE;
   }
 
-  /**
-   * @param waits in a row that nothing ended: each is twice as long as the one before
-   * @return whether something has changed
-   */
-  private boolean awaitChange(Situation now, Phase phase, int waits) throws InterruptedException {
-    long pause =
-        switch (phase) {
-          case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> Long.MAX_VALUE;
-          case MOVING -> 0;
-          case WAITING -> limits.retry().toNanos() << Math.min(waits, MAX_DOUBLINGS);
-        };
-    Set<String> asked = view().asked();
-    long began = System.nanoTime();
-    while (!isClosed
-        && now.equals(Situation.of(view(), volumes))
-        && (phase != Phase.WAITING || asked.equals(view().asked()))
-        && System.nanoTime() - began < pause) {
-      // A change of the volumes does not wake this thread.
-      long left = pause - (System.nanoTime() - began);
-      wake.tryAcquire(Math.min(left, limits.retry().toNanos()), TimeUnit.NANOSECONDS);
-      wake.drainPermits();
-    }
-    return !now.equals(Situation.of(view(), volumes)) || !asked.equals(view().asked());
-  }
-
   /** As if the blocks lay evenly over the slots that this node holds and owns. */
   private long expectedBytes() {
     ClusterView view = view();
@@ -363,12 +362,8 @@ public final class Handoff implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    thread.interrupt();
-    try {
-      thread.join(CLOSE_TIMEOUT);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    task.close();
+    task.awaitEnd(CLOSE_TIMEOUT);
   }
 
   /** What the walks since the last change came to. */

@@ -2,6 +2,7 @@ package io.blockring.node.cluster.membership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.StateExchanger;
@@ -21,8 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -50,7 +49,7 @@ public final class Cluster implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(250);
   private static final Duration UPDATES_APART = Duration.ofMillis(20);
   private static final Duration MERGES_APART = Duration.ofSeconds(1);
-  private static final long LAST_UPDATE = Duration.ofSeconds(5).toMillis();
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   /** They take about a fifth of {@link ClusterState#MAX_BYTES}. */
   static final int MAX_TOMBSTONES = 10_000;
@@ -66,11 +65,11 @@ public final class Cluster implements AutoCloseable {
   private final HeldRecords held;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
   private final Object updateLock = new Object();
-  private final Semaphore wake = new Semaphore(0);
   private final AtomicLong mergedNanos;
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
-  private final Thread thread;
+  private final PeriodicTask updates =
+      PeriodicTask.onPlatformThread("cluster", TICK, this::update).gatheringWakeUps(UPDATES_APART);
   private @Nullable LocalRecord ownRecord;
 
   /** The ring by which the cluster state says what is held here. The lock guards its file too. */
@@ -79,7 +78,6 @@ public final class Cluster implements AutoCloseable {
 
   private final BooleanSupplier hasBlocks;
   private volatile ClusterView view;
-  private volatile boolean isClosed;
 
   /**
    * @param clusterState this node's; nobody else may write records of kind member, held and bypass
@@ -128,7 +126,6 @@ public final class Cluster implements AutoCloseable {
     this.rings = new RingHistory(nodeId, parameters, ringMembers(living), nanoTime.getAsLong());
     this.heldUnder = held.ringBefore(rings.ring());
     this.view = snapshot(living, updatePresence(living, nanoTime.getAsLong()));
-    this.thread = Thread.ofPlatform().name("cluster").daemon().unstarted(this::run);
   }
 
   /**
@@ -139,13 +136,13 @@ public final class Cluster implements AutoCloseable {
    */
   public void start(IntSupplier weight, String zone, MemberAddress address) {
     join(weight, zone, address);
-    clusterState.onChange(changed -> wake.release());
+    clusterState.onChange(changed -> updates.wake());
     membership.onChange(this::peersChanged);
     membership.start(
         nodeId,
         () -> view.members().stream().collect(Collectors.toMap(Member::id, Member::address)));
     exchanger.start();
-    thread.start();
+    updates.start();
   }
 
   /** The part of {@link #start} that needs no threads. */
@@ -178,7 +175,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   private void peersChanged() {
-    wake.release();
+    updates.wake();
     exchanger.poke();
   }
 
@@ -385,25 +382,6 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
-  private void run() {
-    while (!isClosed) {
-      try {
-        if (wake.tryAcquire(TICK.toMillis(), TimeUnit.MILLISECONDS)) {
-          Thread.sleep(UPDATES_APART);
-          wake.drainPermits();
-        }
-        if (!isClosed) {
-          update();
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      } catch (RuntimeException e) {
-        LOG.error("the cluster view could not be updated; trying again", e);
-      }
-    }
-  }
-
   private void update() {
     synchronized (updateLock) {
       long now = nanoTime.getAsLong();
@@ -568,16 +546,11 @@ public final class Cluster implements AutoCloseable {
   /** Leaves the group; the record stays, because a stop is not a departure. */
   @Override
   public void close() {
-    isClosed = true;
-    wake.release();
+    // An interrupt could break the writing of a file.
+    updates.stop();
     exchanger.close();
     membership.close();
-    try {
-      // Not interrupted: it may be writing a file, and who closes may take the directory away.
-      thread.join(LAST_UPDATE);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    updates.awaitEnd(CLOSE_TIMEOUT); // The caller may remove the directory next.
     clusterState.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.cluster.membership;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.node.config.JoinEntry;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,7 +31,8 @@ public final class JoinList implements AutoCloseable {
   private final int defaultPort;
   private final Map<JoinEntry, Set<ControlAddress>> found = new ConcurrentHashMap<>();
   private final Map<JoinEntry, String> troubles = new ConcurrentHashMap<>();
-  private final Thread thread;
+  private final PeriodicTask task =
+      PeriodicTask.onVirtualThread("join-list", INTERVAL, this::refresh);
 
   /**
    * @param defaultPort the control port where an entry names none
@@ -44,12 +46,11 @@ public final class JoinList implements AutoCloseable {
         found.put(entry, Set.of(address(entry, entry.name())));
       }
     }
-    this.thread = Thread.ofVirtual().name("join-list").unstarted(this::run);
   }
 
   /** Begins to look up. */
   public void start() {
-    thread.start();
+    task.startNow();
   }
 
   /** What was found last. Never blocks. */
@@ -57,17 +58,6 @@ public final class JoinList implements AutoCloseable {
     Set<ControlAddress> all = new LinkedHashSet<>();
     entries.forEach(entry -> all.addAll(found.getOrDefault(entry, Set.of())));
     return all.stream().limit(MAX_ADDRESSES).toList();
-  }
-
-  private void run() {
-    try {
-      while (true) {
-        refresh();
-        Thread.sleep(INTERVAL);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Looks every entry up once. */
@@ -118,6 +108,6 @@ public final class JoinList implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    task.close();
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.cluster.state;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.wire.v1.StateExchange;
 import java.io.IOException;
 import java.time.Duration;
@@ -11,7 +12,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -61,8 +61,9 @@ public final class StateExchanger implements AutoCloseable {
   private final Supplier<String> ringFingerprint;
   private final LongAdder exchanges = new LongAdder();
   private final LongAdder failures = new LongAdder();
-  private final Semaphore wake = new Semaphore(0);
-  private final Thread loop;
+  private final PeriodicTask rounds =
+      PeriodicTask.onPlatformThread("cluster-state-exchange", INTERVAL, this::startRound)
+          .gatheringWakeUps(ROUNDS_APART);
 
   /** By peer: empty once it has answered, its last error until then. */
   private final Map<ControlAddress, String> firstContact = new ConcurrentHashMap<>();
@@ -95,14 +96,13 @@ public final class StateExchanger implements AutoCloseable {
     this.peers = peers;
     this.courier = courier;
     this.deadline = deadline;
-    this.loop = Thread.ofPlatform().name("cluster-state-exchange").daemon().unstarted(this::run);
   }
 
   /** Begins to talk to peers. */
   public void start() {
     clusterState.onChange(changed -> poke());
     firstTalksEndNanos = System.nanoTime() + FIRST_TALKS.toNanos();
-    loop.start();
+    rounds.startNow();
   }
 
   /**
@@ -145,7 +145,7 @@ public final class StateExchanger implements AutoCloseable {
 
   /** Starts a round now, because peers or records changed. */
   public void poke() {
-    wake.release();
+    rounds.wake();
   }
 
   /**
@@ -185,22 +185,11 @@ public final class StateExchanger implements AutoCloseable {
     return answer;
   }
 
-  private void run() {
-    while (!isClosed) {
-      Collection<ControlAddress> all = peers.get();
-      all.forEach(this::want);
-      wantedTalks.keySet().retainAll(all);
-      firstContact.keySet().retainAll(all);
-      try {
-        if (wake.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-          Thread.sleep(ROUNDS_APART);
-          wake.drainPermits();
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      }
-    }
+  private void startRound() {
+    Collection<ControlAddress> all = peers.get();
+    all.forEach(this::want);
+    wantedTalks.keySet().retainAll(all);
+    firstContact.keySet().retainAll(all);
   }
 
   /** Starts a talk, or has the running one followed by another. */
@@ -322,7 +311,7 @@ public final class StateExchanger implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    wake.release();
+    rounds.stop();
   }
 
   /** Carries messages about the cluster state to a peer and brings the answer. */

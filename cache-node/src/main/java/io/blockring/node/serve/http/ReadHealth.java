@@ -1,12 +1,11 @@
 package io.blockring.node.serve.http;
 
+import io.blockring.client.flow.PeriodicTask;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +28,8 @@ public final class ReadHealth implements AutoCloseable {
 
   private final Executor requestThreads;
   private final List<Heartbeat> heartbeats = new CopyOnWriteArrayList<>();
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("read-health").factory());
+  private final PeriodicTask task =
+      PeriodicTask.onPlatformThread("read-health", Duration.ofSeconds(CHECK_SECONDS), this::check);
 
   public ReadHealth(Executor requestThreads) {
     this.requestThreads = requestThreads;
@@ -44,7 +42,7 @@ public final class ReadHealth implements AutoCloseable {
 
   /** Begins to check, every 5 s. */
   public void start() {
-    timer.scheduleWithFixedDelay(this::check, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
+    task.start();
   }
 
   /** Sends new heartbeats, and ages those that have not arrived. */
@@ -74,6 +72,6 @@ public final class ReadHealth implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    task.close();
   }
 }
