@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What changes of the cluster cost readers: node processes before a counted bucket, readers that prove every byte, cachectl as operators
+# What changes of the cluster cost readers: node processes before a counted bucket, readers that verify every byte, cachectl as operators
 # use it. For each scenario: reads, errors, bytes of the bucket, hit rate and latency of hits before, during and after.
 #   benchmarks/elastic.sh [SCENARIO…]     restart drain join quick minors hang kill slow-disk slow-link replicas rack storm propagation; all by default,
 #                                         some fifteen minutes; slow-disk takes root, loop devices, mkfs.ext4 and the block controller of cgroup v1

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.ConcurrentHistogram;
 
-/** Readers with the Java client that prove every byte, each with a pause after each read. */
+/** Readers with the Java client that verify every byte, each with a pause after each read. */
 public final class SteadyLoad implements AutoCloseable {
   private static final long DEADLINE_MILLIS = 30_000;
   private static final int READERS = 6;

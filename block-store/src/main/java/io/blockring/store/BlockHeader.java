@@ -13,9 +13,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What proves a block: its key, its length and a CRC32C for each cell, themselves under a CRC32C.
- * The layout is in docs/design/on-disk-format.md. One of these was read and found without flaw.
- * Safe for many threads.
+ * What a block is verified against: its key, its length and a CRC32C for each cell, themselves
+ * under a CRC32C. The layout is in docs/design/on-disk-format.md. One of these was read and found
+ * without flaw. Safe for many threads.
  */
 final class BlockHeader {
   /** Bytes before the cell checksums. */
@@ -54,7 +54,7 @@ final class BlockHeader {
   }
 
   /**
-   * Proves cells, which are consumed.
+   * Verifies cells, which are consumed.
    *
    * @param first number of the first of them
    * @return the first that does not match its checksum; -1 when all do
@@ -79,7 +79,7 @@ final class BlockHeader {
   }
 
   /**
-   * Headers of a disk's blocks that were read not long ago: to read and prove 4 KiB of checksums
+   * Headers of a disk's blocks that were read not long ago: to read and verify 4 KiB of checksums
    * for each small range would cost as much as the range. A new one takes the place of an old one
    * that falls into the same entry. What a block's cells sum up to never changes, so an entry is
    * right as long as its block is; one whose cells do not match is forgotten with its block.
@@ -160,10 +160,10 @@ final class BlockHeader {
    *
    * @param header from its start
    * @param place where the index has the block
-   * @param slotBytes bounds what a header may claim to be stored
+   * @param extentBytes bounds what a header may claim to be stored
    * @return null if it is, else what is wrong, with found and expected values
    */
-  static @Nullable String flaw(ByteBuffer header, BlockKey key, Place place, int slotBytes) {
+  static @Nullable String flaw(ByteBuffer header, BlockKey key, Place place, int extentBytes) {
     int length = place.length();
     int wanted = bytes(length);
     if (header.limit() < wanted) {
@@ -188,7 +188,7 @@ final class BlockHeader {
     if (header.getInt(28) != length || header.getInt(36) != CELL_BYTES) {
       return "header says " + header.getInt(28) + " bytes, index says " + length;
     }
-    int most = place.encoding() == Encoding.PLAIN ? length : slotBytes - place.offset() - wanted;
+    int most = place.encoding() == Encoding.PLAIN ? length : extentBytes - place.offset() - wanted;
     int least = place.encoding() == Encoding.PLAIN ? length : 1;
     int stored = header.getInt(STORED_AT);
     if (stored < least || stored > most) {

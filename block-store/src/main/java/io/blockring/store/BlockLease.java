@@ -38,7 +38,7 @@ public interface BlockLease extends AutoCloseable {
   boolean isInPageCache(int offset, int length);
 
   /**
-   * Whether these bytes of a plain block were proved and have stayed in the page cache since, so
+   * Whether these bytes of a plain block were verified and have stayed in the page cache since, so
    * that sendfile may send them. Asks the kernel each time. Callable on an event loop.
    */
   default boolean isVerified(int offset, int length) {
@@ -79,7 +79,7 @@ public interface BlockLease extends AutoCloseable {
   void checksums(int firstCell, int cells, ByteBuffer target) throws IOException;
 
   /**
-   * Fills the target with bytes from {@code offset} and proves them: whole cells are read and
+   * Fills the target with bytes from {@code offset} and verifies them: whole cells are read and
    * checked, edges too. May wait for the disk. After a failure the target's bytes mean nothing.
    *
    * @throws IOException when a checksum differs; the store has dropped the block
@@ -90,7 +90,7 @@ public interface BlockLease extends AutoCloseable {
    * Fills the target with bytes from {@code offset}, if that needs no disk. Callable on an event
    * loop.
    *
-   * @param isVerified whether to prove them as {@link #readVerified} does
+   * @param isVerified whether to verify them as {@link #readVerified} does
    * @return false when a disk is needed: load first. The target's bytes mean nothing then
    * @throws IOException when a checksum differs; the store has dropped the block
    */

@@ -46,7 +46,7 @@ final class BlockLoads {
       return CompletableFuture.failedFuture(new IOException(disk + ": " + disk.health.trouble()));
     }
     Load load = new Load();
-    // The load holds the slot too: the lease may be closed before a slow disk has answered.
+    // The load holds the extent too: the lease may be closed before a slow disk has answered.
     disk.table.hold(place);
     disk.watch.loads.add(load);
     load.done
@@ -140,8 +140,8 @@ final class BlockLoads {
         }
         return;
       }
-      disk.proofs.forget(place);
-      // A proof reads whole cells, and the cells of a small block straddle pages.
+      disk.verifiedCells.forget(place);
+      // Verifying reads whole cells, and the cells of a small block straddle pages.
       int start = offset / Blocks.CELL_BYTES * Blocks.CELL_BYTES;
       int end = Math.min(place.length(), Blocks.cells(offset + length) * Blocks.CELL_BYTES);
       readToCache(block.position() + start, end - start);

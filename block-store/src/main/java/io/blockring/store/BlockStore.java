@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public interface BlockStore extends AutoCloseable {
 
   /**
-   * Finds a block and holds it in place until the lease is closed: its slot is not reused before.
+   * Finds a block and holds it in place until the lease is closed: its extent is not reused before.
    * Counts as a use. Never blocks and touches no disk, so event loops may call it.
    *
    * @return null when the block is not here
@@ -30,7 +30,7 @@ public interface BlockStore extends AutoCloseable {
    * @param volume whose block it is: says how it is kept
    * @param placementHash where it belongs, see {@link
    *     io.blockring.client.names.ObjectName.Placement#hash}; kept beside it
-   * @param length bytes of the block, at most the store's slot size
+   * @param length bytes of the block, at most the store's extent size
    * @return null when the block is here already, is not admitted, or no space may be taken now: the
    *     bytes are then served unstored
    */

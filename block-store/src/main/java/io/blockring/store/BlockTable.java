@@ -3,8 +3,8 @@ package io.blockring.store;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.KeepCounts;
+import io.blockring.store.ExtentTable.State;
 import io.blockring.store.Place.Encoding;
-import io.blockring.store.SlotTable.State;
 import io.blockring.store.eviction.Eviction;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,9 +17,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is where on one disk: memory only, about 32 bytes a block. Chooses the slot of a new block,
- * and evicts until its bytes fit. Safe for many threads: a caller that needs several calls as one
- * holds the monitor, never across I/O.
+ * What is where on one disk: memory only, about 32 bytes a block. Chooses the extent of a new
+ * block, and evicts until its bytes fit. Safe for many threads: a caller that needs several calls
+ * as one holds the monitor, never across I/O.
  */
 final class BlockTable {
 
@@ -29,18 +29,18 @@ final class BlockTable {
   private static final int EXPIRED_PER_BATCH = 512;
 
   /** Looked at while the table is held. */
-  private static final int SLOTS_PER_BATCH = 1024;
+  private static final int EXTENTS_PER_BATCH = 1024;
 
   /** Bounds the work for one new block. */
   private static final int MAX_EVICTED = 64;
 
-  private final int slotBytes;
+  private final int extentBytes;
   private final int maxBlocks;
 
   /** Gets the index record of every removal, and of every change to a committed block. */
   private final Consumer<IndexRecord> changes;
 
-  private final SlotTable slots;
+  private final ExtentTable extents;
   private final SmallBlocks small = new SmallBlocks();
   private final FingerprintMap map = new FingerprintMap(this::fingerprintOf);
   private final Eviction eviction;
@@ -75,23 +75,23 @@ final class BlockTable {
 
   BlockTable(
       long capacityBytes,
-      int slotBytes,
+      int extentBytes,
       int maxBlocks,
       double copyFraction,
       Tenants tenants,
       Consumer<IndexRecord> changes) {
-    int slotRoom = SlotFiles.room(slotBytes, slotBytes);
-    int fullSlots = (int) (capacityBytes / slotRoom);
+    int extentRoom = ExtentFiles.room(extentBytes, extentBytes);
+    int fullExtents = (int) (capacityBytes / extentRoom);
     this.capacityBytes = capacityBytes;
     this.limitBytes = capacityBytes;
-    this.slotBytes = slotBytes;
+    this.extentBytes = extentBytes;
     this.maxBlocks = maxBlocks;
     this.changes = changes;
     this.tenants = tenants;
     this.eviction =
-        new Eviction(fullSlots, slotRoom, tenants.shares(), copyFraction, this::identity);
-    this.slots = new SlotTable(fullSlots, slotBytes, eviction::growTo);
-    Arrays.fill(openRegions, SlotTable.NONE);
+        new Eviction(fullExtents, extentRoom, tenants.shares(), copyFraction, this::identity);
+    this.extents = new ExtentTable(fullExtents, extentBytes, eviction::growTo);
+    Arrays.fill(openRegions, ExtentTable.NONE);
   }
 
   /** Each share fills one region with owned blocks and one with copies. */
@@ -105,7 +105,7 @@ final class BlockTable {
 
   /** The room taken on the SSD, reservations included. */
   synchronized long usedBytes() {
-    return slots.usedBytes();
+    return extents.usedBytes();
   }
 
   /** The room that new blocks can take before anything is evicted. */
@@ -114,7 +114,7 @@ final class BlockTable {
         0,
         Math.min(
             limitBytes - usedBytes(),
-            (long) (maxBlocks - blocks()) * SlotFiles.room(slotBytes, slotBytes)));
+            (long) (maxBlocks - blocks()) * ExtentFiles.room(extentBytes, extentBytes)));
   }
 
   /** See {@link BlockStore#roomFor}. */
@@ -130,7 +130,7 @@ final class BlockTable {
     return Math.max(0, Math.min(most, limitBytes - eviction.protectedFrom(shares)));
   }
 
-  /** The room of the slots that hold only copies. */
+  /** The room of the extents that hold only copies. */
   synchronized long copyBytes() {
     return eviction.copyBytes();
   }
@@ -142,16 +142,16 @@ final class BlockTable {
 
   /** Whether the file system, not the budget, keeps the store from growing. */
   synchronized boolean isOutOfSpace() {
-    return limitBytes < capacityBytes && limitBytes - usedBytes() < 2L * slotBytes;
+    return limitBytes < capacityBytes && limitBytes - usedBytes() < 2L * extentBytes;
   }
 
   synchronized long leases() {
-    return slots.leaseCount();
+    return extents.leaseCount();
   }
 
-  /** Slots from here on were never used. */
+  /** Extents from here on were never used. */
   synchronized int highWater() {
-    return slots.highWater();
+    return extents.highWater();
   }
 
   synchronized @Nullable Place find(long fingerprint) {
@@ -162,26 +162,26 @@ final class BlockTable {
     if (reference < 0) {
       return small.place(entry(reference));
     }
-    return Place.large(reference - 1, slots.length(reference - 1));
+    return Place.large(reference - 1, extents.length(reference - 1));
   }
 
   /**
-   * Finds, counts a use and holds the slot in place until {@link #release}. One that is held as
+   * Finds, counts a use and holds the extent in place until {@link #release}. One that is held as
    * often as can be counted is not found.
    */
   synchronized @Nullable Place lease(long fingerprint) {
     Place place = isClosed ? null : find(fingerprint);
-    if (place == null || !slots.hold(place.slot())) {
+    if (place == null || !extents.hold(place.extent())) {
       return null;
     }
-    eviction.use(place.slot());
+    eviction.use(place.extent());
     return place;
   }
 
   synchronized void renew(long fingerprint) {
     Place place = find(fingerprint);
     if (place != null) {
-      eviction.renew(place.slot());
+      eviction.renew(place.extent());
     }
   }
 
@@ -202,7 +202,7 @@ final class BlockTable {
 
   /** Once more than {@link #lease} did, or without a use. */
   synchronized void hold(Place place) {
-    if (!slots.hold(place.slot())) {
+    if (!extents.hold(place.extent())) {
       throw new IllegalStateException(place + " is leased too often");
     }
   }
@@ -223,45 +223,46 @@ final class BlockTable {
     if (place == null || isCopyAt(reference) == isCopy || shareOf(place) == Tenants.PINNED) {
       return;
     }
-    int slot = place.slot();
+    int extent = place.extent();
     copyBlocks += isCopy ? 1 : -1;
     if (place.isSmall()) {
       small.setCopy(entry(reference), isCopy);
-      slots.addOwned(slot, isCopy ? -1 : 1);
-      classify(slot);
+      extents.addOwned(extent, isCopy ? -1 : 1);
+      classify(extent);
     } else {
-      move(slot, eviction.share(slot), isCopy);
+      move(extent, eviction.share(extent), isCopy);
     }
-    if (eviction.isCopy(slot)) {
-      eviction.setUnused(slot);
+    if (eviction.isCopy(extent)) {
+      eviction.setUnused(extent);
     }
-    if (place.isSmall() ? small.isCommitted(entry(reference)) : slots.isCommitted(slot)) {
+    if (place.isSmall() ? small.isCommitted(entry(reference)) : extents.isCommitted(extent)) {
       changes.accept(record(fingerprint, place, isCopy));
     }
   }
 
   /** A region is evicted whole, so it counts as a copy only while all its blocks are copies. */
-  private void classify(int slot) {
-    if (slots.first(slot) != SmallBlocks.NONE && eviction.isCopy(slot) == slots.hasOwned(slot)) {
-      move(slot, eviction.share(slot), !slots.hasOwned(slot));
+  private void classify(int extent) {
+    if (extents.first(extent) != SmallBlocks.NONE
+        && eviction.isCopy(extent) == extents.hasOwned(extent)) {
+      move(extent, eviction.share(extent), !extents.hasOwned(extent));
     }
   }
 
-  private void move(int slot, int share, boolean isCopy) {
-    eviction.remove(slot, slots.room(slot));
-    eviction.add(slot, share, isCopy, slots.room(slot));
+  private void move(int extent, int share, boolean isCopy) {
+    eviction.remove(extent, extents.room(extent));
+    eviction.add(extent, share, isCopy, extents.room(extent));
   }
 
   synchronized void release(Place place) {
-    slots.release(place.slot());
-    // The slot of a resident large block is not waiting to be freed.
-    if (slots.state(place.slot()) != State.BLOCK) {
-      settle(place.slot());
+    extents.release(place.extent());
+    // The extent of a resident large block is not waiting to be freed.
+    if (extents.state(place.extent()) != State.BLOCK) {
+      settle(place.extent());
     }
   }
 
-  private boolean isFilled(int slot) {
-    return slots.state(slot) == State.BLOCK || slots.state(slot) == State.REGION;
+  private boolean isFilled(int extent) {
+    return extents.state(extent) == State.BLOCK || extents.state(extent) == State.REGION;
   }
 
   /**
@@ -272,15 +273,15 @@ final class BlockTable {
    * @return null when no room can be taken now
    */
   synchronized @Nullable Place take(int share, boolean isCopy, int length, int storedBytes) {
-    if (storedBytes < length || Place.isSmall(length, slotBytes)) {
+    if (storedBytes < length || Place.isSmall(length, extentBytes)) {
       return takeInRegion(share, isCopy, length, storedBytes);
     }
-    if (!makeRoom(share, isCopy, SlotFiles.room(length, slotBytes), true)) {
+    if (!makeRoom(share, isCopy, ExtentFiles.room(length, extentBytes), true)) {
       return null;
     }
-    int slot = slots.take(length == slotBytes);
-    slots.setLength(slot, length);
-    return Place.large(slot, length);
+    int extent = extents.take(length == extentBytes);
+    extents.setLength(extent, length);
+    return Place.large(extent, length);
   }
 
   /**
@@ -290,59 +291,59 @@ final class BlockTable {
     if (place.isSmall()) {
       release(place);
     } else {
-      slots.giveBack(place.slot(), isWritten || place.length() == slotBytes);
+      extents.giveBack(place.extent(), isWritten || place.length() == extentBytes);
     }
   }
 
   /** Makes a block visible in the place that was taken for it. It must not be there yet. */
   synchronized void publish(long fingerprint, Place place, int share, boolean isCopy) {
-    int slot = place.slot();
+    int extent = place.extent();
     insert(fingerprint, place, isCopy);
     if (place.isSmall()) {
-      if (eviction.isCopy(slot)) {
-        eviction.use(slot);
+      if (eviction.isCopy(extent)) {
+        eviction.use(extent);
       }
       release(place);
     } else {
-      enter(slot, share, isCopy);
+      enter(extent, share, isCopy);
     }
   }
 
-  private void enter(int slot, int share, boolean isCopy) {
-    eviction.add(slot, share, isCopy, slots.room(slot));
-    eviction.setMark(slot, tenants.markNow(share));
-    eviction.use(slot);
+  private void enter(int extent, int share, boolean isCopy) {
+    eviction.add(extent, share, isCopy, extents.room(extent));
+    eviction.setMark(extent, tenants.markNow(share));
+    eviction.use(extent);
   }
 
   /** The index record of a resident block. */
   private IndexRecord record(long fingerprint, Place place, boolean isCopy) {
-    int share = eviction.share(place.slot());
-    int filled = tenants.filledSeconds(share, eviction.mark(place.slot()));
-    int regionBytes = place.isSmall() ? slots.room(place.slot()) : 0;
+    int share = eviction.share(place.extent());
+    int filled = tenants.filledSeconds(share, eviction.mark(place.extent()));
+    int regionBytes = place.isSmall() ? extents.room(place.extent()) : 0;
     return IndexRecord.added(fingerprint, place, regionBytes, isCopy, tenants.tag(share), filled);
   }
 
   /**
-   * Empties slots whose blocks are older than their volumes allow, of at most {@code most} slots,
-   * and of fewer when many blocks go.
+   * Empties extents whose blocks are older than their volumes allow, of at most {@code most}
+   * extents, and of fewer when many blocks go.
    *
-   * @return the slot to go on with; 0 after the last
+   * @return the extent to go on with; 0 after the last
    */
-  synchronized int expire(int firstSlot, int most) {
+  synchronized int expire(int firstExtent, int most) {
     if (!tenants.hasTtl()) {
       return 0;
     }
-    int end = (int) Math.min((long) firstSlot + most, slots.highWater());
+    int end = (int) Math.min((long) firstExtent + most, extents.highWater());
     long expiredBefore = expiredBlocks;
-    for (int slot = firstSlot; slot < end; slot++) {
+    for (int extent = firstExtent; extent < end; extent++) {
       if (expiredBlocks - expiredBefore >= EXPIRED_PER_BATCH) {
-        return slot;
+        return extent;
       }
-      if (isFilled(slot) && tenants.isExpired(eviction.share(slot), eviction.mark(slot))) {
-        expire(slot);
+      if (isFilled(extent) && tenants.isExpired(eviction.share(extent), eviction.mark(extent))) {
+        expire(extent);
       }
     }
-    return end == slots.highWater() ? 0 : end;
+    return end == extents.highWater() ? 0 : end;
   }
 
   /**
@@ -359,54 +360,54 @@ final class BlockTable {
       return;
     }
     // A mark counts in parts of a share's time to live.
-    for (int slot = 0; slot < slots.highWater(); slot++) {
-      int share = isFilled(slot) ? eviction.share(slot) : known;
+    for (int extent = 0; extent < extents.highWater(); extent++) {
+      int share = isFilled(extent) ? eviction.share(extent) : known;
       if (share < known && !before.get(share).equals(tenants.ttl(share))) {
-        int filled = tenants.filledSeconds(before.get(share), eviction.mark(slot));
-        eviction.setMark(slot, tenants.markOf(share, filled));
+        int filled = tenants.filledSeconds(before.get(share), eviction.mark(extent));
+        eviction.setMark(extent, tenants.markOf(share, filled));
       }
     }
   }
 
   /** Whose a block at this place is. */
   synchronized int shareOf(Place place) {
-    return eviction.share(place.slot());
+    return eviction.share(place.extent());
   }
 
   /**
-   * Makes a block with a slot to itself another share's, if it is still there.
+   * Makes a block with an extent to itself another share's, if it is still there.
    *
    * @return false when it is gone, or the share may have no more
    */
   synchronized boolean handOver(long fingerprint, Place place, int share) {
     boolean isFull =
-        share == Tenants.PINNED && eviction.exceedsCeiling(share, slots.room(place.slot()));
+        share == Tenants.PINNED && eviction.exceedsCeiling(share, extents.room(place.extent()));
     if (isFull || isCopy(fingerprint) || !place.equals(find(fingerprint))) {
       return false;
     }
-    int slot = place.slot();
-    move(slot, share, false);
-    eviction.setMark(slot, tenants.markNow(share));
-    if (slots.isCommitted(slot)) {
+    int extent = place.extent();
+    move(extent, share, false);
+    eviction.setMark(extent, tenants.markNow(share));
+    if (extents.isCommitted(extent)) {
       changes.accept(record(fingerprint, place, false));
     }
     return true;
   }
 
   /**
-   * Hands what is pinned in some slots to the volumes without settings, which need no tag.
+   * Hands what is pinned in some extents to the volumes without settings, which need no tag.
    *
    * @return the blocks that were
    */
-  synchronized KeepCounts unpin(int firstSlot, int slotCount) {
+  synchronized KeepCounts unpin(int firstExtent, int extentCount) {
     seal(regionIndex(Tenants.PINNED, false));
     List<IndexRecord> unpinned = new ArrayList<>();
-    int end = (int) Math.min((long) firstSlot + slotCount, slots.highWater());
-    for (int slot = firstSlot; slot < end; slot++) {
-      if (isFilled(slot) && eviction.share(slot) == Tenants.PINNED) {
-        move(slot, Tenants.OTHERS, false);
-        copySlot(slot, false, changes);
-        copySlot(slot, true, unpinned::add);
+    int end = (int) Math.min((long) firstExtent + extentCount, extents.highWater());
+    for (int extent = firstExtent; extent < end; extent++) {
+      if (isFilled(extent) && eviction.share(extent) == Tenants.PINNED) {
+        move(extent, Tenants.OTHERS, false);
+        copyExtent(extent, false, changes);
+        copyExtent(extent, true, unpinned::add);
       }
     }
     return unpinned.stream()
@@ -432,44 +433,46 @@ final class BlockTable {
     if (reference < 0) {
       small.commit(entry(reference));
     } else {
-      slots.commit(place.slot());
+      extents.commit(place.extent());
     }
     changes.accept(record(fingerprint, place, isCopyAt(reference)));
     return true;
   }
 
-  /** Forgets a block if it is still at this place. Its slot is reused once nobody leases it. */
+  /** Forgets a block if it is still at this place. Its extent is reused once nobody leases it. */
   synchronized boolean remove(long fingerprint, Place place) {
     if (!place.equals(find(fingerprint))) {
       return false;
     }
-    int slot = place.slot();
+    int extent = place.extent();
     if (place.isSmall()) {
-      removeSmall(fingerprint, slot);
+      removeSmall(fingerprint, extent);
       changes.accept(IndexRecord.forgotten(fingerprint, place));
     } else {
-      empty(slot);
-      slots.setState(slot, State.DYING);
+      empty(extent);
+      extents.setState(extent, State.DYING);
     }
-    settle(slot);
+    settle(extent);
     return true;
   }
 
-  /** Evicts one slot because the store must shrink; false when nothing can go. */
+  /** Evicts one extent because the store must shrink; false when nothing can go. */
   synchronized boolean shrink() {
     return evict(eviction.anyVictim(this::mayGo));
   }
 
-  /** Takes a free slot whose space must go back to the file system, or {@link SlotTable#NONE}. */
+  /**
+   * Takes a free extent whose space must go back to the file system, or {@link ExtentTable#NONE}.
+   */
   synchronized int takeToHandBack() {
-    // The file system counts free slots as used, so they would keep the limit below the capacity.
-    boolean isNeeded = limitBytes < capacityBytes || slots.allocatedBytes() > limitBytes;
-    return isNeeded ? slots.takeFree() : SlotTable.NONE;
+    // The file system counts free extents as used, so they would keep the limit below the capacity.
+    boolean isNeeded = limitBytes < capacityBytes || extents.allocatedBytes() > limitBytes;
+    return isNeeded ? extents.takeFree() : ExtentTable.NONE;
   }
 
-  /** The slot's space has been given back, or not. */
-  synchronized void handedBack(int slot, boolean isDone) {
-    slots.giveBack(slot, !isDone);
+  /** The extent's space has been given back, or not. */
+  synchronized void handedBack(int extent, boolean isDone) {
+    extents.giveBack(extent, !isDone);
   }
 
   /** Before the first {@link #restore}: how many blocks the index names, at most. */
@@ -483,13 +486,13 @@ final class BlockTable {
     if (!isPossible(place)) {
       return;
     }
-    slots.touch(place.slot());
+    extents.touch(place.extent());
     switch (record.kind()) {
       case LARGE, SMALL -> restoreBlock(record);
-      case SLOT_FREED -> restoreEmpty(place.slot());
+      case EXTENT_FREED -> restoreEmpty(place.extent());
       case SMALL_FORGOTTEN -> {
         if (place.equals(find(record.fingerprint()))) {
-          removeSmall(record.fingerprint(), place.slot());
+          removeSmall(record.fingerprint(), place.extent());
         }
       }
     }
@@ -497,59 +500,59 @@ final class BlockTable {
 
   /** After the last record. */
   synchronized void restored() {
-    for (int slot = 0; slot < slots.highWater(); slot++) {
-      if (slots.state(slot) == State.REGION && slots.first(slot) == SmallBlocks.NONE) {
-        restoreEmpty(slot);
+    for (int extent = 0; extent < extents.highWater(); extent++) {
+      if (extents.state(extent) == State.REGION && extents.first(extent) == SmallBlocks.NONE) {
+        restoreEmpty(extent);
       }
     }
-    slots.freeUntaken();
+    extents.freeUntaken();
     map.trim();
   }
 
   /**
-   * Passes on committed blocks, slot by slot, until at least {@code enough} have been.
+   * Passes on committed blocks, extent by extent, until at least {@code enough} have been.
    *
-   * @return the slot to go on with, or {@link SlotTable#NONE} after the last
+   * @return the extent to go on with, or {@link ExtentTable#NONE} after the last
    */
-  synchronized int copyCommitted(int firstSlot, int enough, Consumer<IndexRecord> target) {
+  synchronized int copyCommitted(int firstExtent, int enough, Consumer<IndexRecord> target) {
     int copied = 0;
-    for (int slot = firstSlot; slot < slots.highWater(); slot++) {
+    for (int extent = firstExtent; extent < extents.highWater(); extent++) {
       if (copied >= enough) {
-        return slot;
+        return extent;
       }
-      copied += copySlot(slot, false, target);
+      copied += copyExtent(extent, false, target);
     }
-    return SlotTable.NONE;
+    return ExtentTable.NONE;
   }
 
   /**
-   * How much each slot's blocks are worth to keep: how often they were used recently, pinned ones
-   * above all; 0 for slots without blocks. Does not hold the table all the while.
+   * How much each extent's blocks are worth to keep: how often they were used recently, pinned ones
+   * above all; 0 for extents without blocks. Does not hold the table all the while.
    */
   byte[] heat() {
     byte[] heat = new byte[highWater()];
-    for (int from = 0; from < heat.length; from += SLOTS_PER_BATCH) {
-      addHeat(from, Math.min(heat.length, from + SLOTS_PER_BATCH), heat);
+    for (int from = 0; from < heat.length; from += EXTENTS_PER_BATCH) {
+      addHeat(from, Math.min(heat.length, from + EXTENTS_PER_BATCH), heat);
     }
     return heat;
   }
 
   private synchronized void addHeat(int from, int end, byte[] heat) {
-    for (int slot = from; slot < end; slot++) {
-      if (isFilled(slot)) {
-        boolean isPinned = eviction.share(slot) == Tenants.PINNED;
-        heat[slot] = (byte) (isPinned ? PINNED_HEAT : 1 + eviction.uses(slot));
+    for (int extent = from; extent < end; extent++) {
+      if (isFilled(extent)) {
+        boolean isPinned = eviction.share(extent) == Tenants.PINNED;
+        heat[extent] = (byte) (isPinned ? PINNED_HEAT : 1 + eviction.uses(extent));
       }
     }
   }
 
   /**
-   * The blocks of a slot, committed or not. If there are any, the slot is held in place until one
-   * of them is {@linkplain #release released}.
+   * The blocks of an extent, committed or not. If there are any, the extent is held in place until
+   * one of them is {@linkplain #release released}.
    */
-  synchronized List<IndexRecord> holdBlocks(int slot) {
+  synchronized List<IndexRecord> holdBlocks(int extent) {
     List<IndexRecord> blocks = new ArrayList<>();
-    copySlot(slot, true, blocks::add);
+    copyExtent(extent, true, blocks::add);
     if (!blocks.isEmpty()) {
       hold(blocks.getFirst().place());
     }
@@ -557,90 +560,92 @@ final class BlockTable {
   }
 
   private long fingerprintOf(int reference) {
-    return reference < 0 ? small.fingerprint(entry(reference)) : slots.word(reference - 1);
+    return reference < 0 ? small.fingerprint(entry(reference)) : extents.word(reference - 1);
   }
 
-  private boolean mayGo(int slot) {
-    return slots.leases(slot) == 0 && !isOpen(slot);
+  private boolean mayGo(int extent) {
+    return extents.leases(extent) == 0 && !isOpen(extent);
   }
 
-  private boolean isOpen(int slot) {
-    int share = eviction.share(slot);
-    return openRegions[regionIndex(share, false)] == slot
-        || openRegions[regionIndex(share, true)] == slot;
+  private boolean isOpen(int extent) {
+    int share = eviction.share(extent);
+    return openRegions[regionIndex(share, false)] == extent
+        || openRegions[regionIndex(share, true)] == extent;
   }
 
-  /** Current readers of the slot finish; the slot is free after them. */
+  /** Current readers of the extent finish; the extent is free after them. */
   @GuardedBy("this")
-  private void expire(int slot) {
+  private void expire(int extent) {
     int before = blocks();
-    if (slots.state(slot) == State.REGION) {
-      if (isOpen(slot)) {
-        Arrays.setAll(openRegions, i -> openRegions[i] == slot ? SlotTable.NONE : openRegions[i]);
+    if (extents.state(extent) == State.REGION) {
+      if (isOpen(extent)) {
+        Arrays.setAll(
+            openRegions, i -> openRegions[i] == extent ? ExtentTable.NONE : openRegions[i]);
       }
-      forget(slot);
-      changes.accept(IndexRecord.freed(slot));
+      forget(extent);
+      changes.accept(IndexRecord.freed(extent));
     } else {
-      empty(slot);
-      slots.setState(slot, State.DYING);
+      empty(extent);
+      extents.setState(extent, State.DYING);
     }
     expiredBlocks += before - blocks();
-    settle(slot);
+    settle(extent);
   }
 
-  private long identity(int slot) {
-    return slots.identity(slot);
+  private long identity(int extent) {
+    return extents.identity(extent);
   }
 
   @GuardedBy("this")
   private @Nullable Place takeInRegion(int share, boolean isCopy, int length, int storedBytes) {
     int recordBytes = Place.recordBytes(length, storedBytes);
     int index = regionIndex(share, isCopy);
-    int slot = openRegions[index];
+    int extent = openRegions[index];
     // The blocks of a region have one age, so that the region can expire.
     boolean isNew =
-        slot == SlotTable.NONE
-            || slots.length(slot) + recordBytes > slotBytes
-            || eviction.mark(slot) != tenants.markNow(share);
+        extent == ExtentTable.NONE
+            || extents.length(extent) + recordBytes > extentBytes
+            || eviction.mark(extent) != tenants.markNow(share);
     if (isNew) {
       seal(index);
     }
-    int offset = isNew ? 0 : slots.length(slot);
-    int room = SlotFiles.wholePages(offset + recordBytes) - SlotFiles.wholePages(offset);
+    int offset = isNew ? 0 : extents.length(extent);
+    int room = ExtentFiles.wholePages(offset + recordBytes) - ExtentFiles.wholePages(offset);
     if (!makeRoom(share, isCopy, room, isNew)) {
       return null;
     }
     if (isNew) {
-      slot = slots.take(false);
-      openRegions[index] = slot;
-      slots.becomeRegion(slot);
-      enter(slot, share, isCopy);
+      extent = extents.take(false);
+      openRegions[index] = extent;
+      extents.becomeRegion(extent);
+      enter(extent, share, isCopy);
     }
-    extend(slot, offset + recordBytes);
+    extend(extent, offset + recordBytes);
     Place place =
-        new Place(slot, offset, length, true, storedBytes < length ? Encoding.LZ4 : Encoding.PLAIN);
+        new Place(
+            extent, offset, length, true, storedBytes < length ? Encoding.LZ4 : Encoding.PLAIN);
     hold(place);
     return place;
   }
 
   private void extend(int region, int end) {
-    int before = slots.room(region);
-    slots.setLength(region, Math.max(end, slots.length(region)));
-    eviction.charge(region, slots.room(region) - before);
+    int before = extents.room(region);
+    extents.setLength(region, Math.max(end, extents.length(region)));
+    eviction.charge(region, extents.room(region) - before);
   }
 
   @GuardedBy("this")
-  private boolean makeRoom(int share, boolean isCopy, int room, boolean needsSlot) {
-    long before = slots.usedBytes();
+  private boolean makeRoom(int share, boolean isCopy, int room, boolean needsExtent) {
+    long before = extents.usedBytes();
     for (int evicted = 0; evicted < MAX_EVICTED; evicted++) {
       // A store above its limit only stops growing here. Upkeep shrinks it.
       boolean isFull =
-          slots.usedBytes() + room > Math.max(limitBytes, before)
+          extents.usedBytes() + room > Math.max(limitBytes, before)
               || blocks() >= maxBlocks
-              || (needsSlot && !slots.hasEmpty());
+              || (needsExtent && !extents.hasEmpty());
       // A share above a lowered ceiling gives twice what it takes.
       boolean mustGive =
-          eviction.exceedsCeiling(share, room) && before - slots.usedBytes() < 2L * room;
+          eviction.exceedsCeiling(share, room) && before - extents.usedBytes() < 2L * room;
       if (!isFull && !mustGive) {
         eviction.admitted(room);
         return true;
@@ -660,121 +665,121 @@ final class BlockTable {
   @GuardedBy("this")
   private void seal(int index) {
     int sealed = openRegions[index];
-    openRegions[index] = SlotTable.NONE;
-    if (sealed != SlotTable.NONE) {
+    openRegions[index] = ExtentTable.NONE;
+    if (sealed != ExtentTable.NONE) {
       settle(sealed);
     }
   }
 
   @GuardedBy("this")
-  private boolean evict(int slot) {
-    if (slot == Eviction.NONE) {
+  private boolean evict(int extent) {
+    if (extent == Eviction.NONE) {
       return false;
     }
     int blocksBefore = blocks();
     long bytesBefore = bytes;
-    empty(slot);
-    slots.giveBack(slot, true);
+    empty(extent);
+    extents.giveBack(extent, true);
     evictedBlocks += blocksBefore - blocks();
     evictedBytes += bytesBefore - bytes;
     return true;
   }
 
-  /** Frees a slot that has nothing left to wait for. */
+  /** Frees an extent that has nothing left to wait for. */
   @GuardedBy("this")
-  private void settle(int slot) {
-    if (slots.leases(slot) > 0 || isOpen(slot)) {
+  private void settle(int extent) {
+    if (extents.leases(extent) > 0 || isOpen(extent)) {
       return;
     }
-    if (slots.state(slot) == State.DYING) {
-      slots.giveBack(slot, true);
-    } else if (slots.state(slot) == State.REGION && slots.first(slot) == SmallBlocks.NONE) {
-      empty(slot);
-      slots.giveBack(slot, true);
+    if (extents.state(extent) == State.DYING) {
+      extents.giveBack(extent, true);
+    } else if (extents.state(extent) == State.REGION && extents.first(extent) == SmallBlocks.NONE) {
+      empty(extent);
+      extents.giveBack(extent, true);
     }
   }
 
-  /** Forgets all blocks of a slot, and logs that. */
+  /** Forgets all blocks of an extent, and logs that. */
   @GuardedBy("this")
-  private void empty(int slot) {
-    forget(slot);
-    eviction.remove(slot, slots.room(slot));
-    changes.accept(IndexRecord.freed(slot));
+  private void empty(int extent) {
+    forget(extent);
+    eviction.remove(extent, extents.room(extent));
+    changes.accept(IndexRecord.freed(extent));
   }
 
   @GuardedBy("this")
-  private void forget(int slot) {
-    if (slots.state(slot) == State.BLOCK) {
-      map.remove(slots.word(slot));
-      bytes -= slots.length(slot);
+  private void forget(int extent) {
+    if (extents.state(extent) == State.BLOCK) {
+      map.remove(extents.word(extent));
+      bytes -= extents.length(extent);
       largeBlocks--;
-      copyBlocks -= eviction.isCopy(slot) ? 1 : 0;
+      copyBlocks -= eviction.isCopy(extent) ? 1 : 0;
     } else {
-      int entry = slots.first(slot);
+      int entry = extents.first(extent);
       while (entry != SmallBlocks.NONE) {
         int next = small.next(entry);
-        forgetSmall(entry, slot);
+        forgetSmall(entry, extent);
         entry = next;
       }
-      slots.setFirst(slot, SmallBlocks.NONE);
+      extents.setFirst(extent, SmallBlocks.NONE);
     }
   }
 
   @GuardedBy("this")
-  private void forgetSmall(int entry, int slot) {
+  private void forgetSmall(int entry, int extent) {
     map.remove(small.fingerprint(entry));
     bytes -= small.place(entry).length();
     if (small.isCopy(entry)) {
       copyBlocks--;
     } else {
-      slots.addOwned(slot, -1);
+      extents.addOwned(extent, -1);
     }
     small.remove(entry);
   }
 
   @GuardedBy("this")
   private void insert(long fingerprint, Place place, boolean isCopy) {
-    int slot = place.slot();
+    int extent = place.extent();
     if (place.isSmall()) {
-      int entry = small.add(fingerprint, place, slots.first(slot));
+      int entry = small.add(fingerprint, place, extents.first(extent));
       small.setCopy(entry, isCopy);
-      slots.setFirst(slot, entry);
-      slots.addOwned(slot, isCopy ? 0 : 1);
-      classify(slot);
+      extents.setFirst(extent, entry);
+      extents.addOwned(extent, isCopy ? 0 : 1);
+      classify(extent);
       map.put(fingerprint, -(entry + 1));
     } else {
-      slots.setState(slot, State.BLOCK);
-      slots.setWord(slot, fingerprint);
+      extents.setState(extent, State.BLOCK);
+      extents.setWord(extent, fingerprint);
       largeBlocks++;
-      map.put(fingerprint, slot + 1);
+      map.put(fingerprint, extent + 1);
     }
     bytes += place.length();
     copyBlocks += isCopy ? 1 : 0;
   }
 
   @GuardedBy("this")
-  private void removeSmall(long fingerprint, int slot) {
+  private void removeSmall(long fingerprint, int extent) {
     int removed = entry(map.find(fingerprint));
     int before = SmallBlocks.NONE;
-    int entry = slots.first(slot);
+    int entry = extents.first(extent);
     while (entry != removed) {
       before = entry;
       entry = small.next(entry);
     }
     if (before == SmallBlocks.NONE) {
-      slots.setFirst(slot, small.next(removed));
+      extents.setFirst(extent, small.next(removed));
     } else {
       small.setNext(before, small.next(removed));
     }
-    forgetSmall(removed, slot);
-    classify(slot);
+    forgetSmall(removed, extent);
+    classify(extent);
   }
 
   private boolean isPossible(Place place) {
-    boolean isInDisk = slots.isSlot(place.slot());
-    boolean isInSlot = place.length() >= 0 && place.length() <= slotBytes;
-    if (!isInDisk || !isInSlot || !place.isSmall()) {
-      return isInDisk && isInSlot && place.encoding() == Encoding.PLAIN;
+    boolean isInDisk = extents.isExtent(place.extent());
+    boolean isInExtent = place.length() >= 0 && place.length() <= extentBytes;
+    if (!isInDisk || !isInExtent || !place.isSmall()) {
+      return isInDisk && isInExtent && place.encoding() == Encoding.PLAIN;
     }
     boolean isPacked = place.encoding() == Encoding.LZ4;
     // How much of a compressed block is stored, its header says.
@@ -782,67 +787,70 @@ final class BlockTable {
     return (isPacked || place.length() < SmallBlocks.LENGTH_LIMIT)
         && place.offset() >= 0
         && place.offset() % Place.UNIT_BYTES == 0
-        && place.offset() <= slotBytes - leastBytes;
+        && place.offset() <= extentBytes - leastBytes;
   }
 
-  /** A later record wins over whatever was in its slot, or elsewhere under its fingerprint. */
+  /** A later record wins over whatever was in its extent, or elsewhere under its fingerprint. */
   @GuardedBy("this")
   private void restoreBlock(IndexRecord record) {
     long fingerprint = record.fingerprint();
     Place place = record.place();
     Place known = find(fingerprint);
     if (known != null && known.isSmall()) {
-      removeSmall(fingerprint, known.slot());
+      removeSmall(fingerprint, known.extent());
     } else if (known != null) {
-      restoreEmpty(known.slot());
+      restoreEmpty(known.extent());
     }
     if (blocks() >= maxBlocks) {
       return;
     }
-    int slot = place.slot();
+    int extent = place.extent();
     int share = tenants.shareOf(record.tenant());
-    boolean isInRegion = place.isSmall() && slots.state(slot) == State.REGION;
-    if (isInRegion && eviction.share(slot) != share) {
-      move(slot, share, false);
-      eviction.setMark(slot, tenants.markOf(share, record.filledSeconds()));
+    boolean isInRegion = place.isSmall() && extents.state(extent) == State.REGION;
+    if (isInRegion && eviction.share(extent) != share) {
+      move(extent, share, false);
+      eviction.setMark(extent, tenants.markOf(share, record.filledSeconds()));
     }
     if (!isInRegion) {
-      restoreEmpty(slot);
+      restoreEmpty(extent);
       if (place.isSmall()) {
-        slots.becomeRegion(slot);
+        extents.becomeRegion(extent);
       } else {
-        slots.setLength(slot, place.length());
+        extents.setLength(extent, place.length());
       }
-      eviction.add(slot, share, record.isCopy(), slots.room(slot));
-      eviction.setMark(slot, tenants.markOf(share, record.filledSeconds()));
+      eviction.add(extent, share, record.isCopy(), extents.room(extent));
+      eviction.setMark(extent, tenants.markOf(share, record.filledSeconds()));
     }
     insert(fingerprint, place, record.isCopy());
     if (place.isSmall()) {
-      extend(slot, Math.min(record.regionBytes(), slotBytes));
-      small.commit(slots.first(slot));
+      extend(extent, Math.min(record.regionBytes(), extentBytes));
+      small.commit(extents.first(extent));
     } else {
-      slots.commit(slot);
+      extents.commit(extent);
     }
   }
 
   @GuardedBy("this")
-  private void restoreEmpty(int slot) {
-    if (isFilled(slot)) {
-      forget(slot);
-      eviction.remove(slot, slots.room(slot));
-      slots.setLength(slot, 0);
-      slots.setState(slot, State.UNUSED);
+  private void restoreEmpty(int extent) {
+    if (isFilled(extent)) {
+      forget(extent);
+      eviction.remove(extent, extents.room(extent));
+      extents.setLength(extent, 0);
+      extents.setState(extent, State.UNUSED);
     }
   }
 
-  private int copySlot(int slot, boolean isAll, Consumer<IndexRecord> target) {
+  private int copyExtent(int extent, boolean isAll, Consumer<IndexRecord> target) {
     int copied = 0;
-    if (slots.state(slot) == State.BLOCK && (isAll || slots.isCommitted(slot))) {
+    if (extents.state(extent) == State.BLOCK && (isAll || extents.isCommitted(extent))) {
       target.accept(
-          record(slots.word(slot), Place.large(slot, slots.length(slot)), eviction.isCopy(slot)));
+          record(
+              extents.word(extent),
+              Place.large(extent, extents.length(extent)),
+              eviction.isCopy(extent)));
       copied++;
-    } else if (slots.state(slot) == State.REGION) {
-      for (int e = slots.first(slot); e != SmallBlocks.NONE; e = small.next(e)) {
+    } else if (extents.state(extent) == State.REGION) {
+      for (int e = extents.first(extent); e != SmallBlocks.NONE; e = small.next(e)) {
         if (isAll || small.isCommitted(e)) {
           target.accept(record(small.fingerprint(e), small.place(e), small.isCopy(e)));
           copied++;

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Goes once through the blocks of a store, pinned ones first, then those with the most recent uses;
  * small blocks as a region's worth. Reads their headers from the disks, on the calling thread and
  * at its pace, and counts as no use of them. What comes in or goes meanwhile is seen or not. For
- * one thread; takes 5 bytes a slot while it lives.
+ * one thread; takes 5 bytes an extent while it lives.
  */
 public final class BlockWalk {
   private final List<DiskWalk> disks;
@@ -62,7 +62,7 @@ public final class BlockWalk {
     private final Disk disk;
     private final byte[] heat;
 
-    /** Slots with blocks, hottest first. */
+    /** Extents with blocks, hottest first. */
     private final int[] order;
 
     private final Deque<KeptBlock> ready = new ArrayDeque<>();
@@ -83,7 +83,7 @@ public final class BlockWalk {
       return next < order.length ? heat[order[next]] : 0;
     }
 
-    /** Null when what was in the slot is gone, or nothing is left. */
+    /** Null when what was in the extent is gone, or nothing is left. */
     @Nullable KeptBlock next() {
       if (ready.isEmpty() && next < order.length) {
         read(order[next++]);
@@ -91,12 +91,12 @@ public final class BlockWalk {
       return ready.poll();
     }
 
-    private void read(int slot) {
+    private void read(int extent) {
       if (disk.table.isClosed() || !disk.health.isReadable()) {
         hasFailed = true;
         return;
       }
-      List<IndexRecord> blocks = disk.table.holdBlocks(slot);
+      List<IndexRecord> blocks = disk.table.holdBlocks(extent);
       if (blocks.isEmpty()) {
         return;
       }
@@ -108,7 +108,7 @@ public final class BlockWalk {
       } catch (IOException e) {
         hasFailed = true;
         // A read of the block itself meets the error too, and counts it against the disk.
-        LOG.debug("{}: headers of slot {} cannot be read: {}", disk, slot, e.getMessage());
+        LOG.debug("{}: headers of extent {} cannot be read: {}", disk, extent, e.getMessage());
       } finally {
         disk.buffers.giveBack(header);
         disk.table.release(blocks.getFirst().place());
@@ -117,7 +117,7 @@ public final class BlockWalk {
 
     private void read(IndexRecord block, ByteBuffer header) throws IOException {
       Place place = block.place();
-      disk.files.of(place.slot()).read(header, disk.files.headerPosition(place));
+      disk.files.of(place.extent()).read(header, disk.files.headerPosition(place));
       BlockKey key = BlockHeader.key(header.flip());
       if (key != null && FingerprintMap.of(key) == block.fingerprint()) {
         boolean isPinned = Tenants.isPinned(block.tenant());
@@ -128,8 +128,8 @@ public final class BlockWalk {
 
     private static int[] order(byte[] heat) {
       return IntStream.range(0, heat.length)
-          .filter(slot -> heat[slot] > 0)
-          .mapToLong(slot -> (long) (Byte.MAX_VALUE - heat[slot]) << Integer.SIZE | slot)
+          .filter(extent -> heat[extent] > 0)
+          .mapToLong(extent -> (long) (Byte.MAX_VALUE - heat[extent]) << Integer.SIZE | extent)
           .sorted()
           .mapToInt(sorted -> (int) sorted)
           .toArray();

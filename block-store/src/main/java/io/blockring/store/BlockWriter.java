@@ -36,7 +36,7 @@ final class BlockWriter {
       int share,
       boolean isCopy) {}
 
-  /** A slot that is being filled: it is detached once, before its first block. */
+  /** An extent that is being filled: it is detached once, before its first block. */
   private static final class Region {
     private boolean isDetached;
   }
@@ -61,8 +61,8 @@ final class BlockWriter {
   BlockWriter(Disk disk) {
     this.disk = disk;
     this.table = disk.table;
-    int slotBytes = disk.settings.slotBytes();
-    this.packingRoom = ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(slotBytes / 2));
+    int extentBytes = disk.settings.extentBytes();
+    this.packingRoom = ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(extentBytes / 2));
   }
 
   /** Null when no room may be taken now. */
@@ -172,7 +172,8 @@ final class BlockWriter {
     }
     int most =
         Math.min(
-            length - length / MIN_SAVED, disk.settings.slotBytes() / 2 - BlockHeader.bytes(length));
+            length - length / MIN_SAVED,
+            disk.settings.extentBytes() / 2 - BlockHeader.bytes(length));
     ByteBuffer target = packingRoom.get().clear().limit(Math.max(0, most));
     return Pieces.pack(block, target) ? target : null;
   }
@@ -210,14 +211,14 @@ final class BlockWriter {
       Place place = room.place;
       disk.upkeep.handBack();
       detach(room.region, place);
-      DiskFile file = disk.files.of(place.slot());
+      DiskFile file = disk.files.of(place.extent());
       BlockHeader.encode(
           incoming.key, incoming.home, block, place.encoding(), stored.remaining(), header);
       file.write(stored.duplicate(), disk.files.dataPosition(place));
       file.write(header, disk.files.headerPosition(place));
-      Proofs.Proof proof = disk.proofs.of(place);
-      if (proof != null) {
-        proof.add(0, place.length()); // The checksums were made from these very bytes.
+      VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
+      if (verified != null) {
+        verified.add(0, place.length()); // The checksums were made from these very bytes.
       }
       disk.health.writes.succeeded();
       return true;
@@ -230,7 +231,9 @@ final class BlockWriter {
     }
   }
 
-  /** That the slot was freed is with the kernel before the slot changes: see the crash argument. */
+  /**
+   * That the extent was freed is with the kernel before the extent changes: see the crash argument.
+   */
   private void detach(Region region, Place place) throws IOException {
     synchronized (region) {
       if (!region.isDetached) {

@@ -39,14 +39,14 @@ final class Disk implements AutoCloseable {
   final Tenants tenants;
   final IndexLog log;
   final GroupCommit commits;
-  final SlotFiles files;
+  final ExtentFiles files;
 
   final DiskExecutor threads;
   final DiskHealth health;
   final DiskWatch watch;
   final ScratchBuffers buffers = new ScratchBuffers();
   final BlockHeader.Recent headers = new BlockHeader.Recent();
-  final Proofs proofs = new Proofs();
+  final VerifiedCells verifiedCells = new VerifiedCells();
 
   final BlockWriter writer;
   final DiskPins pins;
@@ -77,21 +77,25 @@ final class Disk implements AutoCloseable {
       LongSupplier nanoTime,
       String name)
       throws IOException {
-    int slotBytes = settings.slotBytes();
+    int extentBytes = settings.extentBytes();
     this.settings = settings;
     this.volumes = settings.volumes();
     this.directory = directory;
     this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
-    this.format = DiskFormat.openOrReset(directory, slotBytes);
+    this.format = DiskFormat.openOrReset(directory, extentBytes);
     this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
-    this.files = new SlotFiles(directory, slotBytes, SlotTable.maxSlots(capacity.slots()));
+    this.files =
+        new ExtentFiles(directory, extentBytes, ExtentTable.maxExtents(capacity.extents()));
     this.tenants =
         new Tenants(
-            volumes, capacity.slots(), SlotFiles.room(slotBytes, slotBytes), clock(nanoTime));
+            volumes,
+            capacity.extents(),
+            ExtentFiles.room(extentBytes, extentBytes),
+            clock(nanoTime));
     this.table =
         new BlockTable(
             capacity.bytes(),
-            slotBytes,
+            extentBytes,
             capacity.maxBlocks(),
             settings.localCopies(),
             tenants,
@@ -196,7 +200,7 @@ final class Disk implements AutoCloseable {
 
   /** Forgets a block that was found wrong, if it is still where it was. */
   void dropCorrupt(long fingerprint, Place place) {
-    proofs.forget(place);
+    verifiedCells.forget(place);
     synchronized (table) {
       corruptBlocks += table.remove(fingerprint, place) ? 1 : 0;
     }
@@ -332,13 +336,13 @@ final class Disk implements AutoCloseable {
   }
 
   /**
-   * What a disk's budget buys. Slots, their headers and the index at its largest fit into it.
+   * What a disk's budget buys. Extents, their headers and the index at its largest fit into it.
    *
    * @param indexBytes set aside for the index; while it is rewritten there are two
    * @param bytes the room for blocks and their headers
-   * @param slots how many full slots fit into that room
+   * @param extents how many full extents fit into that room
    */
-  record Capacity(long budgetBytes, long indexBytes, long bytes, int slots, int maxBlocks) {
+  record Capacity(long budgetBytes, long indexBytes, long bytes, int extents, int maxBlocks) {
     private static final int INDEX_SHARE = 32;
     private static final long MIN_INDEX_BYTES = 1 << 20;
 
@@ -348,7 +352,7 @@ final class Disk implements AutoCloseable {
     /** Blocks that take less room on average fill the index before they fill the disk. */
     static final int MIN_ROOM = INDEX_BYTES_PER_BLOCK * (INDEX_SHARE - 1);
 
-    private static final int MIN_SLOTS = 4;
+    private static final int MIN_EXTENTS = 4;
 
     /**
      * @param totalBytes of the file system
@@ -361,21 +365,21 @@ final class Disk implements AutoCloseable {
           };
       long maxNeeded = MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
       long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), maxNeeded);
-      long perSlot = SlotFiles.room(settings.slotBytes(), settings.slotBytes());
-      long bytes = Math.min(budget - index, perSlot * (SmallBlocks.SLOT_LIMIT - 1));
-      long slots = bytes / perSlot;
-      if (slots < MIN_SLOTS) {
+      long perExtent = ExtentFiles.room(settings.extentBytes(), settings.extentBytes());
+      long bytes = Math.min(budget - index, perExtent * (SmallBlocks.EXTENT_LIMIT - 1));
+      long extents = bytes / perExtent;
+      if (extents < MIN_EXTENTS) {
         throw new IllegalArgumentException(
-            "store: the budget of %s is %d bytes, must be at least %d (%d slots of %d bytes and the index)"
+            "store: the budget of %s is %d bytes, must be at least %d (%d extents of %d bytes and the index)"
                 .formatted(
                     disk.path(),
                     budget,
-                    MIN_SLOTS * perSlot + MIN_INDEX_BYTES,
-                    MIN_SLOTS,
-                    settings.slotBytes()));
+                    MIN_EXTENTS * perExtent + MIN_INDEX_BYTES,
+                    MIN_EXTENTS,
+                    settings.extentBytes()));
       }
       long maxBlocks = Math.min(settings.maxBlocksPerDisk(), index / INDEX_BYTES_PER_BLOCK);
-      return new Capacity(budget, index, bytes, (int) slots, (int) maxBlocks);
+      return new Capacity(budget, index, bytes, (int) extents, (int) maxBlocks);
     }
 
     /** Whether an index of this length, naming this many blocks, should be rewritten. */

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * A disk's id and layout: its file {@code format}. The id moves with the disk, so that it may be
  * mounted elsewhere and keeps its blocks.
  */
-record DiskFormat(long diskId, int slotBytes) {
+record DiskFormat(long diskId, int extentBytes) {
   static final String FILE = "format";
   static final String INDEX = "index.log";
   static final String NEW_INDEX = "index.new";
@@ -30,18 +30,18 @@ record DiskFormat(long diskId, int slotBytes) {
   private static final int MAX_BYTES = 4096;
 
   /** Reads a disk's format. Where it is not this build's, the store starts empty and says why. */
-  static DiskFormat openOrReset(Directory directory, int slotBytes) throws IOException {
-    Optional<DiskFormat> found = read(directory.path(), slotBytes);
+  static DiskFormat openOrReset(Directory directory, int extentBytes) throws IOException {
+    Optional<DiskFormat> found = read(directory.path(), extentBytes);
     if (found.isPresent()) {
       return found.get();
     }
     reset(directory.path());
-    DiskFormat fresh = new DiskFormat(new SecureRandom().nextLong(), slotBytes);
+    DiskFormat fresh = new DiskFormat(new SecureRandom().nextLong(), extentBytes);
     fresh.write(directory);
     return fresh;
   }
 
-  private static Optional<DiskFormat> read(Path directory, int slotBytes) throws IOException {
+  private static Optional<DiskFormat> read(Path directory, int extentBytes) throws IOException {
     Path file = directory.resolve(FILE);
     if (!Files.exists(file)) {
       LOG.info("{}: no block store here yet, starting empty", directory);
@@ -65,9 +65,9 @@ record DiskFormat(long diskId, int slotBytes) {
               + ", and this version of Blockring reads only format "
               + BlockHeader.VERSION);
     }
-    String expected = new DiskFormat(idIn(text), slotBytes).text();
+    String expected = new DiskFormat(idIn(text), extentBytes).text();
     return text.equals(expected)
-        ? Optional.of(new DiskFormat(idIn(text), slotBytes))
+        ? Optional.of(new DiskFormat(idIn(text), extentBytes))
         : startEmpty(file, "says\n" + text + "but this build and these settings need\n" + expected);
   }
 
@@ -85,10 +85,11 @@ record DiskFormat(long diskId, int slotBytes) {
     return 0;
   }
 
+  /** The keys say "slot" for an extent: they are older than that word, and disks carry them. */
   private String text() {
     String head =
         "blockring block store\nformat %d\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
-            .formatted(BlockHeader.VERSION, diskId, slotBytes, SlotFiles.SEGMENT_SLOTS);
+            .formatted(BlockHeader.VERSION, diskId, extentBytes, ExtentFiles.SEGMENT_EXTENTS);
     return head + checksumLine(head);
   }
 

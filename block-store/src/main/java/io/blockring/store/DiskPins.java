@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Moves a disk's blocks to the share of what is pinned, and back. A block with a slot to itself
+ * Moves a disk's blocks to the share of what is pinned, and back. A block with an extent to itself
  * only changes hands; one in a region, beside others, is written anew in a region of the other
  * share, so that nothing is pinned with it.
  */
 final class DiskPins {
-  private static final int SLOTS_PER_BATCH = 64;
+  private static final int EXTENTS_PER_BATCH = 64;
 
   private final Disk disk;
   private final BlockTable table;
@@ -40,12 +40,12 @@ final class DiskPins {
     return isPinned(fingerprint) ? move(key, fingerprint, share) : doneIfHere(fingerprint);
   }
 
-  /** Everything, a few slots at a time. */
+  /** Everything, a few extents at a time. */
   KeepCounts unpinAll() {
     KeepCounts sum = KeepCounts.NONE;
-    int slots = table.highWater();
-    for (int slot = 0; slot < slots; slot += SLOTS_PER_BATCH) {
-      sum = sum.plus(table.unpin(slot, SLOTS_PER_BATCH));
+    int extents = table.highWater();
+    for (int extent = 0; extent < extents; extent += EXTENTS_PER_BATCH) {
+      sum = sum.plus(table.unpin(extent, EXTENTS_PER_BATCH));
     }
     return sum;
   }
@@ -110,7 +110,7 @@ final class DiskPins {
   private String whyNot(int share, Place place) {
     long held = table.bytesOf(share);
     long most = disk.tenants.shares().get(share).ceiling();
-    return held + SlotFiles.room(place.length(), disk.settings.slotBytes()) > most
+    return held + ExtentFiles.room(place.length(), disk.settings.extentBytes()) > most
         ? "%s: %d of at most %d bytes are pinned, and the block has %d"
             .formatted(disk, held, most, place.length())
         : disk + ": no room could be taken, or the disk failed";

@@ -16,7 +16,7 @@ final class GroupCommit {
   private record Written(long fingerprint, Place place) {}
 
   private final BlockTable table;
-  private final SlotFiles files;
+  private final ExtentFiles files;
   private final IndexLog log;
 
   /** Index records added while the table is held: some hundred microseconds at most. */
@@ -31,7 +31,7 @@ final class GroupCommit {
   private final BitSet touchedSegments = new BitSet();
   private long dirtyBytes;
 
-  GroupCommit(BlockTable table, SlotFiles files, IndexLog log) {
+  GroupCommit(BlockTable table, ExtentFiles files, IndexLog log) {
     this.table = table;
     this.files = files;
     this.log = log;
@@ -43,7 +43,7 @@ final class GroupCommit {
     if (isFlushing) {
       writtenSinceFlushBegan.add(fingerprint);
     }
-    touchedSegments.set(SlotFiles.segment(place.slot()));
+    touchedSegments.set(ExtentFiles.segment(place.extent()));
     dirtyBytes += place.length();
   }
 
@@ -98,7 +98,7 @@ final class GroupCommit {
   private void addToIndex(List<Written> flushed) {
     synchronized (table) {
       for (Written block : flushed) {
-        // Evicted meanwhile: its slot may hold other bytes by now, or its own, not yet flushed.
+        // Evicted meanwhile: its extent may hold other bytes by now, or its own, not yet flushed.
         if (!writtenSinceFlushBegan.contains(block.fingerprint)) {
           table.commit(block.fingerprint, block.place);
         }

@@ -24,7 +24,7 @@ final class IndexLog {
 
   /** Gives out the table's committed blocks, as {@link BlockTable#copyCommitted} does. */
   interface Snapshot {
-    int copy(int firstSlot, int enough, Consumer<IndexRecord> target);
+    int copy(int firstExtent, int enough, Consumer<IndexRecord> target);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(IndexLog.class);
@@ -179,9 +179,9 @@ final class IndexLog {
   private long writeSnapshot(DiskFile target, Snapshot snapshot) throws IOException {
     List<IndexRecord> copied = new ArrayList<>();
     long end = 0;
-    int slot = 0;
-    while (slot != SlotTable.NONE) {
-      slot = snapshot.copy(slot, COPIED_PER_BATCH, copied::add);
+    int extent = 0;
+    while (extent != ExtentTable.NONE) {
+      extent = snapshot.copy(extent, COPIED_PER_BATCH, copied::add);
       end = append(target, end, take(copied));
     }
     return end;
@@ -241,8 +241,8 @@ final class IndexLog {
   }
 
   /**
-   * The unit of the index file: 4 KiB that prove themselves, so that damage costs the records of a
-   * page and no more. The layout is in docs/design/on-disk-format.md.
+   * The unit of the index file: 4 KiB with a checksum of their own, so that damage costs the
+   * records of a page and no more. The layout is in docs/design/on-disk-format.md.
    */
   static final class IndexPage {
     static final int BYTES = 4096;
@@ -271,7 +271,7 @@ final class IndexLog {
           .putShort((short) 0)
           .putLong(number)
           .putLong(format.diskId())
-          .putInt(format.slotBytes())
+          .putInt(format.extentBytes())
           .putInt(0);
       short count = 0;
       for (; count < RECORDS && records.hasNext(); count++) {
@@ -299,7 +299,7 @@ final class IndexLog {
           || count > RECORDS
           || page.getLong(8) != number
           || page.getLong(16) != format.diskId()
-          || page.getInt(24) != format.slotBytes()
+          || page.getInt(24) != format.extentBytes()
           || page.getInt(CRC_AT) != crc(page)) {
         return false;
       }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One change of the index: 32 bytes in docs/design/on-disk-format.md.
  *
- * @param fingerprint 0 where a whole slot is meant
+ * @param fingerprint 0 where a whole extent is meant
  * @param regionBytes the room that the block's region took at that time; 0 for a large block
  * @param tenant whose the block is, a {@linkplain Tenants#tag tag}; 0 where that is of no account
  * @param filledSeconds since 1970 when it was filled; 0 where that is of no account
@@ -25,8 +25,8 @@ record IndexRecord(
   enum Kind {
     LARGE,
     SMALL,
-    /** Everything in the slot is gone. */
-    SLOT_FREED,
+    /** Everything in the extent is gone. */
+    EXTENT_FREED,
     SMALL_FORGOTTEN
   }
 
@@ -48,8 +48,8 @@ record IndexRecord(
     return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
   }
 
-  static IndexRecord freed(int slot) {
-    return new IndexRecord(Kind.SLOT_FREED, 0, Place.large(slot, 0), 0, false, 0, 0);
+  static IndexRecord freed(int extent) {
+    return new IndexRecord(Kind.EXTENT_FREED, 0, Place.large(extent, 0), 0, false, 0, 0);
   }
 
   static IndexRecord forgotten(long fingerprint, Place place) {
@@ -60,8 +60,8 @@ record IndexRecord(
     target
         .put((byte) (kind.ordinal() + 1))
         .put(place.encoding().number())
-        .putShort((short) (regionBytes / SlotFiles.PAGE_BYTES))
-        .putInt((isCopy ? COPY_FLAG : 0) | place.slot())
+        .putShort((short) (regionBytes / ExtentFiles.PAGE_BYTES))
+        .putInt((isCopy ? COPY_FLAG : 0) | place.extent())
         .putLong(fingerprint)
         .putInt(place.offset())
         .putInt(place.length())
@@ -73,8 +73,8 @@ record IndexRecord(
   static @Nullable IndexRecord read(ByteBuffer source) {
     int number = source.get();
     int encoding = source.get();
-    int regionBytes = source.getChar() * SlotFiles.PAGE_BYTES;
-    int flagsAndSlot = source.getInt();
+    int regionBytes = source.getChar() * ExtentFiles.PAGE_BYTES;
+    int flagsAndExtent = source.getInt();
     long fingerprint = source.getLong();
     int offset = source.getInt() & THREE_BYTES;
     int length = source.getInt();
@@ -85,9 +85,9 @@ record IndexRecord(
     }
     Kind kind = KINDS[number - 1];
     boolean isSmall = kind == Kind.SMALL || kind == Kind.SMALL_FORGOTTEN;
-    boolean isCopy = (flagsAndSlot & COPY_FLAG) != 0;
+    boolean isCopy = (flagsAndExtent & COPY_FLAG) != 0;
     Place place =
-        new Place(flagsAndSlot & THREE_BYTES, offset, length, isSmall, ENCODINGS[encoding]);
+        new Place(flagsAndExtent & THREE_BYTES, offset, length, isSmall, ENCODINGS[encoding]);
     return new IndexRecord(kind, fingerprint, place, regionBytes, isCopy, tenant, filledSeconds);
   }
 }

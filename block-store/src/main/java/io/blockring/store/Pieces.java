@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A compressed block: a table of where each piece ends, then the pieces, 64 KiB of the block each,
  * so that a small range decodes a piece and not the block. A piece that does not shrink is stored
- * as it is. Nothing here is trusted: what comes out is proved by the block's cell checksums.
+ * as it is. Nothing here is trusted: what comes out is verified by the block's cell checksums.
  */
 final class Pieces {
   /** Of the block, a multiple of a cell; the last piece may be shorter. */

@@ -3,23 +3,23 @@ package io.blockring.store;
 /**
  * Where a block is on its disk, and how.
  *
- * @param slot which slot
- * @param offset of the block's record in its region; 0 for a block with a slot to itself
+ * @param extent which extent
+ * @param offset of the block's record in its region; 0 for a block with an extent to itself
  * @param length bytes of the block, as readers see it
- * @param isSmall whether it lies in a region, behind its header, or has a slot to itself
+ * @param isSmall whether it lies in a region, behind its header, or has an extent to itself
  * @param encoding how its bytes are stored; what is not plain lies in a region
  */
-record Place(int slot, int offset, int length, boolean isSmall, Encoding encoding) {
+record Place(int extent, int offset, int length, boolean isSmall, Encoding encoding) {
   /** Records in a region start at multiples of this. */
   static final int UNIT_BYTES = 64;
 
-  static Place large(int slot, int length) {
-    return new Place(slot, 0, length, false, Encoding.PLAIN);
+  static Place large(int extent, int length) {
+    return new Place(extent, 0, length, false, Encoding.PLAIN);
   }
 
   /** Whether plain blocks of this length are packed into regions. */
-  static boolean isSmall(int length, int slotBytes) {
-    return length < Math.min(slotBytes / 4, SmallBlocks.LENGTH_LIMIT);
+  static boolean isSmall(int length, int extentBytes) {
+    return length < Math.min(extentBytes / 4, SmallBlocks.LENGTH_LIMIT);
   }
 
   /** What a block of this length, stored as this many bytes, takes of its region. */

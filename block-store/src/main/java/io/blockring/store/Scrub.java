@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads every committed block of a disk once in a while and proves it, so that what has rotted is
+ * Reads every committed block of a disk once in a while and verifies it, so that what has rotted is
  * gone before a reader waits for it. One thread, evenly paced over the period; skips a step while
  * readers or writers queue for the disk. Reads the device, not the page cache.
  */
@@ -26,10 +26,10 @@ final class Scrub {
   private final Disk disk;
   final PeriodicTask thread;
 
-  /** Bytes proved since the start. Written in {@link #step} only. */
+  /** Bytes verified since the start. Written in {@link #step} only. */
   volatile long scrubbedBytes;
 
-  private int nextSlot;
+  private int nextExtent;
 
   /** Until a file system that opens files for direct reads turns out to refuse them. */
   private volatile boolean isPossible = true;
@@ -39,9 +39,9 @@ final class Scrub {
    */
   Scrub(Disk disk, String name) {
     this.disk = disk;
-    // Each slot is read once in a period.
-    Duration perSlot = disk.settings.scrubPeriod().dividedBy(disk.capacity.slots());
-    Duration pause = perSlot.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perSlot;
+    // Each extent is read once in a period.
+    Duration perExtent = disk.settings.scrubPeriod().dividedBy(disk.capacity.extents());
+    Duration pause = perExtent.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perExtent;
     this.thread = PeriodicTask.onPlatformThread(name, pause, this::stepIfIdle);
   }
 
@@ -50,37 +50,41 @@ final class Scrub {
       LOG.warn("{}: its file system refuses direct reads, so blocks are not scrubbed", disk);
       thread.stop();
     } else if (disk.threads.queued() == 0 && disk.health.isReadable()) {
-      // Short blocks make more slots than the pause was computed for.
-      int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.slots());
+      // Short blocks make more extents than the pause was computed for.
+      int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.extents());
       for (int i = 0; i < steps; i++) {
         step();
       }
     }
   }
 
-  /** Proves the blocks of the next slot that has some. */
+  /** Verifies the blocks of the next extent that has some. */
   synchronized void step() {
     List<IndexRecord> blocks = new ArrayList<>();
     synchronized (disk.table) {
-      int next = disk.table.copyCommitted(nextSlot, 1, blocks::add);
-      nextSlot = next == SlotTable.NONE ? 0 : next;
+      int next = disk.table.copyCommitted(nextExtent, 1, blocks::add);
+      nextExtent = next == ExtentTable.NONE ? 0 : next;
       if (blocks.isEmpty()) {
         return;
       }
       disk.table.hold(blocks.getFirst().place());
     }
-    Place slot = blocks.getFirst().place();
-    try (DiskFile file = DiskFile.openDirect(disk.files.of(slot.slot()).path())) {
-      blocks.forEach(block -> prove(block, file));
+    Place extent = blocks.getFirst().place();
+    try (DiskFile file = DiskFile.openDirect(disk.files.of(extent.extent()).path())) {
+      blocks.forEach(block -> verify(block, file));
     } catch (IOException e) {
       // Of the process or the file system, like too many open files: it says nothing of the blocks.
-      LOG.warn("{}: slot {} cannot be opened to be proved: {}", disk, slot.slot(), e.getMessage());
+      LOG.warn(
+          "{}: extent {} cannot be opened to be verified: {}",
+          disk,
+          extent.extent(),
+          e.getMessage());
     } finally {
-      disk.table.release(slot);
+      disk.table.release(extent);
     }
   }
 
-  private void prove(IndexRecord block, DiskFile file) {
+  private void verify(IndexRecord block, DiskFile file) {
     Place place = block.place();
     try {
       BlockKey key = keyOf(block, file);
@@ -93,7 +97,7 @@ final class Scrub {
         isPossible = false;
         return;
       }
-      LOG.warn("{}: block in slot {}: {}", disk, place.slot(), e.getMessage());
+      LOG.warn("{}: block in extent {}: {}", disk, place.extent(), e.getMessage());
       disk.dropCorrupt(block.fingerprint(), place);
     }
   }

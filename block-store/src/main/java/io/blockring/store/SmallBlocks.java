@@ -31,12 +31,12 @@ final class SmallBlocks {
   /** Plain blocks must be shorter. */
   static final int LENGTH_LIMIT = 1 << LENGTH_BITS;
 
-  /** Slots must be fewer. */
-  static final int SLOT_LIMIT = 1 << 24;
+  /** Extents must be fewer. */
+  static final int EXTENT_LIMIT = 1 << 24;
 
   private final List<long[]> fingerprints = new ArrayList<>();
 
-  /** Committed bit, copy bit, slot, offset in units, length. */
+  /** Committed bit, copy bit, extent, offset in units, length. */
   private final List<long[]> places = new ArrayList<>();
 
   private final List<int[]> nexts = new ArrayList<>();
@@ -63,7 +63,7 @@ final class SmallBlocks {
     fingerprints.get(entry >> CHUNK_BITS)[entry & (CHUNK - 1)] = fingerprint;
     setPacked(
         entry,
-        (long) place.slot() << (OFFSET_BITS + LENGTH_BITS)
+        (long) place.extent() << (OFFSET_BITS + LENGTH_BITS)
             | (long) (place.offset() / Place.UNIT_BYTES) << LENGTH_BITS
             | place.length() & (LENGTH_LIMIT - 1));
     int above = place.length() >>> LENGTH_BITS << NEXT_BITS;

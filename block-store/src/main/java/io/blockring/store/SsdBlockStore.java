@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * it, as misses, and new blocks go to the others.
  */
 public final class SsdBlockStore implements BlockStore {
-  private final int slotBytes;
+  private final int extentBytes;
   private final boolean keepsCopies;
   private final List<DiskBay> bays;
   private final PeriodicTask watch;
@@ -33,7 +33,7 @@ public final class SsdBlockStore implements BlockStore {
     for (DiskSettings disk : settings.disks()) {
       all.add(new DiskBay(disk, settings, "disk-" + all.size(), nanoTime, this::findDisks));
     }
-    this.slotBytes = settings.slotBytes();
+    this.extentBytes = settings.extentBytes();
     this.keepsCopies = settings.localCopies() > 0;
     this.bays = List.copyOf(all);
     this.watch =
@@ -157,9 +157,9 @@ public final class SsdBlockStore implements BlockStore {
 
   private @Nullable Reservation reserve(
       BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
-    if (length <= 0 || length > slotBytes) {
+    if (length <= 0 || length > extentBytes) {
       throw new IllegalArgumentException(
-          "block " + key + " has " + length + " bytes, must have 1 to " + slotBytes);
+          "block " + key + " has " + length + " bytes, must have 1 to " + extentBytes);
     }
     if (contains(key)) {
       return null;
@@ -263,7 +263,7 @@ public final class SsdBlockStore implements BlockStore {
     disks.forEach(disk -> disk.upkeep.tend());
   }
 
-  /** Proves the blocks of one slot of each disk now, not when they are due. */
+  /** Verifies the blocks of one extent of each disk now, not when they are due. */
   void scrub() {
     disks.forEach(disk -> disk.scrub.step());
   }

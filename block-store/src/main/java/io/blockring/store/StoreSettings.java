@@ -10,7 +10,7 @@ import java.util.Map;
  * What the store was given.
  *
  * @param disks where blocks are kept; at least one, no path twice
- * @param slotBytes the largest block that can be kept: a power of two from 2 MiB to 16 MiB.
+ * @param extentBytes the largest block that can be kept: a power of two from 2 MiB to 16 MiB.
  *     Changing it empties the store
  * @param readThreads per disk
  * @param writeThreads per disk
@@ -22,13 +22,13 @@ import java.util.Map;
  *     it is a miss; the disk hangs when a call takes longer, or four times as long to write. A
  *     quarter of it is {@link #slowReadLimit}
  * @param retryAfter how long a disk in trouble is left alone between two trials
- * @param scrubPeriod in which every block is read and proved once
+ * @param scrubPeriod in which every block is read and verified once
  * @param localCopies the share of a full disk that local copies may keep, 0 to 1
  * @param volumes how blocks of these volumes are kept; of others as {@link VolumeKeeping#DEFAULT}
  */
 public record StoreSettings(
     List<DiskSettings> disks,
-    int slotBytes,
+    int extentBytes,
     int readThreads,
     int writeThreads,
     int queueBound,
@@ -41,10 +41,10 @@ public record StoreSettings(
     double localCopies,
     Map<VolumeId, VolumeKeeping> volumes) {
 
-  static final int SLOT_BYTES = 4 << 20;
+  static final int EXTENT_BYTES = 4 << 20;
 
-  private static final int MIN_SLOT_BYTES = 2 << 20;
-  private static final int MAX_SLOT_BYTES = 16 << 20;
+  private static final int MIN_EXTENT_BYTES = 2 << 20;
+  private static final int MAX_EXTENT_BYTES = 16 << 20;
 
   public StoreSettings {
     disks = List.copyOf(disks);
@@ -54,12 +54,12 @@ public record StoreSettings(
         disks.stream().map(disk -> disk.path().toAbsolutePath().normalize()).distinct().count();
     require(paths == disks.size(), "disks", disks, "each path once");
     require(
-        Integer.bitCount(slotBytes) == 1
-            && slotBytes >= MIN_SLOT_BYTES
-            && slotBytes <= MAX_SLOT_BYTES,
-        "slotBytes",
-        slotBytes,
-        "a power of two from " + MIN_SLOT_BYTES + " to " + MAX_SLOT_BYTES);
+        Integer.bitCount(extentBytes) == 1
+            && extentBytes >= MIN_EXTENT_BYTES
+            && extentBytes <= MAX_EXTENT_BYTES,
+        "extentBytes",
+        extentBytes,
+        "a power of two from " + MIN_EXTENT_BYTES + " to " + MAX_EXTENT_BYTES);
     require(readThreads > 0, "readThreads", readThreads, "at least 1");
     require(writeThreads > 0, "writeThreads", writeThreads, "at least 1");
     require(queueBound > 0, "queueBound", queueBound, "at least 1");
@@ -76,7 +76,7 @@ public record StoreSettings(
   }
 
   /**
-   * 4 MiB slots; 4 threads that read, 2 that write and a queue of 256 per disk; 16 M blocks per
+   * 4 MiB extents; 4 threads that read, 2 that write and a queue of 256 per disk; 16 M blocks per
    * disk; a flush every second or 256 MiB; reads are misses after 2 s, or 500 ms of waiting for the
    * device; disks in trouble are tried every 2 s; a scrub takes two weeks.
    */
@@ -89,7 +89,7 @@ public record StoreSettings(
       List<DiskSettings> disks, int readThreads, int writeThreads, double localCopies) {
     return new StoreSettings(
         disks,
-        SLOT_BYTES,
+        EXTENT_BYTES,
         readThreads,
         writeThreads,
         256,
@@ -115,7 +115,7 @@ public record StoreSettings(
   public StoreSettings withVolumes(Map<VolumeId, VolumeKeeping> other) {
     return new StoreSettings(
         disks,
-        slotBytes,
+        extentBytes,
         readThreads,
         writeThreads,
         queueBound,

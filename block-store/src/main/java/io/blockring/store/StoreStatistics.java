@@ -16,7 +16,7 @@ import java.util.List;
  * @param packedBytes what was written of compressed blocks
  * @param packedFromBytes the same blocks before
  * @param expiredBlocks dropped because they were older than their volumes allow
- * @param scrubbedBytes read and proved without a reader
+ * @param scrubbedBytes read and verified without a reader
  * @param refusedBlocks that were not kept: no room could be taken, or the disk failed
  */
 public record StoreStatistics(
@@ -79,8 +79,8 @@ public record StoreStatistics(
 
   /** How much of {@link #capacityBytes} an uncompressed block of this length needs at most. */
   public static long roomOf(int length) {
-    if (!Place.isSmall(length, StoreSettings.SLOT_BYTES)) {
-      return SlotFiles.room(length, StoreSettings.SLOT_BYTES);
+    if (!Place.isSmall(length, StoreSettings.EXTENT_BYTES)) {
+      return ExtentFiles.room(length, StoreSettings.EXTENT_BYTES);
     }
     int record = Place.recordBytes(length, length);
     // With its part of the region's last page.

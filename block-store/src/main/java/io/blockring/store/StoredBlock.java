@@ -17,11 +17,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease on a block of one disk. Bytes that are in the page cache are copied and proved at once;
+ * A lease on a block of one disk. Bytes that are in the page cache are copied and verified at once;
  * others are first brought there by the disk's own threads.
  */
 final class StoredBlock implements BlockLease {
-  /** Read in one go, so that a cell is proved while it is in the processor's cache. */
+  /** Read in one go, so that a cell is verified while it is in the processor's cache. */
   private static final int PIECE_BYTES = 256 * 1024;
 
   private final Disk disk;
@@ -34,7 +34,7 @@ final class StoredBlock implements BlockLease {
 
   private final boolean usesRecentHeaders;
 
-  /** Null until it has been read and proved. */
+  /** Null until it has been read and verified. */
   private volatile @Nullable BlockHeader header;
 
   /** Of a compressed block, once it was read from: before, nobody can say where a range is. */
@@ -43,15 +43,15 @@ final class StoredBlock implements BlockLease {
   /** Made when something must be brought in. */
   private @Nullable BlockLoads loads;
 
-  /** The slot is held already. */
+  /** The extent is held already. */
   StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
-    this(disk, key, fingerprint, place, disk.files.of(place.slot()), true);
+    this(disk, key, fingerprint, place, disk.files.of(place.extent()), true);
   }
 
   /**
-   * The slot is held already.
+   * The extent is held already.
    *
-   * @param file of the slot's segment, however it was opened
+   * @param file of the extent's segment, however it was opened
    * @param usesRecentHeaders false when the header must be read from the file
    */
   StoredBlock(
@@ -118,12 +118,14 @@ final class StoredBlock implements BlockLease {
 
   @Override
   public boolean isVerified(int offset, int length) {
-    Proofs.Proof proof = disk.proofs.of(place);
-    if (proof != null && !file.isCounted(position + offset, length)) {
-      disk.proofs.forget(place);
+    VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
+    if (verified != null && !file.isCounted(position + offset, length)) {
+      disk.verifiedCells.forget(place);
     }
     // Looked up again: a load may have begun and brought the missing pages meanwhile.
-    return proof != null && proof == disk.proofs.of(place) && proof.covers(offset, length);
+    return verified != null
+        && verified == disk.verifiedCells.of(place)
+        && verified.covers(offset, length);
   }
 
   @Override
@@ -141,7 +143,7 @@ final class StoredBlock implements BlockLease {
     return verifiedHeader() != null;
   }
 
-  /** Looked up on first use: proved bytes leave without their header. */
+  /** Looked up on first use: verified bytes leave without their header. */
   private @Nullable BlockHeader verifiedHeader() {
     if (header == null && usesRecentHeaders) {
       BlockHeader recent = disk.headers.get(key, place);
@@ -176,11 +178,11 @@ final class StoredBlock implements BlockLease {
     Objects.checkFromIndexSize(offset, target.remaining(), length());
     requireOpen();
     if (isVerified || !isPlain()) {
-      Proofs.Proof proof = disk.proofs.of(place);
+      VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
       int length = target.remaining();
       boolean isRead = copy(offset, target, false);
-      if (isRead && proof != null && length > 0) {
-        proof.add(offset, length);
+      if (isRead && verified != null && length > 0) {
+        verified.add(offset, length);
       }
       return isRead;
     }
@@ -204,7 +206,7 @@ final class StoredBlock implements BlockLease {
     }
   }
 
-  /** Reads all of the block, and proves it. May wait for the disk. */
+  /** Reads all of the block, and verifies it. May wait for the disk. */
   void verify() throws IOException {
     ByteBuffer bytes = disk.buffers.take();
     try {
@@ -217,18 +219,18 @@ final class StoredBlock implements BlockLease {
   }
 
   /**
-   * Fills the target with bytes from {@code offset} that the header proves.
+   * Fills the target with bytes from {@code offset}, verified against the header.
    *
    * @param mayWait for the disk
    * @return false when it would have to wait and may not; the target's bytes mean nothing then
    */
   private boolean copy(int offset, ByteBuffer target, boolean mayWait) throws IOException {
-    BlockHeader proof = header(mayWait);
-    if (proof == null) {
+    BlockHeader checksums = header(mayWait);
+    if (checksums == null) {
       return false;
     }
     int end = offset + target.remaining();
-    // Whole cells can be read and proved where they are wanted.
+    // Whole cells can be read and verified where they are wanted.
     boolean isInPlace =
         isPlain()
             && target.isDirect()
@@ -254,7 +256,7 @@ final class StoredBlock implements BlockLease {
         if (cells == null) {
           return false;
         }
-        int bad = proof.firstWrong(cells, start / CELL_BYTES);
+        int bad = checksums.firstWrong(cells, start / CELL_BYTES);
         if (bad >= 0) {
           throw corrupt("cell " + bad + " does not match its checksum");
         }
@@ -308,15 +310,15 @@ final class StoredBlock implements BlockLease {
 
   /** Where a compressed block's pieces are; null when it would have to wait. */
   @Nullable Pieces pieces(boolean mayWait) throws IOException {
-    BlockHeader proof = header(mayWait);
+    BlockHeader checksums = header(mayWait);
     Pieces known = pieces;
-    if (known == null && proof != null) {
+    if (known == null && checksums != null) {
       ByteBuffer table = disk.buffers.take();
       try {
         if (read(table.limit(Pieces.tableBytes(length())), position, mayWait) == null) {
           return null;
         }
-        known = Pieces.read(table, length(), proof.storedBytes());
+        known = Pieces.read(table, length(), checksums.storedBytes());
       } finally {
         disk.buffers.giveBack(table);
       }
@@ -328,7 +330,7 @@ final class StoredBlock implements BlockLease {
     return known;
   }
 
-  /** The header, proved; null when it would have to wait. */
+  /** The header, verified; null when it would have to wait. */
   private @Nullable BlockHeader header(boolean mayWait) throws IOException {
     BlockHeader known = verifiedHeader();
     if (known == null) {
@@ -338,7 +340,7 @@ final class StoredBlock implements BlockLease {
         if (read(bytes, disk.files.headerPosition(place), mayWait) == null) {
           return null;
         }
-        String flaw = BlockHeader.flaw(bytes, key, place, disk.settings.slotBytes());
+        String flaw = BlockHeader.flaw(bytes, key, place, disk.settings.extentBytes());
         if (flaw != null) {
           throw corrupt(flaw);
         }

@@ -27,7 +27,7 @@ final class Tenants {
   private static final int FIRST_VOLUME = 2;
 
   /** One region is being filled while another may be emptied for it. */
-  private static final int MIN_SLOTS = 2;
+  private static final int MIN_EXTENTS = 2;
 
   private static final int OTHERS_TAG = 0;
   private static final int PINNED_TAG = -1;
@@ -50,19 +50,20 @@ final class Tenants {
     }
   }
 
-  private final int slots;
-  private final long slotRoom;
+  private final int extents;
+  private final long extentRoom;
   private final LongSupplier seconds;
   private volatile Rules rules;
 
   /**
-   * @param slots how many full slots the disk has room for
-   * @param slotRoom the bytes that a full slot takes
+   * @param extents how many full extents the disk has room for
+   * @param extentRoom the bytes that a full extent takes
    * @param seconds since 1970, never less than before while the process lives
    */
-  Tenants(Map<VolumeId, VolumeKeeping> volumes, int slots, long slotRoom, LongSupplier seconds) {
-    this.slotRoom = slotRoom;
-    this.slots = slots;
+  Tenants(
+      Map<VolumeId, VolumeKeeping> volumes, int extents, long extentRoom, LongSupplier seconds) {
+    this.extentRoom = extentRoom;
+    this.extents = extents;
     this.seconds = seconds;
     this.rules = rules(volumes, Map.of());
   }
@@ -77,13 +78,14 @@ final class Tenants {
   }
 
   private Rules rules(Map<VolumeId, VolumeKeeping> volumes, Map<VolumeId, Integer> before) {
-    int floors = (int) volumes.values().stream().mapToLong(volume -> floor(volume, slots)).sum();
-    int pinnable = Math.max(0, slots - Math.max(floors, slots / KeepAction.MIN_UNPINNED_SHARE) - 1);
+    int floors = (int) volumes.values().stream().mapToLong(volume -> floor(volume, extents)).sum();
+    int pinnable =
+        Math.max(0, extents - Math.max(floors, extents / KeepAction.MIN_UNPINNED_SHARE) - 1);
     Rules now =
         new Rules(new HashMap<>(before), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     now.add(Share.UNLIMITED, OTHERS_TAG, Duration.ZERO);
     now.add(
-        new Share(0, pinnable * slotRoom, rank(VolumeKeeping.Priority.HIGH) + 1, false),
+        new Share(0, pinnable * extentRoom, rank(VolumeKeeping.Priority.HIGH) + 1, false),
         PINNED_TAG,
         Duration.ZERO);
     List<VolumeId> inOrder = new ArrayList<>(before.keySet());
@@ -96,10 +98,13 @@ final class Tenants {
     for (VolumeId volume : inOrder) {
       VolumeKeeping keeping = volumes.getOrDefault(volume, VolumeKeeping.DEFAULT);
       now.numbers().put(volume, now.shares().size());
-      int ceiling = Math.max(MIN_SLOTS, (int) Math.ceil(keeping.ceiling() * slots));
+      int ceiling = Math.max(MIN_EXTENTS, (int) Math.ceil(keeping.ceiling() * extents));
       now.add(
           new Share(
-              floor(keeping, slots) * slotRoom, ceiling * slotRoom, rank(keeping.priority()), true),
+              floor(keeping, extents) * extentRoom,
+              ceiling * extentRoom,
+              rank(keeping.priority()),
+              true),
           tag(volume),
           keeping.ttl());
     }
@@ -194,8 +199,8 @@ final class Tenants {
     return seconds * TICKS / Math.max(1, ttl.toSeconds());
   }
 
-  private static int floor(VolumeKeeping keeping, int slots) {
-    return (int) Math.ceil(keeping.floor() * slots);
+  private static int floor(VolumeKeeping keeping, int extents) {
+    return (int) Math.ceil(keeping.floor() * extents);
   }
 
   private static int rank(VolumeKeeping.Priority priority) {

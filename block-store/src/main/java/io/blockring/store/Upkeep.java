@@ -16,19 +16,19 @@ import org.slf4j.LoggerFactory;
 final class Upkeep {
   private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
-  /** How long slots are given back in one go, so that flushes are not late. */
+  /** How long extents are given back in one go, so that flushes are not late. */
   private static final long HANDING_BACK_NANOS = 500_000_000L;
 
   /** A rewrite that failed, for want of space mostly, is not tried again before. */
   private static final long REWRITE_PAUSE_NANOS = 10_000_000_000L;
 
-  /** Slots looked at while the table is held: tens of microseconds while few expire. */
+  /** Extents looked at while the table is held: tens of microseconds while few expire. */
   private static final int SCANNED_PER_BATCH = 1024;
 
   /** The whole disk is looked through in this many rounds. */
   private static final int ROUNDS_PER_LOOK = 16;
 
-  /** More slots than one new block evicts, as a rule. */
+  /** More extents than one new block evicts, as a rule. */
   private static final int HANDED_BACK_PER_BATCH = 8;
 
   /** Blocks leave this much of a full file system to the index. */
@@ -58,7 +58,7 @@ final class Upkeep {
   private final Object handBackLock = new Object();
 
   /** Where the look for expired blocks goes on. */
-  private int nextSlot;
+  private int nextExtent;
 
   /**
    * @param nanoTime a monotonic clock
@@ -150,9 +150,9 @@ final class Upkeep {
     if (isDue && nanoTime.getAsLong() - noRewriteBeforeNanos >= 0) {
       noRewriteBeforeNanos = nanoTime.getAsLong() + REWRITE_PAUSE_NANOS;
       disk.log.rewrite(
-          (slot, enough, target) -> {
+          (extent, enough, target) -> {
             flushes.begins(); // A long rewrite does not hang.
-            return table.copyCommitted(slot, enough, target);
+            return table.copyCommitted(extent, enough, target);
           });
       noRewriteBeforeNanos = nanoTime.getAsLong();
     }
@@ -171,38 +171,38 @@ final class Upkeep {
   }
 
   /**
-   * Gives back the space of evicted slots that the store may not keep; false when there is none.
+   * Gives back the space of evicted extents that the store may not keep; false when there is none.
    */
   boolean handBack() throws IOException {
     synchronized (handBackLock) {
-      int slots = 0;
-      while (slots < HANDED_BACK_PER_BATCH && handBackOne()) {
-        slots++;
+      int extents = 0;
+      while (extents < HANDED_BACK_PER_BATCH && handBackOne()) {
+        extents++;
       }
-      return slots > 0;
+      return extents > 0;
     }
   }
 
   /** False when there is none to give. */
   private boolean handBackOne() throws IOException {
-    int slot = table.takeToHandBack();
-    if (slot == SlotTable.NONE) {
+    int extent = table.takeToHandBack();
+    if (extent == ExtentTable.NONE) {
       return false;
     }
     boolean isDone = false;
     try {
       writeLog();
-      disk.files.punch(slot);
+      disk.files.punch(extent);
       isDone = true;
     } finally {
-      table.handedBack(slot, isDone);
+      table.handedBack(extent, isDone);
     }
     return true;
   }
 
   /**
-   * A log that has no room for "slot freed" is no reason to keep the slot: were its entry to come
-   * back after a restart, it would meet zeros and be dropped. The log is rewritten later.
+   * A log that has no room for "extent freed" is no reason to keep the extent: were its entry to
+   * come back after a restart, it would meet zeros and be dropped. The log is rewritten later.
    */
   private void writeLog() throws IOException {
     try {
@@ -215,14 +215,14 @@ final class Upkeep {
   }
 
   /**
-   * Readers hardly notice: the table is let go of after every few slots, and no disk is touched.
+   * Readers hardly notice: the table is let go of after every few extents, and no disk is touched.
    */
   private void expire() {
     int left = table.highWater() / ROUNDS_PER_LOOK + 1;
     do {
-      int from = nextSlot;
-      nextSlot = table.expire(from, SCANNED_PER_BATCH);
-      left -= nextSlot - from;
-    } while (left > 0 && nextSlot > 0);
+      int from = nextExtent;
+      nextExtent = table.expire(from, SCANNED_PER_BATCH);
+      left -= nextExtent - from;
+    } while (left > 0 && nextExtent > 0);
   }
 }

@@ -12,20 +12,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BlockTableTest {
-  private static final int SLOT_BYTES = 4 << 20;
+  private static final int EXTENT_BYTES = 4 << 20;
 
-  private BlockTable table(int slots) {
-    return table(slots, 1 << 24);
+  private BlockTable table(int extents) {
+    return table(extents, 1 << 24);
   }
 
-  private BlockTable table(int slots, int maxBlocks) {
-    long room = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
+  private BlockTable table(int extents, int maxBlocks) {
+    long room = ExtentFiles.room(EXTENT_BYTES, EXTENT_BYTES);
     return new BlockTable(
-        slots * room,
-        SLOT_BYTES,
+        extents * room,
+        EXTENT_BYTES,
         maxBlocks,
         0.25,
-        new Tenants(Map.of(), slots, room, () -> 0),
+        new Tenants(Map.of(), extents, room, () -> 0),
         record -> {});
   }
 
@@ -50,7 +50,7 @@ class BlockTableTest {
     int hits = 0;
     for (int lap = 0; lap < 5; lap++) {
       for (int i = 0; i < 10_000; i++) {
-        hits += isHit(table, i, SLOT_BYTES) ? 1 : 0;
+        hits += isHit(table, i, EXTENT_BYTES) ? 1 : 0;
       }
     }
     assertThat(hits).isGreaterThan(4 * 10_000 * 7 / 100);
@@ -64,10 +64,10 @@ class BlockTableTest {
     int hotHits = 0;
     for (int i = 0; i < 200_000; i++) {
       if (i % 2 == 0) {
-        isHit(table, 1_000_000 + i, SLOT_BYTES);
+        isHit(table, 1_000_000 + i, EXTENT_BYTES);
       } else {
         hot++;
-        hotHits += isHit(table, random.nextInt(600), SLOT_BYTES) ? 1 : 0;
+        hotHits += isHit(table, random.nextInt(600), EXTENT_BYTES) ? 1 : 0;
       }
     }
     assertThat((double) hotHits / hot).isGreaterThan(0.95);
@@ -78,11 +78,11 @@ class BlockTableTest {
     BlockTable table = table(1000);
     SplittableRandom random = new SplittableRandom(6);
     for (int i = 0; i < 50_000; i++) {
-      isHit(table, random.nextInt(1000), SLOT_BYTES);
+      isHit(table, random.nextInt(1000), EXTENT_BYTES);
     }
     int hits = 0;
     for (int i = 0; i < 50_000; i++) {
-      boolean isHit = isHit(table, 1_000_000 + random.nextInt(800), SLOT_BYTES);
+      boolean isHit = isHit(table, 1_000_000 + random.nextInt(800), EXTENT_BYTES);
       hits += isHit && i >= 40_000 ? 1 : 0;
     }
     assertThat(hits).isGreaterThan(9_000);
@@ -92,11 +92,11 @@ class BlockTableTest {
   void new_loop_that_fits_takes_over_from_blocks_that_are_used_no_more() {
     BlockTable table = table(1000);
     for (int i = 0; i < 20_000; i++) {
-      isHit(table, i % 1000, SLOT_BYTES);
+      isHit(table, i % 1000, EXTENT_BYTES);
     }
     int hits = 0;
     for (int i = 0; i < 20 * 800; i++) {
-      boolean isHit = isHit(table, 1_000_000 + i % 800, SLOT_BYTES);
+      boolean isHit = isHit(table, 1_000_000 + i % 800, EXTENT_BYTES);
       hits += isHit && i >= 19 * 800 ? 1 : 0;
     }
     assertThat(hits).isGreaterThan(700);
@@ -112,7 +112,7 @@ class BlockTableTest {
       if (place != null && random.nextInt(4) == 0) {
         assertThat(table.remove(fingerprint, place)).isTrue();
       } else if (place == null) {
-        int length = 1 + random.nextInt(random.nextInt(8) == 0 ? SLOT_BYTES : 50_000);
+        int length = 1 + random.nextInt(random.nextInt(8) == 0 ? EXTENT_BYTES : 50_000);
         Place taken = table.take(Tenants.OTHERS, false, length, length);
         if (taken != null && random.nextInt(10) == 0) {
           table.abandon(taken, false);
@@ -121,13 +121,13 @@ class BlockTableTest {
         }
       }
     }
-    Map<Integer, List<Place>> bySlot = new HashMap<>();
+    Map<Integer, List<Place>> byExtent = new HashMap<>();
     long bytes = 0;
     int blocks = 0;
     for (int i = 0; i < 3000; i++) {
       Place place = table.find(FingerprintMap.mix(i));
       if (place != null) {
-        bySlot.computeIfAbsent(place.slot(), slot -> new ArrayList<>()).add(place);
+        byExtent.computeIfAbsent(place.extent(), extent -> new ArrayList<>()).add(place);
         bytes += place.length();
         blocks++;
       }
@@ -135,7 +135,7 @@ class BlockTableTest {
     assertThat(table.blocks()).isEqualTo(blocks);
     assertThat(table.bytes).isEqualTo(bytes);
     assertThat(table.leases()).isZero();
-    bySlot.values().forEach(BlockTableTest::assertDisjoint);
+    byExtent.values().forEach(BlockTableTest::assertDisjoint);
   }
 
   @Test
@@ -143,16 +143,16 @@ class BlockTableTest {
     BlockTable table = table(64);
     SplittableRandom random = new SplittableRandom(3);
     for (int i = 0; i < 2000; i++) {
-      isHit(table, random.nextInt(900), i % 9 == 0 ? SLOT_BYTES - i : 3000 + i);
+      isHit(table, random.nextInt(900), i % 9 == 0 ? EXTENT_BYTES - i : 3000 + i);
     }
     for (int i = 0; i < 900; i++) {
       Place place = table.find(FingerprintMap.mix(i));
       assertThat(place == null || table.commit(FingerprintMap.mix(i), place)).isTrue();
     }
     List<IndexRecord> copied = new ArrayList<>();
-    int slot = 0;
-    while (slot != SlotTable.NONE) {
-      slot = table.copyCommitted(slot, 10, copied::add);
+    int extent = 0;
+    while (extent != ExtentTable.NONE) {
+      extent = table.copyCommitted(extent, 10, copied::add);
     }
 
     BlockTable restored = table(64);
@@ -172,11 +172,11 @@ class BlockTableTest {
   @Test
   void impossible_records_are_passed_over() {
     BlockTable table = table(4);
-    table.restore(TestBlocks.added(1, Place.large(SlotTable.maxSlots(4), 100)));
+    table.restore(TestBlocks.added(1, Place.large(ExtentTable.maxExtents(4), 100)));
     table.restore(TestBlocks.added(1, Place.large(-1, 100)));
-    table.restore(TestBlocks.added(1, Place.large(0, SLOT_BYTES + 1)));
+    table.restore(TestBlocks.added(1, Place.large(0, EXTENT_BYTES + 1)));
     table.restore(TestBlocks.added(1, TestBlocks.small(0, 63, 100)));
-    table.restore(TestBlocks.added(1, TestBlocks.small(0, SLOT_BYTES - 64, 100)));
+    table.restore(TestBlocks.added(1, TestBlocks.small(0, EXTENT_BYTES - 64, 100)));
     table.restore(TestBlocks.added(1, TestBlocks.small(0, 0, 2 << 20)));
     table.restore(TestBlocks.added(1, TestBlocks.small(0, Integer.MIN_VALUE, 100)));
     table.restored();
@@ -195,10 +195,10 @@ class BlockTableTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10_000, 1_153_433, SLOT_BYTES})
+  @ValueSource(ints = {10_000, 1_153_433, EXTENT_BYTES})
   void a_block_takes_at_most_32_bytes_of_memory(int length) {
     int blocks = 200_000;
-    BlockTable table = table((int) (blocks * StoreStatistics.roomOf(length) / SLOT_BYTES) + 1);
+    BlockTable table = table((int) (blocks * StoreStatistics.roomOf(length) / EXTENT_BYTES) + 1);
     for (int i = 0; i < blocks; i++) {
       isHit(table, i, length);
     }

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BlockWalkTest {
-  private static final int SLOTS = 24;
+  private static final int EXTENTS = 24;
   private static final int SMALL = 9_000;
 
   @TempDir Path directory;
   @TempDir Path other;
 
   private SsdBlockStore open() throws IOException {
-    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, SLOTS)));
+    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, EXTENTS)));
   }
 
   private static List<KeptBlock> walk(BlockStore store) {
@@ -51,10 +51,10 @@ class BlockWalkTest {
     try (SsdBlockStore store =
         SsdBlockStore.open(
             TestBlocks.settings(
-                TestBlocks.disk(directory, SLOTS), TestBlocks.disk(other, SLOTS)))) {
+                TestBlocks.disk(directory, EXTENTS), TestBlocks.disk(other, EXTENTS)))) {
       for (int i = 0; i < 30; i++) {
         BlockKey key = TestBlocks.anyKey(i);
-        int length = i % 3 == 0 ? SMALL : TestBlocks.SLOT_BYTES - i;
+        int length = i % 3 == 0 ? SMALL : TestBlocks.EXTENT_BYTES - i;
         assertThat(TestBlocks.put(store, key, length)).isTrue();
         put.add(kept(key, length));
       }
@@ -63,7 +63,7 @@ class BlockWalkTest {
     try (SsdBlockStore store =
         SsdBlockStore.open(
             TestBlocks.settings(
-                TestBlocks.disk(directory, SLOTS), TestBlocks.disk(other, SLOTS)))) {
+                TestBlocks.disk(directory, EXTENTS), TestBlocks.disk(other, EXTENTS)))) {
       assertThat(walk(store)).containsExactlyInAnyOrderElementsOf(put);
     }
   }
@@ -72,7 +72,7 @@ class BlockWalkTest {
   void pinned_blocks_come_first_then_those_used_most() throws IOException {
     try (SsdBlockStore store = open()) {
       for (int i = 0; i < 9; i++) {
-        TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES);
+        TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES);
       }
       for (int use = 0; use < 8; use++) {
         TestBlocks.lease(store, TestBlocks.key(4)).close();
@@ -86,7 +86,7 @@ class BlockWalkTest {
         TestBlocks.lease(store, TestBlocks.key(7)).close();
       }
       store.keep(KeepAction.PIN, TestBlocks.key(5), TestBlocks.VOLUME);
-      TestBlocks.put(store, TestBlocks.packedKey(50), TestBlocks.SLOT_BYTES - 8);
+      TestBlocks.put(store, TestBlocks.packedKey(50), TestBlocks.EXTENT_BYTES - 8);
       store.keep(KeepAction.PIN, TestBlocks.packedKey(50), TestBlocks.PACKING_VOLUME);
       List<KeptBlock> walked = walk(store);
       assertThat(walked.subList(0, 2))
@@ -105,7 +105,7 @@ class BlockWalkTest {
   void what_goes_while_it_walks_is_passed_over_and_nothing_stays_held() throws IOException {
     try (SsdBlockStore store = open()) {
       for (int i = 0; i < 9; i++) {
-        TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES);
+        TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES);
       }
       BlockWalk walk = store.walk();
       assertThat(walk.next()).isNotNull();

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CapacityTest {
   private static final int MIB = 1 << 20;
-  private static final int BLOCK = StoreSettings.SLOT_BYTES;
+  private static final int BLOCK = StoreSettings.EXTENT_BYTES;
   private static final long BUDGET = Long.getLong("store.capacity.mebibytes", 96) * MIB;
 
   @TempDir Path directory;

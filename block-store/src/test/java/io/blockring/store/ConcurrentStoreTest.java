@@ -116,7 +116,7 @@ class ConcurrentStoreTest {
   private StoreSettings flushingEvery(Duration interval) {
     return new StoreSettings(
         List.of(TestBlocks.disk(directory, 6)),
-        TestBlocks.SLOT_BYTES,
+        TestBlocks.EXTENT_BYTES,
         READ_THREADS,
         WRITE_THREADS,
         QUEUE_BOUND,
@@ -155,7 +155,7 @@ class ConcurrentStoreTest {
   }
 
   private static int length(int key) {
-    return key % 6 == 0 ? TestBlocks.SLOT_BYTES - key : 1 + key * 2000;
+    return key % 6 == 0 ? TestBlocks.EXTENT_BYTES - key : 1 + key * 2000;
   }
 
   private static void awaitQuietly(CountDownLatch latch) {

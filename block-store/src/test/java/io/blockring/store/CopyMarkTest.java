@@ -20,7 +20,7 @@ class CopyMarkTest {
 
   private SsdBlockStore open(double localCopies) throws IOException {
     return SsdBlockStore.open(
-        TestBlocks.settings(TestBlocks.SLOT_BYTES, localCopies, TestBlocks.disk(directory, 8)));
+        TestBlocks.settings(TestBlocks.EXTENT_BYTES, localCopies, TestBlocks.disk(directory, 8)));
   }
 
   private static void putCopy(BlockStore store, BlockKey key, int length) {

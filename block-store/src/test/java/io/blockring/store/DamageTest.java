@@ -55,7 +55,7 @@ class DamageTest {
   void one_flipped_bit_in_a_cell_is_found_and_the_block_dropped() throws IOException {
     BlockKey key = TestBlocks.key(0);
     try (SsdBlockStore store = open()) {
-      TestBlocks.put(store, key, TestBlocks.SLOT_BYTES);
+      TestBlocks.put(store, key, TestBlocks.EXTENT_BYTES);
       long position;
       try (BlockLease lease = TestBlocks.lease(store, key)) {
         position = lease.position() + 1_234_567;
@@ -69,16 +69,16 @@ class DamageTest {
   }
 
   @Test
-  void two_swapped_slots_are_two_misses() throws IOException {
+  void two_swapped_extents_are_two_misses() throws IOException {
     BlockKey one = TestBlocks.key(0);
     BlockKey two = TestBlocks.key(1);
     try (SsdBlockStore store = open()) {
-      TestBlocks.put(store, one, TestBlocks.SLOT_BYTES);
-      TestBlocks.put(store, two, TestBlocks.SLOT_BYTES);
+      TestBlocks.put(store, one, TestBlocks.EXTENT_BYTES);
+      TestBlocks.put(store, two, TestBlocks.EXTENT_BYTES);
       Path segment = directory.resolve("segment-000000");
-      int headerBytes = SlotFiles.headerBytes(TestBlocks.SLOT_BYTES);
+      int headerBytes = ExtentFiles.headerBytes(TestBlocks.EXTENT_BYTES);
       swap(segment, 0, headerBytes, headerBytes);
-      swap(segment, position(store, one), position(store, two), TestBlocks.SLOT_BYTES);
+      swap(segment, position(store, one), position(store, two), TestBlocks.EXTENT_BYTES);
 
       assertThat(TestBlocks.read(store, one)).isNull();
       assertThat(TestBlocks.read(store, two)).isNull();
@@ -132,7 +132,7 @@ class DamageTest {
   }
 
   private static int length(int key) {
-    return key % 8 == 0 || key % 8 == 3 ? TestBlocks.SLOT_BYTES - key : 1 + key * 5000;
+    return key % 8 == 0 || key % 8 == 3 ? TestBlocks.EXTENT_BYTES - key : 1 + key * 5000;
   }
 
   private static void fill(SsdBlockStore store) {

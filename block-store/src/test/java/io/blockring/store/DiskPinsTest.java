@@ -12,17 +12,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What is pinned stays, whatever is read, until it is unpinned. */
 class DiskPinsTest {
-  private static final int SLOT = TestBlocks.SLOT_BYTES;
-  private static final int SLOTS = 14;
+  private static final int EXTENT = TestBlocks.EXTENT_BYTES;
+  private static final int EXTENTS = 14;
   private static final int SMALL = 20_000;
 
-  /** An eighth, and one slot, are for what is not pinned. */
-  private static final int PINNABLE = SLOTS - SLOTS / 8 - 1;
+  /** An eighth, and one extent, are for what is not pinned. */
+  private static final int PINNABLE = EXTENTS - EXTENTS / 8 - 1;
 
   @TempDir Path directory;
 
   private SsdBlockStore open() throws IOException {
-    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, SLOTS)));
+    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, EXTENTS)));
   }
 
   private static KeepCounts keep(SsdBlockStore store, KeepAction action, BlockKey key) {
@@ -35,12 +35,12 @@ class DiskPinsTest {
   }
 
   private static int length(int number) {
-    return number % 3 == 0 ? SLOT : number % 3 == 1 ? SMALL : SLOT - 5;
+    return number % 3 == 0 ? EXTENT : number % 3 == 1 ? SMALL : EXTENT - 5;
   }
 
   private static void readMuchElse(SsdBlockStore store) {
-    for (int i = 0; i < 3 * SLOTS; i++) {
-      TestBlocks.put(store, TestBlocks.key(1000 + i), SLOT);
+    for (int i = 0; i < 3 * EXTENTS; i++) {
+      TestBlocks.put(store, TestBlocks.key(1000 + i), EXTENT);
       TestBlocks.put(store, TestBlocks.key(2000 + i), SMALL);
       // Used often, and not twice in a row, which counts once.
       for (int use = 0; use < 16; use++) {
@@ -72,7 +72,7 @@ class DiskPinsTest {
     try (SsdBlockStore store = open()) {
       assertAllThere(store, blocks);
       long pinnedBytes = store.statistics().pinnedBytes();
-      assertThat(pinnedBytes).isBetween(6L * SLOT, 9L * SLOT);
+      assertThat(pinnedBytes).isBetween(6L * EXTENT, 9L * EXTENT);
       readMuchElse(store);
       assertAllThere(store, blocks);
       assertThat(store.statistics().pinnedBytes()).isEqualTo(pinnedBytes);
@@ -84,7 +84,7 @@ class DiskPinsTest {
       assertThat(store.statistics().pinnedBytes()).isZero();
       assertAllThere(store, blocks);
       readMuchElse(store);
-      // Those with a slot to themselves: a region's blocks were all used often.
+      // Those with an extent to themselves: a region's blocks were all used often.
       assertThat(store.contains(pinned(0))).isFalse();
       assertThat(store.contains(pinned(3))).isFalse();
       assertThat(store.statistics().corruptBlocks()).isZero();
@@ -103,8 +103,8 @@ class DiskPinsTest {
   void pin_that_does_not_fit_is_refused_with_the_arithmetic_and_the_block_stays_as_it_was()
       throws IOException {
     try (SsdBlockStore store = open()) {
-      for (int i = 0; i < SLOTS; i++) {
-        TestBlocks.put(store, TestBlocks.key(i), SLOT);
+      for (int i = 0; i < EXTENTS; i++) {
+        TestBlocks.put(store, TestBlocks.key(i), EXTENT);
       }
       for (int i = 0; i < PINNABLE; i++) {
         assertThat(keep(store, KeepAction.PIN, TestBlocks.key(i)).done()).isEqualTo(1);
@@ -114,7 +114,7 @@ class DiskPinsTest {
       assertThat(refused.reason())
           .contains(
               directory.toString(),
-              "of at most " + PINNABLE * SlotFiles.room(SLOT, SLOT) + " bytes are pinned");
+              "of at most " + PINNABLE * ExtentFiles.room(EXTENT, EXTENT) + " bytes are pinned");
       assertThat(store.contains(TestBlocks.key(PINNABLE))).isTrue();
       readMuchElse(store);
       assertThat(store.contains(TestBlocks.key(PINNABLE))).isFalse();
@@ -147,8 +147,8 @@ class DiskPinsTest {
   @Test
   void evicting_spares_what_is_pinned_and_says_so() throws IOException {
     try (SsdBlockStore store = open()) {
-      TestBlocks.put(store, TestBlocks.key(1), SLOT);
-      TestBlocks.put(store, TestBlocks.key(2), SLOT);
+      TestBlocks.put(store, TestBlocks.key(1), EXTENT);
+      TestBlocks.put(store, TestBlocks.key(2), EXTENT);
       keep(store, KeepAction.PIN, TestBlocks.key(1));
       assertThat(keep(store, KeepAction.EVICT, TestBlocks.key(1)).reason()).contains("pinned");
       assertThat(keep(store, KeepAction.EVICT, TestBlocks.key(2)).done()).isEqualTo(1);

@@ -62,7 +62,7 @@ class FaultyDiskIT {
     return SsdBlockStore.open(
         new StoreSettings(
             slow.disks(),
-            slow.slotBytes(),
+            slow.extentBytes(),
             2,
             2,
             64,
@@ -89,7 +89,7 @@ class FaultyDiskIT {
           () -> {
             // The disks' identities are drawn by lot, so a block may as well be the other disk's.
             if (state(store) == DiskState.HEALTHY && others.hasNext()) {
-              TestBlocks.put(store, others.next(), TestBlocks.SLOT_BYTES);
+              TestBlocks.put(store, others.next(), TestBlocks.EXTENT_BYTES);
             }
             return state(store) == DiskState.READ_ONLY;
           });
@@ -150,7 +150,7 @@ class FaultyDiskIT {
 
   private static void fill(SsdBlockStore store) {
     for (int i = 0; i < BLOCKS; i++) {
-      assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES)).isTrue();
+      assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES)).isTrue();
     }
   }
 
@@ -161,7 +161,7 @@ class FaultyDiskIT {
       ByteBuffer read = TestBlocks.read(store, TestBlocks.key(i));
       if (read != null) {
         there++;
-        assertThat(read).isEqualTo(TestBlocks.bytes(TestBlocks.key(i), TestBlocks.SLOT_BYTES));
+        assertThat(read).isEqualTo(TestBlocks.bytes(TestBlocks.key(i), TestBlocks.EXTENT_BYTES));
       }
     }
     return there;
@@ -170,7 +170,8 @@ class FaultyDiskIT {
   private static boolean keepsNewBlocks(SsdBlockStore store) {
     return List.of(1001, 1002, 1003, 1004, 1005, 1006).stream()
         .map(TestBlocks::key)
-        .allMatch(key -> store.contains(key) || TestBlocks.put(store, key, TestBlocks.SLOT_BYTES));
+        .allMatch(
+            key -> store.contains(key) || TestBlocks.put(store, key, TestBlocks.EXTENT_BYTES));
   }
 
   private static DiskState state(SsdBlockStore store) {

@@ -46,15 +46,15 @@ class FullDiskIT {
   }
 
   @Test
-  void full_disk_costs_no_errors_and_goes_on_with_the_slots_it_has() throws Exception {
+  void full_disk_costs_no_errors_and_goes_on_with_the_extents_it_has() throws Exception {
     try (SsdBlockStore store = open()) {
       int kept = 0;
       for (int i = 0; i < 60; i++) {
-        kept += TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES) ? 1 : 0;
+        kept += TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES) ? 1 : 0;
       }
       assertThat(kept).isGreaterThan(50);
       assertThat(store.statistics().evictedBlocks()).isPositive();
-      assertAllRight(store, TestBlocks.SLOT_BYTES);
+      assertAllRight(store, TestBlocks.EXTENT_BYTES);
     }
   }
 
@@ -75,8 +75,8 @@ class FullDiskIT {
   @Test
   void disk_that_others_fill_refuses_and_resumes_when_they_leave() throws Exception {
     try (SsdBlockStore store = open()) {
-      assertThat(TestBlocks.put(store, TestBlocks.key(0), TestBlocks.SLOT_BYTES)).isTrue();
-      Reservation held = TestBlocks.reserve(store, TestBlocks.key(1), TestBlocks.SLOT_BYTES);
+      assertThat(TestBlocks.put(store, TestBlocks.key(0), TestBlocks.EXTENT_BYTES)).isTrue();
+      Reservation held = TestBlocks.reserve(store, TestBlocks.key(1), TestBlocks.EXTENT_BYTES);
       Path others = directory.resolve("others");
       fill(others);
 
@@ -87,9 +87,9 @@ class FullDiskIT {
       assertThat(store.statistics().disks()).allMatch(disk -> disk.isFull() && disk.isHealthy());
       Files.delete(others);
       store.flush();
-      assertThat(TestBlocks.put(store, TestBlocks.key(2), TestBlocks.SLOT_BYTES)).isTrue();
+      assertThat(TestBlocks.put(store, TestBlocks.key(2), TestBlocks.EXTENT_BYTES)).isTrue();
       assertThat(store.statistics().blocks()).isEqualTo(2);
-      assertAllRight(store, TestBlocks.SLOT_BYTES);
+      assertAllRight(store, TestBlocks.EXTENT_BYTES);
     }
   }
 
@@ -105,20 +105,20 @@ class FullDiskIT {
         }
       }
       for (int i = 0; i < 10; i++) {
-        assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES)).isFalse();
+        assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES)).isFalse();
         store.flush();
       }
       assertThat(store.statistics().disks().getFirst().state()).isEqualTo(DiskState.HEALTHY);
 
       Files.delete(others.getFirst());
       store.flush();
-      assertThat(TestBlocks.put(store, TestBlocks.key(1), TestBlocks.SLOT_BYTES)).isTrue();
-      assertAllRight(store, TestBlocks.SLOT_BYTES);
+      assertThat(TestBlocks.put(store, TestBlocks.key(1), TestBlocks.EXTENT_BYTES)).isTrue();
+      assertAllRight(store, TestBlocks.EXTENT_BYTES);
     }
   }
 
   private static ByteBuffer bytes(int number) {
-    return TestBlocks.bytes(TestBlocks.key(number), TestBlocks.SLOT_BYTES);
+    return TestBlocks.bytes(TestBlocks.key(number), TestBlocks.EXTENT_BYTES);
   }
 
   private static void fill(Path file) throws IOException {

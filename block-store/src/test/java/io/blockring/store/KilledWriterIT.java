@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class KilledWriterIT {
   private static final int KILLS = 6;
-  private static final int SLOTS = 40;
+  private static final int EXTENTS = 40;
 
   @TempDir Path directory;
 
@@ -87,7 +87,7 @@ class KilledWriterIT {
   }
 
   private static StoreSettings settings(Path directory) {
-    return TestBlocks.settings(TestBlocks.disk(directory, SLOTS));
+    return TestBlocks.settings(TestBlocks.disk(directory, EXTENTS));
   }
 
   /** Writes and flushes, and says what it flushed. Killed before it is through. */

@@ -16,14 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compressed blocks: less space, the same bytes and the same proofs. */
+/** Compressed blocks: less space, the same bytes and the same checksums. */
 class PackedBlockTest {
-  private static final int SLOT = TestBlocks.SLOT_BYTES;
+  private static final int EXTENT = TestBlocks.EXTENT_BYTES;
 
   @TempDir Path directory;
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 63, 4096, 65_536, 65_537, 300_001, SLOT - 1, SLOT})
+  @ValueSource(ints = {1, 63, 4096, 65_536, 65_537, 300_001, EXTENT - 1, EXTENT})
   void any_range_of_a_compressed_block_is_what_was_stored(int length) throws Exception {
     BlockKey key = TestBlocks.packedKey(1);
     ByteBuffer expected = TestBlocks.bytes(key, length);
@@ -46,13 +46,13 @@ class PackedBlockTest {
   @Test
   void checksums_are_of_the_plain_bytes() throws IOException {
     BlockKey key = TestBlocks.packedKey(1);
-    ByteBuffer plain = TestBlocks.bytes(key, SLOT);
+    ByteBuffer plain = TestBlocks.bytes(key, EXTENT);
     try (SsdBlockStore store = open(Compression.LZ4)) {
-      TestBlocks.put(store, key, SLOT);
+      TestBlocks.put(store, key, EXTENT);
       try (BlockLease lease = TestBlocks.lease(store, key)) {
         assertThat(lease.isPlain()).isFalse();
-        ByteBuffer checksums = ByteBuffer.allocate(Integer.BYTES * Blocks.cells(SLOT));
-        lease.checksums(0, Blocks.cells(SLOT), checksums);
+        ByteBuffer checksums = ByteBuffer.allocate(Integer.BYTES * Blocks.cells(EXTENT));
+        lease.checksums(0, Blocks.cells(EXTENT), checksums);
         checksums.flip();
         while (plain.hasRemaining()) {
           assertThat(checksums.getInt()).isEqualTo(BlockHeader.crc(plain, Blocks.CELL_BYTES));
@@ -65,7 +65,7 @@ class PackedBlockTest {
   void range_is_in_the_page_cache_once_it_was_loaded() throws Exception {
     BlockKey key = TestBlocks.packedKey(1);
     try (SsdBlockStore store = open(Compression.LZ4)) {
-      TestBlocks.put(store, key, SLOT);
+      TestBlocks.put(store, key, EXTENT);
       try (BlockLease lease = TestBlocks.lease(store, key)) {
         lease.load(100_000, 4096).get(60, TimeUnit.SECONDS);
         assertThat(lease.isInPageCache(100_000, 4096)).isTrue();
@@ -74,21 +74,21 @@ class PackedBlockTest {
   }
 
   @Test
-  void several_compressed_blocks_lie_in_one_slot_and_survive_a_restart() throws IOException {
+  void several_compressed_blocks_lie_in_one_extent_and_survive_a_restart() throws IOException {
     int blocks = 12;
     try (SsdBlockStore store = open(Compression.LZ4)) {
       for (int i = 0; i < blocks; i++) {
-        assertThat(TestBlocks.put(store, TestBlocks.packedKey(i), SLOT)).isTrue();
+        assertThat(TestBlocks.put(store, TestBlocks.packedKey(i), EXTENT)).isTrue();
       }
       assertThat(store.statistics().evictedBlocks()).isZero();
-      assertThat(store.statistics().packedFromBytes()).isEqualTo((long) blocks * SLOT);
-      assertThat(store.statistics().packedBytes()).isLessThan((long) blocks * SLOT / 3);
+      assertThat(store.statistics().packedFromBytes()).isEqualTo((long) blocks * EXTENT);
+      assertThat(store.statistics().packedBytes()).isLessThan((long) blocks * EXTENT / 3);
     }
     // Without the setting, too: it says how to write, not how to read.
     try (SsdBlockStore store = open(Compression.NONE)) {
       for (int i = 0; i < blocks; i++) {
         assertThat(TestBlocks.read(store, TestBlocks.packedKey(i)))
-            .isEqualTo(TestBlocks.bytes(TestBlocks.packedKey(i), SLOT));
+            .isEqualTo(TestBlocks.bytes(TestBlocks.packedKey(i), EXTENT));
       }
     }
   }
@@ -97,7 +97,7 @@ class PackedBlockTest {
   @EnumSource(Compression.class)
   void bytes_that_do_not_shrink_are_stored_as_they_are(Compression compression) throws IOException {
     BlockKey key = TestBlocks.packedKey(1);
-    ByteBuffer random = TestBlocks.bytes(TestBlocks.key(7), SLOT);
+    ByteBuffer random = TestBlocks.bytes(TestBlocks.key(7), EXTENT);
     try (SsdBlockStore store = open(compression)) {
       assertThat(TestBlocks.put(store, key, random)).isTrue();
       try (BlockLease lease = TestBlocks.lease(store, key)) {
@@ -113,7 +113,7 @@ class PackedBlockTest {
   void only_lz4_looks_past_a_first_part_that_does_not_shrink(Compression compression)
       throws IOException {
     BlockKey key = TestBlocks.packedKey(1);
-    ByteBuffer bytes = TestBlocks.bytes(key, SLOT);
+    ByteBuffer bytes = TestBlocks.bytes(key, EXTENT);
     bytes.put(0, TestBlocks.bytes(TestBlocks.key(7), 65_536), 0, 65_536);
     try (SsdBlockStore store = open(compression)) {
       TestBlocks.put(store, key, bytes);

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RestartTest {
   private static final int BLOCKS = Integer.getInteger("store.restart.blocks", 1_000_000);
-  private static final int SLOT_BYTES = 4 << 20;
+  private static final int EXTENT_BYTES = 4 << 20;
   private static final int LENGTH = 10_000;
-  private static final int IN_REGION = SLOT_BYTES / Place.recordBytes(LENGTH, LENGTH);
+  private static final int IN_REGION = EXTENT_BYTES / Place.recordBytes(LENGTH, LENGTH);
 
   @TempDir Path directory;
 
@@ -50,7 +50,7 @@ class RestartTest {
 
   private void writeIndex() throws IOException {
     try (Directory taken = Directory.take(directory)) {
-      DiskFormat format = DiskFormat.openOrReset(taken, SLOT_BYTES);
+      DiskFormat format = DiskFormat.openOrReset(taken, EXTENT_BYTES);
       IndexLog log = IndexLog.open(taken, format, new Object(), record -> {});
       for (int i = 0; i < BLOCKS; i++) {
         int offset = i % IN_REGION * Place.recordBytes(LENGTH, LENGTH);

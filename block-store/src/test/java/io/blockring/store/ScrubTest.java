@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What rots on a disk is found before a reader meets it. */
 class ScrubTest {
-  private static final int LENGTH = TestBlocks.SLOT_BYTES;
+  private static final int LENGTH = TestBlocks.EXTENT_BYTES;
   private static final int SMALL = 5000;
 
   @TempDir Path directory;
@@ -57,13 +57,13 @@ class ScrubTest {
   }
 
   private void wholeRound() {
-    for (int slot = 0; slot < 4; slot++) {
+    for (int extent = 0; extent < 4; extent++) {
       store.scrub();
     }
   }
 
   @Test
-  void proves_every_committed_block() throws IOException {
+  void verifies_every_committed_block() throws IOException {
     wholeRound();
     assertThat(store.statistics().scrubbedBytes()).isEqualTo(3L * LENGTH + 10 * SMALL);
     assertThat(store.statistics().corruptBlocks()).isZero();
@@ -103,7 +103,7 @@ class ScrubTest {
 
   @Test
   void rotten_header_is_dropped_though_it_cannot_say_whose_it_is() throws IOException {
-    // The header area of a segment comes first: that of slot 0, a large block.
+    // The header area of a segment comes first: that of extent 0, a large block.
     flip(20);
     wholeRound();
     assertThat(store.statistics().corruptBlocks()).isEqualTo(1);

@@ -64,7 +64,7 @@ class SlowDiskIT {
     return SsdBlockStore.open(
         new StoreSettings(
             some.disks(),
-            some.slotBytes(),
+            some.extentBytes(),
             2,
             2,
             64,
@@ -173,7 +173,7 @@ class SlowDiskIT {
 
   private static void fill(SsdBlockStore store) {
     for (int i = 0; i < BLOCKS; i++) {
-      assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES)).isTrue();
+      assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES)).isTrue();
     }
   }
 
@@ -200,7 +200,7 @@ class SlowDiskIT {
       ByteBuffer read = TestBlocks.read(store, TestBlocks.key(i));
       if (read != null) {
         there++;
-        assertThat(read).isEqualTo(TestBlocks.bytes(TestBlocks.key(i), TestBlocks.SLOT_BYTES));
+        assertThat(read).isEqualTo(TestBlocks.bytes(TestBlocks.key(i), TestBlocks.EXTENT_BYTES));
       }
     }
     return there;

@@ -58,9 +58,9 @@ class SlowDiskTest {
     opened = Disk.open(TestBlocks.disk(path, 4), settings(readDeadline), "disk-test", now::get);
     Reservation reservation =
         Objects.requireNonNull(
-            disk().reserve(KEY, TestBlocks.VOLUME, 0, TestBlocks.SLOT_BYTES, false));
+            disk().reserve(KEY, TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES, false));
     try (reservation) {
-      ByteBuffer bytes = TestBlocks.bytes(KEY, TestBlocks.SLOT_BYTES);
+      ByteBuffer bytes = TestBlocks.bytes(KEY, TestBlocks.EXTENT_BYTES);
       assertThat(reservation.commit(bytes).get(60, TimeUnit.SECONDS)).isTrue();
     }
   }
@@ -75,7 +75,7 @@ class SlowDiskTest {
     StoreSettings some = TestBlocks.settings(TestBlocks.disk(path, 4));
     return new StoreSettings(
         some.disks(),
-        some.slotBytes(),
+        some.extentBytes(),
         2,
         2,
         64,

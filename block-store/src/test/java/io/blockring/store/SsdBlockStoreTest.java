@@ -23,13 +23,13 @@ import org.junit.jupiter.api.io.TempDir;
 class SsdBlockStoreTest {
   @TempDir Path directory;
 
-  private SsdBlockStore open(int slots) throws IOException {
-    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, slots)));
+  private SsdBlockStore open(int extents) throws IOException {
+    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, extents)));
   }
 
   @Test
   void gives_back_every_range_of_what_was_committed() throws IOException {
-    int[] lengths = {1, 4095, 4096, 4097, 300_000, TestBlocks.SMALL_LIMIT, TestBlocks.SLOT_BYTES};
+    int[] lengths = {1, 4095, 4096, 4097, 300_000, TestBlocks.SMALL_LIMIT, TestBlocks.EXTENT_BYTES};
     try (SsdBlockStore store = open(8)) {
       for (int i = 0; i < lengths.length; i++) {
         assertThat(TestBlocks.put(store, TestBlocks.key(i), lengths[i])).isTrue();
@@ -49,7 +49,7 @@ class SsdBlockStoreTest {
 
   @Test
   void checksums_are_those_of_the_cells_and_the_bytes_lie_in_one_piece() throws IOException {
-    int length = TestBlocks.SLOT_BYTES - 100;
+    int length = TestBlocks.EXTENT_BYTES - 100;
     BlockKey key = TestBlocks.key(7);
     ByteBuffer expected = TestBlocks.bytes(key, length);
     try (SsdBlockStore store = open(4)) {
@@ -73,10 +73,10 @@ class SsdBlockStoreTest {
   @Test
   void what_was_written_is_in_the_page_cache_and_loading_it_succeeds() throws Exception {
     try (SsdBlockStore store = open(4)) {
-      TestBlocks.put(store, TestBlocks.key(1), TestBlocks.SLOT_BYTES);
+      TestBlocks.put(store, TestBlocks.key(1), TestBlocks.EXTENT_BYTES);
       try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {
-        assertThat(lease.isInPageCache(0, TestBlocks.SLOT_BYTES)).isTrue();
-        lease.load(0, TestBlocks.SLOT_BYTES).get(60, TimeUnit.SECONDS);
+        assertThat(lease.isInPageCache(0, TestBlocks.EXTENT_BYTES)).isTrue();
+        lease.load(0, TestBlocks.EXTENT_BYTES).get(60, TimeUnit.SECONDS);
       }
     }
   }
@@ -130,19 +130,19 @@ class SsdBlockStoreTest {
   }
 
   @Test
-  void budget_too_small_for_four_slots_is_refused_with_both_numbers() {
+  void budget_too_small_for_four_extents_is_refused_with_both_numbers() {
     DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(5_000_000), 0);
     assertThatThrownBy(() -> SsdBlockStore.open(TestBlocks.settings(disk)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("5000000")
-        .hasMessageContaining("4 slots");
+        .hasMessageContaining("4 extents");
   }
 
   @Test
   void smaller_budget_after_a_restart_gives_space_back() throws Exception {
     try (SsdBlockStore store = open(16)) {
       for (int i = 0; i < 16; i++) {
-        TestBlocks.put(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES);
+        TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES);
       }
     }
     DiskSettings smaller = TestBlocks.disk(directory, 6);
@@ -159,7 +159,7 @@ class SsdBlockStoreTest {
     try (SsdBlockStore store = open(4)) {
       for (int i = 0; i < 50; i++) {
         Reservation reservation =
-            TestBlocks.reserve(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES - i);
+            TestBlocks.reserve(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES - i);
         reservation.close();
         reservation.close();
       }
@@ -168,28 +168,28 @@ class SsdBlockStoreTest {
       }
       assertThat(store.statistics().blocks()).isZero();
       assertThat(store.statistics().activeLeases()).isZero();
-      assertThat(TestBlocks.put(store, TestBlocks.key(99), TestBlocks.SLOT_BYTES)).isTrue();
+      assertThat(TestBlocks.put(store, TestBlocks.key(99), TestBlocks.EXTENT_BYTES)).isTrue();
     }
   }
 
   @Test
-  void refuses_when_every_slot_is_reserved_or_leased_and_recovers() throws IOException {
+  void refuses_when_every_extent_is_reserved_or_leased_and_recovers() throws IOException {
     try (SsdBlockStore store = open(4)) {
       Reservation[] held =
           IntStream.range(0, 4)
-              .mapToObj(i -> TestBlocks.reserve(store, TestBlocks.key(i), TestBlocks.SLOT_BYTES))
+              .mapToObj(i -> TestBlocks.reserve(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES))
               .toArray(Reservation[]::new);
-      assertThat(store.reserve(TestBlocks.key(9), TestBlocks.VOLUME, 0, TestBlocks.SLOT_BYTES))
+      assertThat(store.reserve(TestBlocks.key(9), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES))
           .isNull();
       assertThat(store.statistics().refusedBlocks()).isEqualTo(1);
       held[0].close();
-      assertThat(TestBlocks.put(store, TestBlocks.key(9), TestBlocks.SLOT_BYTES)).isTrue();
+      assertThat(TestBlocks.put(store, TestBlocks.key(9), TestBlocks.EXTENT_BYTES)).isTrue();
       try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(9))) {
-        assertThat(lease.length()).isEqualTo(TestBlocks.SLOT_BYTES);
-        assertThat(store.reserve(TestBlocks.key(10), TestBlocks.VOLUME, 0, TestBlocks.SLOT_BYTES))
+        assertThat(lease.length()).isEqualTo(TestBlocks.EXTENT_BYTES);
+        assertThat(store.reserve(TestBlocks.key(10), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES))
             .isNull();
       }
-      assertThat(TestBlocks.put(store, TestBlocks.key(10), TestBlocks.SLOT_BYTES)).isTrue();
+      assertThat(TestBlocks.put(store, TestBlocks.key(10), TestBlocks.EXTENT_BYTES)).isTrue();
     }
   }
 
@@ -225,11 +225,13 @@ class SsdBlockStoreTest {
   }
 
   @Test
-  void length_beyond_a_slot_and_wrong_buffers_are_refused_with_their_numbers() throws IOException {
+  void length_beyond_an_extent_and_wrong_buffers_are_refused_with_their_numbers()
+      throws IOException {
     try (SsdBlockStore store = open(4)) {
       assertThatThrownBy(
               () ->
-                  store.reserve(TestBlocks.key(1), TestBlocks.VOLUME, 0, TestBlocks.SLOT_BYTES + 1))
+                  store.reserve(
+                      TestBlocks.key(1), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES + 1))
           .hasMessageContaining("2097153")
           .hasMessageContaining("2097152");
       try (Reservation reservation = TestBlocks.reserve(store, TestBlocks.key(1), 100)) {

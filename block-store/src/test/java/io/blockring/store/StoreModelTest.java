@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreModelTest {
   private static final int KEYS = 120;
   private static final int STEPS = 300;
-  private static final int SLOTS = 6;
+  private static final int EXTENTS = 6;
 
   private record Held(BlockKey key, BlockLease lease) {}
 
@@ -129,7 +129,7 @@ class StoreModelTest {
   }
 
   private SsdBlockStore open() throws IOException {
-    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, SLOTS)));
+    return SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, EXTENTS)));
   }
 
   private void rememberCommitted(SsdBlockStore store) {
@@ -189,7 +189,7 @@ class StoreModelTest {
   private static int length(BlockKey key) {
     int hash = (int) (FingerprintMap.of(key) >>> 33);
     return hash % 5 == 0
-        ? TestBlocks.SMALL_LIMIT + hash % (TestBlocks.SLOT_BYTES - TestBlocks.SMALL_LIMIT + 1)
+        ? TestBlocks.SMALL_LIMIT + hash % (TestBlocks.EXTENT_BYTES - TestBlocks.SMALL_LIMIT + 1)
         : 1 + hash % 100_000;
   }
 }

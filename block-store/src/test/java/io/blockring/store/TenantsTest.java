@@ -23,11 +23,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What volumes may have of a disk, and what others cost them: memory only, no disk. */
 class TenantsTest {
-  private static final int SLOTS = 1000;
-  private static final int SLOT_BYTES = 4 << 20;
-  private static final long ROOM = SlotFiles.room(SLOT_BYTES, SLOT_BYTES);
-  private static final VolumeId OWN = VolumeId.of("own", "", SLOT_BYTES, "etag");
-  private static final VolumeId OTHER = VolumeId.of("other", "", SLOT_BYTES, "etag");
+  private static final int EXTENTS = 1000;
+  private static final int EXTENT_BYTES = 4 << 20;
+  private static final long ROOM = ExtentFiles.room(EXTENT_BYTES, EXTENT_BYTES);
+  private static final VolumeId OWN = VolumeId.of("own", "", EXTENT_BYTES, "etag");
+  private static final VolumeId OTHER = VolumeId.of("other", "", EXTENT_BYTES, "etag");
   private static final int FOREIGN = 1_000_000;
 
   private final AtomicLong seconds = new AtomicLong(1_800_000_000);
@@ -43,7 +43,7 @@ class TenantsTest {
     int hits(VolumeId volume, boolean isCopy, int first, int count) {
       return (int)
           IntStream.range(first, first + count)
-              .filter(i -> isHit(volume, isCopy, i, SLOT_BYTES))
+              .filter(i -> isHit(volume, isCopy, i, EXTENT_BYTES))
               .count();
     }
 
@@ -63,15 +63,15 @@ class TenantsTest {
       return false;
     }
 
-    int slotsOf(VolumeId volume) {
+    int extentsOf(VolumeId volume) {
       return (int) Math.ceilDiv(table.bytesOf(tenants.shareOf(volume)), ROOM);
     }
   }
 
   private Disk disk(Map<VolumeId, VolumeKeeping> volumes) {
-    Tenants tenants = new Tenants(volumes, SLOTS, ROOM, seconds::get);
+    Tenants tenants = new Tenants(volumes, EXTENTS, ROOM, seconds::get);
     return new Disk(
-        new BlockTable(SLOTS * ROOM, SLOT_BYTES, 1 << 24, 0.25, tenants, log::add), tenants);
+        new BlockTable(EXTENTS * ROOM, EXTENT_BYTES, 1 << 24, 0.25, tenants, log::add), tenants);
   }
 
   private static VolumeKeeping keeping(double floor, double ceiling) {
@@ -89,93 +89,93 @@ class TenantsTest {
   /** Hits that a volume loses to a loop of another over ten times the store. */
   private static int lostToLoop(Disk disk, int blocks) {
     for (int i = 0; i < blocks; i++) {
-      disk.isHit(OWN, i, SLOT_BYTES);
+      disk.isHit(OWN, i, EXTENT_BYTES);
     }
     int lost = 0;
-    for (int i = 0; i < 5 * 10 * SLOTS; i++) {
-      disk.isHit(OTHER, FOREIGN + i % (10 * SLOTS), SLOT_BYTES);
+    for (int i = 0; i < 5 * 10 * EXTENTS; i++) {
+      disk.isHit(OTHER, FOREIGN + i % (10 * EXTENTS), EXTENT_BYTES);
       // Rarely: nothing but the floor keeps a block that is read once while the loop reads 50,000.
-      lost += i % 100 == 0 && !disk.isHit(OWN, (i / 100) % blocks, SLOT_BYTES) ? 1 : 0;
+      lost += i % 100 == 0 && !disk.isHit(OWN, (i / 100) % blocks, EXTENT_BYTES) ? 1 : 0;
     }
     return lost;
   }
 
   @Test
   void loop_of_another_volume_over_ten_times_the_store_costs_a_volume_within_its_floor_nothing() {
-    int blocks = SLOTS * 3 / 10;
+    int blocks = EXTENTS * 3 / 10;
     assertThat(lostToLoop(disk(Map.of(OWN, keeping(0.3, 1))), blocks)).isZero();
     assertThat(lostToLoop(disk(Map.of()), blocks)).as("without a floor").isPositive();
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10_000, SLOT_BYTES})
+  @ValueSource(ints = {10_000, EXTENT_BYTES})
   void volume_at_its_ceiling_makes_room_for_its_own(int length) {
     Disk disk = disk(Map.of(OWN, keeping(0, 0.2)));
-    int perSlot = length == SLOT_BYTES ? 1 : 400;
-    for (int i = 0; i < SLOTS / 2; i++) {
-      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    int perExtent = length == EXTENT_BYTES ? 1 : 400;
+    for (int i = 0; i < EXTENTS / 2; i++) {
+      disk.isHit(OTHER, FOREIGN + i, EXTENT_BYTES);
     }
-    for (int i = 0; i < SLOTS * perSlot; i++) {
+    for (int i = 0; i < EXTENTS * perExtent; i++) {
       disk.isHit(OWN, i, length);
-      assertThat(disk.slotsOf(OWN)).isLessThanOrEqualTo(SLOTS / 5);
+      assertThat(disk.extentsOf(OWN)).isLessThanOrEqualTo(EXTENTS / 5);
     }
-    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS / 5);
-    assertThat(disk.slotsOf(OTHER)).as("nothing was taken from others").isEqualTo(SLOTS / 2);
+    assertThat(disk.extentsOf(OWN)).isEqualTo(EXTENTS / 5);
+    assertThat(disk.extentsOf(OTHER)).as("nothing was taken from others").isEqualTo(EXTENTS / 2);
   }
 
   @Test
   void volume_over_a_ceiling_that_was_lowered_shrinks_to_it() {
     Disk before = disk(Map.of(OWN, keeping(0, 0.5)));
-    for (int i = 0; i < SLOTS / 2; i++) {
-      before.isHit(OWN, i, SLOT_BYTES);
+    for (int i = 0; i < EXTENTS / 2; i++) {
+      before.isHit(OWN, i, EXTENT_BYTES);
     }
     Disk after = restarted(before, Map.of(OWN, keeping(0, 0.2)));
-    assertThat(after.slotsOf(OWN)).isEqualTo(SLOTS / 2);
-    for (int i = 0; i < SLOTS; i++) {
-      after.isHit(OWN, SLOTS + i, SLOT_BYTES);
+    assertThat(after.extentsOf(OWN)).isEqualTo(EXTENTS / 2);
+    for (int i = 0; i < EXTENTS; i++) {
+      after.isHit(OWN, EXTENTS + i, EXTENT_BYTES);
     }
-    assertThat(after.slotsOf(OWN)).isEqualTo(SLOTS / 5);
+    assertThat(after.extentsOf(OWN)).isEqualTo(EXTENTS / 5);
   }
 
   @Test
   void settings_that_change_hold_for_the_blocks_that_are_there() {
     Disk disk = disk(Map.of(OWN, keeping(0, 0.5)));
-    for (int i = 0; i < SLOTS / 2; i++) {
-      disk.isHit(OWN, i, SLOT_BYTES);
-      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    for (int i = 0; i < EXTENTS / 2; i++) {
+      disk.isHit(OWN, i, EXTENT_BYTES);
+      disk.isHit(OTHER, FOREIGN + i, EXTENT_BYTES);
     }
     disk.table.keep(Map.of(OWN, keeping(0, 0.2), OTHER, keeping(0.3, 1)));
-    for (int i = 0; i < SLOTS; i++) {
-      disk.isHit(OWN, SLOTS + i, SLOT_BYTES);
+    for (int i = 0; i < EXTENTS; i++) {
+      disk.isHit(OWN, EXTENTS + i, EXTENT_BYTES);
     }
-    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS / 5);
+    assertThat(disk.extentsOf(OWN)).isEqualTo(EXTENTS / 5);
 
-    for (int i = 0; i < SLOTS * 3 / 10; i++) {
-      disk.isHit(OTHER, 2 * FOREIGN + i, SLOT_BYTES);
+    for (int i = 0; i < EXTENTS * 3 / 10; i++) {
+      disk.isHit(OTHER, 2 * FOREIGN + i, EXTENT_BYTES);
     }
     disk.table.keep(Map.of(OTHER, keeping(0.3, 1)));
-    for (int i = 0; i < 20 * SLOTS; i++) {
-      disk.isHit(OWN, 2 * SLOTS + i, SLOT_BYTES);
+    for (int i = 0; i < 20 * EXTENTS; i++) {
+      disk.isHit(OWN, 2 * EXTENTS + i, EXTENT_BYTES);
     }
-    assertThat(disk.slotsOf(OWN)).as("without a ceiling").isGreaterThan(SLOTS / 5);
-    assertThat(disk.slotsOf(OTHER)).as("its new floor").isEqualTo(SLOTS * 3 / 10);
+    assertThat(disk.extentsOf(OWN)).as("without a ceiling").isGreaterThan(EXTENTS / 5);
+    assertThat(disk.extentsOf(OTHER)).as("its new floor").isEqualTo(EXTENTS * 3 / 10);
   }
 
   @Test
   void a_ttl_that_changes_counts_from_when_blocks_were_filled() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(32))));
-    disk.isHit(OWN, 1, SLOT_BYTES);
+    disk.isHit(OWN, 1, EXTENT_BYTES);
     seconds.addAndGet(Duration.ofHours(10).toSeconds());
-    disk.isHit(OWN, 2, SLOT_BYTES);
+    disk.isHit(OWN, 2, EXTENT_BYTES);
     disk.table.keep(Map.of(OWN, keeping(Duration.ofHours(16))));
     seconds.addAndGet(Duration.ofHours(10).toSeconds());
     expire(disk);
-    assertThat(disk.isHit(OWN, 1, SLOT_BYTES)).as("20 hours old").isFalse();
-    assertThat(disk.isHit(OWN, 2, SLOT_BYTES)).as("10 hours old").isTrue();
+    assertThat(disk.isHit(OWN, 1, EXTENT_BYTES)).as("20 hours old").isFalse();
+    assertThat(disk.isHit(OWN, 2, EXTENT_BYTES)).as("10 hours old").isTrue();
     disk.table.keep(Map.of());
     seconds.addAndGet(Duration.ofDays(9).toSeconds());
     expire(disk);
-    assertThat(disk.isHit(OWN, 2, SLOT_BYTES)).as("has no ttl any more").isTrue();
+    assertThat(disk.isHit(OWN, 2, EXTENT_BYTES)).as("has no ttl any more").isTrue();
   }
 
   @Test
@@ -183,7 +183,7 @@ class TenantsTest {
     Disk disk = disk(Map.of(OWN, keeping(0.3, 1)));
     Map<VolumeId, VolumeKeeping> many = new HashMap<>();
     for (int i = 0; i < 255; i++) {
-      many.put(VolumeId.of("volume " + i, "", SLOT_BYTES, "etag"), keeping(0, 0.5));
+      many.put(VolumeId.of("volume " + i, "", EXTENT_BYTES, "etag"), keeping(0, 0.5));
     }
     assertThat(catchThrowableOfType(IllegalArgumentException.class, () -> disk.table.keep(many)))
         .hasMessageContaining("256 volumes")
@@ -195,27 +195,27 @@ class TenantsTest {
   @Test
   void blocks_of_a_lower_priority_go_first_and_never_push_out_higher_ones() {
     Disk disk = disk(Map.of(OWN, keeping(Priority.HIGH), OTHER, keeping(Priority.LOW)));
-    for (int i = 0; i < SLOTS; i++) {
-      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    for (int i = 0; i < EXTENTS; i++) {
+      disk.isHit(OTHER, FOREIGN + i, EXTENT_BYTES);
     }
-    for (int i = 0; i < SLOTS * 7 / 10; i++) {
-      disk.isHit(OWN, i, SLOT_BYTES);
+    for (int i = 0; i < EXTENTS * 7 / 10; i++) {
+      disk.isHit(OWN, i, EXTENT_BYTES);
     }
-    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS * 7 / 10);
-    for (int i = 0; i < 10 * SLOTS; i++) {
-      disk.isHit(OTHER, FOREIGN + i, SLOT_BYTES);
+    assertThat(disk.extentsOf(OWN)).isEqualTo(EXTENTS * 7 / 10);
+    for (int i = 0; i < 10 * EXTENTS; i++) {
+      disk.isHit(OTHER, FOREIGN + i, EXTENT_BYTES);
     }
-    assertThat(disk.slotsOf(OWN)).isEqualTo(SLOTS * 7 / 10);
-    for (int i = 0; i < 2 * SLOTS; i++) {
-      disk.isHit(OWN, i, SLOT_BYTES);
+    assertThat(disk.extentsOf(OWN)).isEqualTo(EXTENTS * 7 / 10);
+    for (int i = 0; i < 2 * EXTENTS; i++) {
+      disk.isHit(OWN, i, EXTENT_BYTES);
     }
-    assertThat(disk.slotsOf(OTHER)).isZero();
-    disk.isHit(OTHER, FOREIGN, SLOT_BYTES);
-    assertThat(disk.slotsOf(OTHER)).as("not admitted").isZero();
+    assertThat(disk.extentsOf(OTHER)).isZero();
+    disk.isHit(OTHER, FOREIGN, EXTENT_BYTES);
+    assertThat(disk.extentsOf(OTHER)).as("not admitted").isZero();
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10_000, SLOT_BYTES})
+  @ValueSource(ints = {10_000, EXTENT_BYTES})
   void block_goes_when_it_is_older_than_its_volume_allows_and_not_before(int length) {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     for (int i = 0; i < 100; i++) {
@@ -263,35 +263,35 @@ class TenantsTest {
   @Test
   void a_purge_of_a_full_disk_leaves_all_of_its_capacity() {
     Disk disk = disk(Map.of());
-    disk.hits(OWN, false, 0, SLOTS);
-    for (int i = 0; i < SLOTS; i++) {
+    disk.hits(OWN, false, 0, EXTENTS);
+    for (int i = 0; i < EXTENTS; i++) {
       long fingerprint = FingerprintMap.mix(i);
       disk.table.remove(fingerprint, Objects.requireNonNull(disk.table.find(fingerprint)));
     }
     // As upkeep does, on a file system that is a tenth larger than the budget.
-    for (long freeBytes = SLOTS / 10 * ROOM; ; freeBytes += ROOM) {
+    for (long freeBytes = EXTENTS / 10 * ROOM; ; freeBytes += ROOM) {
       disk.table.limitGrowth(freeBytes);
-      int slot = disk.table.takeToHandBack();
-      if (slot == SlotTable.NONE) {
+      int extent = disk.table.takeToHandBack();
+      if (extent == ExtentTable.NONE) {
         break;
       }
-      disk.table.handedBack(slot, true);
+      disk.table.handedBack(extent, true);
     }
-    assertThat(disk.table.leftBytes() / ROOM).isEqualTo(SLOTS);
-    assertThat(disk.table.roomFor(Set.of(OWN), false) / ROOM).isEqualTo(SLOTS);
+    assertThat(disk.table.leftBytes() / ROOM).isEqualTo(EXTENTS);
+    assertThat(disk.table.roomFor(Set.of(OWN), false) / ROOM).isEqualTo(EXTENTS);
   }
 
   @Test
-  void expired_block_that_is_being_read_keeps_its_slot_until_then() {
+  void expired_block_that_is_being_read_keeps_its_extent_until_then() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
-    disk.isHit(OWN, 1, SLOT_BYTES);
+    disk.isHit(OWN, 1, EXTENT_BYTES);
     Place leased = Objects.requireNonNull(disk.table.lease(FingerprintMap.mix(1)));
     seconds.addAndGet(Duration.ofHours(20).toSeconds());
     expire(disk);
     assertThat(disk.table.find(FingerprintMap.mix(1))).isNull();
     Place other =
-        Objects.requireNonNull(disk.table.take(Tenants.OTHERS, false, SLOT_BYTES, SLOT_BYTES));
-    assertThat(other.slot()).isNotEqualTo(leased.slot());
+        Objects.requireNonNull(disk.table.take(Tenants.OTHERS, false, EXTENT_BYTES, EXTENT_BYTES));
+    assertThat(other.extent()).isNotEqualTo(leased.extent());
     disk.table.release(leased);
     assertThat(disk.table.leases()).isZero();
   }
@@ -300,7 +300,7 @@ class TenantsTest {
   void copies_are_hit_at_the_second_read_on_a_disk_full_of_often_used_blocks() {
     Disk disk = disk(Map.of());
     for (int lap = 0; lap < 5; lap++) {
-      disk.hits(OWN, false, 0, 2 * SLOTS);
+      disk.hits(OWN, false, 0, 2 * EXTENTS);
     }
     // A file of which this node owns every third block.
     for (int i = 0; i < 100; i++) {
@@ -314,7 +314,7 @@ class TenantsTest {
   void copies_fill_free_space_and_go_first_above_their_share() {
     Disk disk = disk(Map.of());
     disk.hits(OWN, false, 0, 300);
-    disk.hits(OWN, true, FOREIGN, 5 * SLOTS);
+    disk.hits(OWN, true, FOREIGN, 5 * EXTENTS);
     assertThat(disk.table.copyBlocks).isEqualTo(700);
     disk.hits(OWN, false, 300, 450);
     assertThat(disk.hits(OWN, false, 0, 750)).isEqualTo(750);
@@ -323,18 +323,18 @@ class TenantsTest {
   @Test
   void copies_take_no_more_than_their_share_from_owned_blocks() {
     Disk disk = disk(Map.of());
-    disk.hits(OWN, false, 0, SLOTS);
-    disk.hits(OWN, true, FOREIGN, 5 * SLOTS);
-    assertThat(disk.table.copyBlocks).isEqualTo(SLOTS / 4);
+    disk.hits(OWN, false, 0, EXTENTS);
+    disk.hits(OWN, true, FOREIGN, 5 * EXTENTS);
+    assertThat(disk.table.copyBlocks).isEqualTo(EXTENTS / 4);
   }
 
   @Test
   void copies_within_their_share_stay_while_they_are_used_and_no_longer() {
     Disk disk = disk(Map.of());
-    disk.hits(OWN, false, 0, SLOTS);
+    disk.hits(OWN, false, 0, EXTENTS);
     disk.hits(OWN, true, FOREIGN, 200);
     for (int round = 0; round < 4; round++) {
-      disk.hits(OWN, false, SLOTS + 300 * round, 300);
+      disk.hits(OWN, false, EXTENTS + 300 * round, 300);
       assertThat(disk.hits(OWN, true, FOREIGN, 100)).isEqualTo(100);
     }
     assertThat(disk.table.copyBlocks).isEqualTo(100);
@@ -343,8 +343,8 @@ class TenantsTest {
   @Test
   void a_block_that_became_a_copy_goes_first_unless_it_is_read_or_owned_again() {
     Disk disk = disk(Map.of());
-    disk.hits(OWN, false, 0, SLOTS);
-    for (int i = 900; i < SLOTS; i++) {
+    disk.hits(OWN, false, 0, EXTENTS);
+    for (int i = 900; i < EXTENTS; i++) {
       disk.table.setCopy(FingerprintMap.mix(i), true);
     }
     disk.hits(OWN, true, 900, 1);
@@ -362,7 +362,7 @@ class TenantsTest {
                 new VolumeKeeping(
                     Compression.NONE, 0, 0.2, Duration.ofHours(16), Priority.NORMAL)));
     disk.hits(OWN, false, 0, 200);
-    disk.hits(OWN, true, FOREIGN, SLOTS);
+    disk.hits(OWN, true, FOREIGN, EXTENTS);
     assertThat(disk.table.blocks()).isEqualTo(200);
     assertThat(disk.table.copyBlocks).isEqualTo(50);
     seconds.addAndGet(Duration.ofHours(18).toSeconds());
@@ -388,7 +388,7 @@ class TenantsTest {
       }
       assertThat(disk.hits(OWN, false, 0, forecast)).as("%s", volumes).isEqualTo(forecast);
       disk.hits(OWN, false, forecast, 10);
-      assertThat(disk.slotsOf(OWN)).isEqualTo(forecast);
+      assertThat(disk.extentsOf(OWN)).isEqualTo(forecast);
     }
   }
 
@@ -401,7 +401,7 @@ class TenantsTest {
                 new VolumeKeeping(Compression.NONE, 0.2, 0.4, Duration.ofMinutes(1), Priority.LOW),
                 OTHER,
                 keeping(0.5, 1)));
-    VolumeId third = VolumeId.of("third", "", SLOT_BYTES, "etag");
+    VolumeId third = VolumeId.of("third", "", EXTENT_BYTES, "etag");
     List<VolumeId> volumes = List.of(OWN, OTHER, third);
     SplittableRandom random = new SplittableRandom(17);
     for (int i = 0; i < 60_000; i++) {
@@ -410,7 +410,7 @@ class TenantsTest {
           volumes.get(number % 3),
           random.nextBoolean(),
           number,
-          number % 4 == 0 ? SLOT_BYTES : 1 + number * 200);
+          number % 4 == 0 ? EXTENT_BYTES : 1 + number * 200);
       disk.table.setCopy(FingerprintMap.mix(random.nextInt(9000)), random.nextBoolean());
       if (random.nextInt(100) == 0) {
         seconds.addAndGet(random.nextInt(10));
@@ -433,24 +433,24 @@ class TenantsTest {
       found += disk.table.find(FingerprintMap.mix(number)) == null ? 0 : 1;
     }
     assertThat(found).isEqualTo(disk.table.blocks());
-    assertThat(disk.slotsOf(OWN)).isLessThanOrEqualTo(SLOTS * 4 / 10);
+    assertThat(disk.extentsOf(OWN)).isLessThanOrEqualTo(EXTENTS * 4 / 10);
     assertThat(volumes.stream().map(disk.tenants::shareOf).mapToLong(disk.table::bytesOf).sum())
         .isEqualTo(disk.table.usedBytes())
-        .isLessThanOrEqualTo(SLOTS * ROOM);
+        .isLessThanOrEqualTo(EXTENTS * ROOM);
   }
 
   private Disk restarted(Disk before, Map<VolumeId, VolumeKeeping> volumes) {
     Disk after = disk(volumes);
     assertThat(before.table.copyCommitted(0, Integer.MAX_VALUE, after.table::restore))
-        .isEqualTo(SlotTable.NONE);
+        .isEqualTo(ExtentTable.NONE);
     after.table.restored();
     return after;
   }
 
   private static void expire(Disk disk) {
-    int slot = 0;
+    int extent = 0;
     do {
-      slot = disk.table.expire(slot, 100);
-    } while (slot > 0);
+      extent = disk.table.expire(extent, 100);
+    } while (extent > 0);
   }
 }

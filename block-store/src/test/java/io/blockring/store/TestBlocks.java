@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Blocks whose every eight bytes say which block they are of and where in it they belong. */
 final class TestBlocks {
-  /** The smallest slot there is. */
-  static final int SLOT_BYTES = 2 << 20;
+  /** The smallest extent there is. */
+  static final int EXTENT_BYTES = 2 << 20;
 
-  static final int SMALL_LIMIT = SLOT_BYTES / 4;
+  static final int SMALL_LIMIT = EXTENT_BYTES / 4;
 
-  static final VolumeId VOLUME = VolumeId.of("test", "", SLOT_BYTES, "etag");
+  static final VolumeId VOLUME = VolumeId.of("test", "", EXTENT_BYTES, "etag");
 
   /** Its blocks are compressed where that pays. */
-  static final VolumeId PACKING_VOLUME = VolumeId.of("packing", "", SLOT_BYTES, "etag");
+  static final VolumeId PACKING_VOLUME = VolumeId.of("packing", "", EXTENT_BYTES, "etag");
 
   static final Map<VolumeId, VolumeKeeping> VOLUMES =
       Map.of(PACKING_VOLUME, VolumeKeeping.DEFAULT.withCompression(VolumeKeeping.Compression.LZ4));
@@ -120,20 +120,20 @@ final class TestBlocks {
     }
   }
 
-  static DiskSettings disk(Path path, int slots) {
-    long bytes = (1 << 20) + slots * (SLOT_BYTES + 4096L);
+  static DiskSettings disk(Path path, int extents) {
+    long bytes = (1 << 20) + extents * (EXTENT_BYTES + 4096L);
     return new DiskSettings(path, new Budget.Bytes(bytes), 0);
   }
 
   /** Flushes only when asked to. */
   static StoreSettings settings(DiskSettings... disks) {
-    return settings(SLOT_BYTES, 0.25, disks);
+    return settings(EXTENT_BYTES, 0.25, disks);
   }
 
-  static StoreSettings settings(int slotBytes, double localCopies, DiskSettings... disks) {
+  static StoreSettings settings(int extentBytes, double localCopies, DiskSettings... disks) {
     return new StoreSettings(
         List.of(disks),
-        slotBytes,
+        extentBytes,
         2,
         2,
         64,
@@ -147,12 +147,12 @@ final class TestBlocks {
         VOLUMES);
   }
 
-  static Place small(int slot, int offset, int length) {
-    return new Place(slot, offset, length, true, Place.Encoding.PLAIN);
+  static Place small(int extent, int offset, int length) {
+    return new Place(extent, offset, length, true, Place.Encoding.PLAIN);
   }
 
-  static Place packed(int slot, int offset, int length) {
-    return new Place(slot, offset, length, true, Place.Encoding.LZ4);
+  static Place packed(int extent, int offset, int length) {
+    return new Place(extent, offset, length, true, Place.Encoding.LZ4);
   }
 
   static IndexRecord added(long fingerprint, Place place) {

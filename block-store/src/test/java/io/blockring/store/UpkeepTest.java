@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tending one disk, step by step, on a file system whose free space the test decides. */
 class UpkeepTest {
   private static final long FLOOR = 1000;
-  private static final int SLOTS = 8;
-  private static final int LENGTH = TestBlocks.SLOT_BYTES;
+  private static final int EXTENTS = 8;
+  private static final int LENGTH = TestBlocks.EXTENT_BYTES;
 
   @TempDir Path path;
 
@@ -31,7 +31,7 @@ class UpkeepTest {
 
   @BeforeEach
   void open() throws IOException {
-    DiskSettings settings = TestBlocks.disk(path, SLOTS);
+    DiskSettings settings = TestBlocks.disk(path, EXTENTS);
     disk =
         new Disk(
             new DiskSettings(path, settings.budget(), FLOOR),
@@ -68,20 +68,20 @@ class UpkeepTest {
   }
 
   @Test
-  void gives_slots_back_until_the_floor_is_free_again_and_takes_them_later() throws IOException {
-    for (int i = 0; i < SLOTS; i++) {
+  void gives_extents_back_until_the_floor_is_free_again_and_takes_them_later() throws IOException {
+    for (int i = 0; i < EXTENTS; i++) {
       put(i);
     }
     fileStore.usableBytes = FLOOR - 1;
     fileStore.looksUntilEnough = 4;
     disk.upkeep.tend();
 
-    assertThat(disk.table.blocks()).isEqualTo(SLOTS - 3);
+    assertThat(disk.table.blocks()).isEqualTo(EXTENTS - 3);
     fileStore.usableBytes = 1L << 40;
     for (int i = 10; i < 13; i++) {
       put(i);
     }
-    assertThat(disk.table.blocks()).isEqualTo(SLOTS);
+    assertThat(disk.table.blocks()).isEqualTo(EXTENTS);
     assertThat(disk.table.evictedBlocks).isEqualTo(3);
   }
 
@@ -98,7 +98,7 @@ class UpkeepTest {
 
     fileStore.usableBytes = 1L << 40;
     disk.upkeep.tend();
-    for (int i = 0; i < SLOTS; i++) {
+    for (int i = 0; i < EXTENTS; i++) {
       put(10 + i);
     }
     assertThat(disk.statistics().disks())
@@ -116,7 +116,7 @@ class UpkeepTest {
     List<Place> before = places();
     restart();
     assertThat(places()).isEqualTo(before);
-    assertThat(disk.table.blocks()).isEqualTo(SLOTS);
+    assertThat(disk.table.blocks()).isEqualTo(EXTENTS);
   }
 
   @Test
@@ -137,13 +137,13 @@ class UpkeepTest {
     disk.upkeep.tend();
     long late = FingerprintMap.mix(99);
     disk.log.rewrite(
-        (slot, enough, target) -> {
-          int next = disk.table.copyCommitted(slot, enough, target);
+        (extent, enough, target) -> {
+          int next = disk.table.copyCommitted(extent, enough, target);
           // As if another thread evicted and added right after the copying.
           Place gone = disk.table.find(FingerprintMap.mix(1));
           if (gone != null) {
             disk.table.remove(FingerprintMap.mix(1), gone);
-            disk.log.add(TestBlocks.added(late, Place.large(gone.slot(), 1_000_000)));
+            disk.log.add(TestBlocks.added(late, Place.large(gone.extent(), 1_000_000)));
           }
           return next;
         });

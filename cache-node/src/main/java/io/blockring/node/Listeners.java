@@ -79,7 +79,7 @@ record Listeners(
             new BlockPort(
                 BlockPortSettings.sizedFor(
                     threads(Pool.BLOCK_LOOPS),
-                    threads(Pool.PROOFS),
+                    threads(Pool.VERIFIERS),
                     settings.limits().connections(),
                     hostNames()),
                 admission,

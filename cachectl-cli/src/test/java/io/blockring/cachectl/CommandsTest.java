@@ -713,7 +713,7 @@ class CommandsTest {
             """
             /models/sd: pinned 11 blocks, 44.0 MiB, of 3 objects
             2 blocks are on no owner: cachectl warmup /models/sd, then again
-            refused by gpu-02: 1 blocks: /nvme0: 871 of the 871 slots of 4194304 bytes that may be pinned are; the others are for what is not
+            refused by gpu-02: 1 blocks: /nvme0: 871 of the 871 extents of 4194304 bytes that may be pinned are; the others are for what is not
             without gpu-03: away
             """);
     assertThat(run.code()).isEqualTo(4);

@@ -69,7 +69,7 @@ class FlippedBitsIT {
   private static void flip(LocalNode node, RandomGenerator choices) throws IOException {
     List<Path> files;
     try (var all = Files.walk(node.directory().resolve("blocks"))) {
-      // A damaged format file would make the disk start empty, with no block left to prove.
+      // A damaged format file would make the disk start empty, with no block left to verify.
       files =
           all.filter(file -> file.getFileName().toString().startsWith("segment-"))
               .sorted()
@@ -88,7 +88,7 @@ class FlippedBitsIT {
     }
   }
 
-  /** Writes past the page cache, which drops the page: a node trusts the pages that it proved. */
+  /** Writes past the page cache, which drops the page: a node trusts the pages that it verified. */
   private static void flipOnDevice(LocalNode node, RandomGenerator choices) {
     ByteBuffer page = ByteBuffer.allocateDirect(2 * PAGE).alignedSlice(PAGE).slice(0, PAGE);
     try (var segments = Files.newDirectoryStream(node.directory().resolve("blocks"), "segment-*")) {

@@ -3,7 +3,7 @@ package io.blockring.chaos;
 import io.blockring.demo.SampleFile;
 import org.jspecify.annotations.Nullable;
 
-/** One way into the cluster. Proves every byte that comes. Safe for many threads. */
+/** One way into the cluster. Verifies every byte that comes. Safe for many threads. */
 interface RangeReader extends AutoCloseable {
 
   /**

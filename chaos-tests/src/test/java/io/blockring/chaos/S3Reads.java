@@ -87,7 +87,7 @@ final class S3Reads implements RangeReader {
         switches.increment();
       }
       try {
-        client.getObject(request, proof(file, offset, length));
+        client.getObject(request, verifier(file, offset, length));
         findings.ended();
         return null;
       } catch (SdkException e) {
@@ -125,11 +125,11 @@ final class S3Reads implements RangeReader {
     clients.forEach(S3Client::close);
   }
 
-  private ResponseTransformer<GetObjectResponse, Integer> proof(
+  private ResponseTransformer<GetObjectResponse, Integer> verifier(
       SampleFile file, long offset, int length) {
     return (_, stream) -> {
       try {
-        int came = prove(stream, file, offset);
+        int came = verify(stream, file, offset);
         if (came != length) {
           findings.wrong(file + ": " + length + " bytes asked, an answer ended well with " + came);
         }
@@ -140,7 +140,7 @@ final class S3Reads implements RangeReader {
     };
   }
 
-  private int prove(InputStream stream, SampleFile file, long offset) throws IOException {
+  private int verify(InputStream stream, SampleFile file, long offset) throws IOException {
     byte[] step = new byte[STEP_BYTES];
     int came = 0;
     for (int count = stream.read(step); count >= 0; count = stream.read(step)) {

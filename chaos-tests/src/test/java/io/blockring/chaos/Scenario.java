@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * One fault, played to a cluster while readers of every kind read and prove each byte: quiet, then
+ * One fault, played to a cluster while readers of every kind read and verify each byte: quiet, then
  * the fault, then after it. Half of the files are on the SSDs before; the others come into play bit
  * by bit while the fault lasts, so that both hits and fills meet it. Last, everything is read
  * again.

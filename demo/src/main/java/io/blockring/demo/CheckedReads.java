@@ -72,7 +72,7 @@ final class CheckedReads {
       S3Reader.Read read = reader.read(file.key(), offset, length);
       String wrong =
           read.bytes().remaining() == length
-              ? origin.files().proof().problem(file, offset, read.bytes())
+              ? origin.files().verifier().problem(file, offset, read.bytes())
               : file.key() + " ended at byte " + (offset + read.bytes().remaining());
       if (wrong != null) {
         throw new IllegalStateException(wrong);

@@ -17,11 +17,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the demo reads, and how it proves each byte. Safe for many threads.
+ * What the demo reads, and how it verifies each byte. Safe for many threads.
  *
  * @param entries the largest first
  */
-record DemoFiles(List<Entry> entries, Proof proof) {
+record DemoFiles(List<Entry> entries, Verifier verifier) {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
   private static final int MAX_FILES = 1_000;
 
@@ -35,7 +35,7 @@ record DemoFiles(List<Entry> entries, Proof proof) {
   record Entry(String key, long size) {}
 
   /** Compares what a cache returned with what must be there. */
-  interface Proof {
+  interface Verifier {
     /**
      * @return null when every byte is right
      */
@@ -44,7 +44,7 @@ record DemoFiles(List<Entry> entries, Proof proof) {
 
   private record Range(String key, long offset, int length) {}
 
-  /** Samples are proved by what they say of themselves. */
+  /** Samples are verified by what they say of themselves. */
   static DemoFiles of(SampleFiles samples, List<SampleFile> stored) {
     return new DemoFiles(
         stored.stream().map(file -> new Entry(file.path(), file.size())).toList(),
@@ -56,15 +56,15 @@ record DemoFiles(List<Entry> entries, Proof proof) {
    * itself, past the cache, once for each range; of what it said the checksum is remembered.
    */
   static DemoFiles of(Origin origin, long limitBytes, String where) throws IOException {
-    Map<Range, Long> proofs = new ConcurrentHashMap<>();
+    Map<Range, Long> checksums = new ConcurrentHashMap<>();
     return new DemoFiles(
         cut(list(origin), limitBytes, where),
         (entry, offset, bytes) -> {
           Range range = new Range(entry.key(), offset, bytes.remaining());
-          Long expected = proofs.get(range);
+          Long expected = checksums.get(range);
           if (expected == null) {
             expected = checksum(read(origin, range));
-            proofs.put(range, expected);
+            checksums.put(range, expected);
           }
           return expected == checksum(bytes.duplicate()) ? null : range + " is not as in " + where;
         });

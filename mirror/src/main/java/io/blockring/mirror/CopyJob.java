@@ -125,7 +125,10 @@ final class CopyJob {
     return part.flip();
   }
 
-  /** Of an object that was overwritten meanwhile the source vouches for another MD5: no proof. */
+  /**
+   * Of an object that was overwritten meanwhile the source vouches for another MD5, so the copy
+   * cannot be verified.
+   */
   private void requireMd5(String key, ObjectMetadata wanted, MessageDigest md5)
       throws OriginException, IOException {
     String vouched = source.origin().md5(key, deadline());

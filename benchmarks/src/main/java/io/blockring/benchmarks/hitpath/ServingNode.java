@@ -100,7 +100,7 @@ record ServingNode(LocalCluster cluster, CacheClient client, OpenObject object, 
         CHECKSUM_BYTES);
   }
 
-  /** The block port as curl reads it: the node proves the bytes. */
+  /** The block port as curl reads it: the node verifies the bytes. */
   RangeReader.Source plain() {
     return new HttpReader.Source(
         Wire.plain(node().ports().blocks()),

@@ -16,14 +16,14 @@ import java.util.zip.CRC32C;
  * docs/design/on-disk-format.md says: a start reads the index only.
  */
 final class SparseStore {
-  private static final int SLOT_BYTES = 4 << 20;
+  private static final int EXTENT_BYTES = 4 << 20;
   private static final int HEADER_BYTES = 8192;
-  private static final int SEGMENT_SLOTS = 512;
+  private static final int SEGMENT_EXTENTS = 512;
   private static final int PAGE_BYTES = 4096;
   private static final int PAGE_RECORDS = 127;
   private static final int SMALL_BYTES = 10_240;
   private static final int SMALL_RECORD_BYTES = 10_368;
-  private static final int SMALL_PER_SLOT = SLOT_BYTES / SMALL_RECORD_BYTES;
+  private static final int SMALL_PER_EXTENT = EXTENT_BYTES / SMALL_RECORD_BYTES;
   private static final long INDEX_BYTES = 100;
   private static final long MAX_INDEX_BYTES = (1 << 20) + INDEX_BYTES * (16 << 20);
   private static final long DISK_ID = 0x5b0c2f8a91d3e644L;
@@ -37,15 +37,16 @@ final class SparseStore {
     Files.createDirectories(directory);
     writeFormat(directory.resolve("format"));
     writeIndex(directory.resolve("index.log"), blocks, areLarge);
-    int slots = areLarge ? blocks : blocks / SMALL_PER_SLOT + 1;
-    for (int segment = 0; segment * SEGMENT_SLOTS < slots; segment++) {
+    int extents = areLarge ? blocks : blocks / SMALL_PER_EXTENT + 1;
+    for (int segment = 0; segment * SEGMENT_EXTENTS < extents; segment++) {
       String name = String.format("segment-%06d", segment);
       try (RandomAccessFile file = new RandomAccessFile(directory.resolve(name).toFile(), "rw")) {
-        file.setLength(SLOT_BYTES);
+        file.setLength(EXTENT_BYTES);
       }
     }
-    // Room for the slots, and an index of a 32nd of all, as long as that is not more than it needs.
-    long needed = (long) slots * (SLOT_BYTES + HEADER_BYTES);
+    // Room for the extents, and an index of a 32nd of all, as long as that is not more than it
+    // needs.
+    long needed = (long) extents * (EXTENT_BYTES + HEADER_BYTES);
     long index = areLarge ? Math.min(needed / 31, MAX_INDEX_BYTES) : INDEX_BYTES * blocks;
     return areLarge ? needed + index + (1 << 20) : 32 * Math.max(index, needed / 31) + (1 << 20);
   }
@@ -53,7 +54,7 @@ final class SparseStore {
   private static void writeFormat(Path file) throws IOException {
     String head =
         "blockring block store\nformat 2\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
-            .formatted(DISK_ID, SLOT_BYTES, SEGMENT_SLOTS);
+            .formatted(DISK_ID, EXTENT_BYTES, SEGMENT_EXTENTS);
     CRC32C crc = new CRC32C();
     crc.update(head.getBytes(StandardCharsets.ISO_8859_1));
     Files.writeString(file, head + "crc32c %08x\n".formatted(crc.getValue()));
@@ -81,14 +82,14 @@ final class SparseStore {
   private static void writePage(
       ByteBuffer page, long number, int first, int count, boolean areLarge, Random fingerprints) {
     page.putInt(0x42524958).put((byte) 2).put((byte) 0).putShort((short) count);
-    page.putLong(number).putLong(DISK_ID).putInt(SLOT_BYTES).putInt(0);
+    page.putLong(number).putLong(DISK_ID).putInt(EXTENT_BYTES).putInt(0);
     for (int block = first; block < first + count; block++) {
       page.put((byte) (areLarge ? 1 : 2)).put((byte) 0);
-      page.putShort((short) (areLarge ? 0 : SLOT_BYTES / PAGE_BYTES));
-      page.putInt(areLarge ? block : block / SMALL_PER_SLOT);
+      page.putShort((short) (areLarge ? 0 : EXTENT_BYTES / PAGE_BYTES));
+      page.putInt(areLarge ? block : block / SMALL_PER_EXTENT);
       page.putLong(fingerprints.nextLong());
-      page.putInt(areLarge ? 0 : block % SMALL_PER_SLOT * SMALL_RECORD_BYTES);
-      page.putInt(areLarge ? SLOT_BYTES : SMALL_BYTES).putLong(0);
+      page.putInt(areLarge ? 0 : block % SMALL_PER_EXTENT * SMALL_RECORD_BYTES);
+      page.putInt(areLarge ? EXTENT_BYTES : SMALL_BYTES).putLong(0);
     }
     while (page.hasRemaining()) {
       page.put((byte) 0);

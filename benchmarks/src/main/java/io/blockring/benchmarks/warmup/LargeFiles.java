@@ -32,8 +32,8 @@ final class LargeFiles {
   }
 
   /**
-   * How much of the link a warm-up uses, from its start to its proof. The first one, of nodes that
-   * have compiled nothing yet, is shown and not judged.
+   * How much of the link a warm-up uses, from its start to the end of its check. The first one, of
+   * nodes that have compiled nothing yet, is shown and not judged.
    */
   static void link(Path folder) throws Exception {
     List<SampleFile> files = new ArrayList<>(files("first", 16, SIZE));

@@ -62,7 +62,7 @@ final class Losses {
       long all = fleet.traffic().objectBytes();
       report("an empty one in its place", second, all - before, unique);
       Goal.atLeast(
-          "losses: bytes proved at the end", (double) second.verifiedBytes() / second.bytes(), 1);
+          "losses: bytes verified at the end", (double) second.verifiedBytes() / second.bytes(), 1);
       System.out.printf(
           Locale.ROOT, "the killed node had %.4f of the unique bytes%n", died / unique);
       Goal.atMost(
@@ -75,12 +75,12 @@ final class Losses {
   private static void report(String what, Warmed warmed, long originBytes, long unique) {
     System.out.printf(
         Locale.ROOT,
-        "%s: %s after %.1f s, %d of %d objects and %.3f %% of the bytes proved, bucket's bytes /"
+        "%s: %s after %.1f s, %d of %d objects and %.3f %% of the bytes verified, bucket's bytes /"
             + " unique %.4f%n",
         what,
         warmed.state(),
         warmed.seconds(),
-        warmed.provedObjects(),
+        warmed.verifiedObjects(),
         warmed.objects(),
         100.0 * warmed.verifiedBytes() / warmed.bytes(),
         (double) originBytes / unique);

@@ -70,7 +70,7 @@ final class SmallObjects {
         double cpuBefore = fleet.cpuSeconds();
         Warmed warmed = Warmed.up(fleet, prefix);
         OriginTraffic asked = bucket.traffic().since(before);
-        double rate = warmed.provedObjects() / warmed.commandSeconds();
+        double rate = warmed.verifiedObjects() / warmed.commandSeconds();
         ratios.add(rate / (synced / sync.seconds()));
         requests.add((double) asked.allRequests() / objects);
         System.out.printf(

@@ -18,7 +18,7 @@ record Warmed(
     double commandSeconds,
     double seconds,
     long objects,
-    long provedObjects,
+    long verifiedObjects,
     long bytes,
     long verifiedBytes) {
 

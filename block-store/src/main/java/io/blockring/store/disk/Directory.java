@@ -105,7 +105,7 @@ public final class Directory implements AutoCloseable {
     }
   }
 
-  /** Without holes a slot could only be reused in place: refuse before a block is taken. */
+  /** Without holes an extent could only be reused in place: refuse before a block is taken. */
   private static void requireReusableRanges(Path path) throws IOException {
     Path probe = path.resolve("probe");
     try (DiskFile file = DiskFile.open(probe)) {

@@ -201,7 +201,7 @@ final class SegmentedOrder {
    * What an order of eviction can be set to.
    *
    * @param windowPercent share of the entries for newcomers, which are in order of last use: 100 is
-   *     LRU, 1 leaves nearly all to what has proved itself
+   *     LRU, 1 leaves nearly all to blocks that were read again
    * @param margin by how many uses a newcomer must lead the one it would replace: above 0 a loop
    *     larger than the store keeps what it has instead of replacing it by its like
    */

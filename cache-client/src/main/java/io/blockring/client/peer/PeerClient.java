@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads parts of blocks from other nodes' block ports. Calls block and are made on virtual threads;
- * safe for many. Every byte is proved by its cell's or frame's checksum before the sink keeps it,
+ * safe for many. Every byte is verified by its cell's or frame's checksum before the sink keeps it,
  * and every wait has an end: the peer's silence or the reader's deadline, whichever comes first.
  */
 public final class PeerClient implements AutoCloseable {

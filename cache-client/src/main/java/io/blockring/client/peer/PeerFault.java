@@ -8,7 +8,7 @@ final class PeerFault extends Exception {
   enum Kind {
     /** A kept connection turned out to be closed before any byte of a reply: try a new one. */
     STALE,
-    /** The peer gives the rest from its slot: ask again for what is missing. */
+    /** The peer gives the rest from its extent: ask again for what is missing. */
     LAGGED,
     /** Bytes did not match their checksum: ask once more, with suspicion. */
     CHECKSUM,

@@ -32,7 +32,7 @@ public enum Refusal {
   BUSY(503, "busy", "Service Unavailable"),
   /**
    * Ends a filling reply: the reader lags behind the end of the fill and gets the rest from the
-   * slot when it asks again.
+   * extent when it asks again.
    */
   LAGGED(503, "lagged", "Service Unavailable"),
   DEADLINE(504, "deadline", "Gateway Timeout"),

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The body of a reply. Whole cells and frames go straight from the socket into the sink's room and
- * are proved there before they are committed. Bytes that are wanted in part, or do not fit the
+ * are verified there before they are committed. Bytes that are wanted in part, or do not fit the
  * room, go through a scratch buffer.
  */
 final class ReplyBody {
-  /** Proved and committed at a time, while it is still in the processor's cache. */
+  /** Verified and committed at a time, while it is still in the processor's cache. */
   private static final int CHUNK_BYTES = 256 * 1024;
 
   private final PeerConnection connection;
@@ -66,14 +66,14 @@ final class ReplyBody {
 
   private void takeStraight(ByteBuffer room, int position) throws PeerFault, IOException {
     connection.readFully(room);
-    prove(room.flip(), position);
+    verify(room.flip(), position);
     delivery.commit(room.limit(), tier);
   }
 
   private int takeOverScratch(int position, int end) throws PeerFault, IOException {
     ByteBuffer scratch = connection.scratch(Math.min(Blocks.CELL_BYTES, end - position));
     connection.readFully(scratch);
-    prove(scratch.flip(), position);
+    verify(scratch.flip(), position);
     delivery.copy(scratch, position, tier);
     return position + scratch.limit();
   }
@@ -89,7 +89,7 @@ final class ReplyBody {
   }
 
   /** Compares every cell of these bytes with its checksum; their position stays at 0. */
-  private void prove(ByteBuffer bytes, int position) throws PeerFault {
+  private void verify(ByteBuffer bytes, int position) throws PeerFault {
     int length = bytes.limit();
     for (int from = 0; from < length; from += Blocks.CELL_BYTES) {
       bytes.limit(Math.min(length, from + Blocks.CELL_BYTES)).position(from);
@@ -185,7 +185,7 @@ final class ReplyBody {
 
   private void readAndVerify(ByteBuffer frame, int checksum, int position) throws PeerFault {
     connection.readFullyAndNextHead(frame);
-    prove(frame.flip(), checksum, "frame at byte " + position);
+    verify(frame.flip(), checksum, "frame at byte " + position);
     frame.rewind();
   }
 
@@ -196,7 +196,7 @@ final class ReplyBody {
     }
     ByteBuffer payload = ByteBuffer.allocate(length);
     connection.readFully(payload);
-    prove(payload.flip(), checksum, "trouble");
+    verify(payload.flip(), checksum, "trouble");
     try {
       return Trouble.ofFrame(payload.array());
     } catch (IllegalArgumentException e) {
@@ -204,7 +204,7 @@ final class ReplyBody {
     }
   }
 
-  private void prove(ByteBuffer bytes, int checksum, String what) throws PeerFault {
+  private void verify(ByteBuffer bytes, int checksum, String what) throws PeerFault {
     crc.reset();
     crc.update(bytes);
     if ((int) crc.getValue() != checksum) {

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 
 /**
  * Takes the bytes of one range, in order. A source claims room, puts bytes there (straight from a
- * socket where it can), proves them, and only then commits: what is not committed never happened.
+ * socket where it can), verifies them, and only then commits: what is not committed never happened.
  * One thread at a time.
  */
 public interface ByteSink {
@@ -26,8 +26,8 @@ public interface ByteSink {
   void commit(int bytes, TierName tier) throws IOException;
 
   /**
-   * Delivers the rest of a buffer of proved bytes. The sink may send straight from the buffer, and
-   * does not use the buffer after it has returned.
+   * Delivers the rest of a buffer of verified bytes. The sink may send straight from the buffer,
+   * and does not use the buffer after it has returned.
    */
   default void write(ByteBuffer source, TierName tier) throws IOException {
     while (source.hasRemaining()) {

@@ -78,7 +78,7 @@ public record VolumeSettings(
 
   private static final long MIN_BLOCK = 256L << 10;
 
-  /** What a slot of the store holds. */
+  /** What an extent of the store holds. */
   private static final long MAX_BLOCK = Blocks.DEFAULT_BLOCK_BYTES;
 
   public VolumeSettings {

@@ -104,7 +104,8 @@ class StoreSourceTest {
   }
 
   @Test
-  void a_proof_ends_with_its_pages_and_only_a_proving_read_renews_it() throws Exception {
+  void bytes_stay_verified_while_their_pages_stay_and_only_a_verifying_read_renews_that()
+      throws Exception {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       assertThat(lease.isVerified(0, BLOCK)).as("as written").isTrue();
       dropPages(lease);

@@ -212,7 +212,7 @@ public enum NodeMeter {
   STORE_SCRUBBED_BYTES(
       Type.COUNTER,
       "blockring_store_scrubbed_bytes",
-      "Bytes of blocks that were read and proved without a reader."),
+      "Bytes of blocks that were read and verified without a reader."),
   STORE_PINNED_BYTES(
       Type.GAUGE, "blockring_store_pinned_bytes", "Bytes that pinned blocks take on the disks."),
   STORE_CAPACITY_BYTES(

@@ -197,7 +197,7 @@ final class Fill {
     }
 
     @Override
-    public void leaveToSlot() {
+    public void leaveToExtent() {
       end.thenAccept(
           ended -> {
             if (ended.isResident()) {

@@ -26,16 +26,16 @@ public interface Filling extends AutoCloseable {
   /**
    * Fills the rest of the target with bytes that are there.
    *
-   * @return false when they were given back, see {@link #leaveToSlot}, or this is closed
+   * @return false when they were given back, see {@link #leaveToExtent}, or this is closed
    * @throws IndexOutOfBoundsException beyond {@link #availableFrom}
    */
   boolean read(int offset, ByteBuffer target);
 
   /**
-   * This reader can do without the bytes once they are in their slot: a while after that they are
+   * This reader can do without the bytes once they are in their extent: a while after that they are
    * given back even if it has not read them, so that no slow reader keeps memory.
    */
-  void leaveToSlot();
+  void leaveToExtent();
 
   /**
    * Calls back after every progress and at the end, at least once after the registration that it

@@ -49,7 +49,7 @@ public final class Fills {
    * @param bufferWait how long a fill waits for a buffer
    * @param deadline for all of one block
    * @param lag how long after its end a follower may still read from a fill's buffer when it can
-   *     read from the slot as well
+   *     read from the extent as well
    */
   public record Limits(int maxFills, Duration bufferWait, Duration deadline, Duration lag) {}
 
@@ -124,18 +124,18 @@ public final class Fills {
 
   /**
    * A fill as a tier: brings the block in and streams the range as it arrives; to a reader who
-   * lags, the rest from the slot.
+   * lags, the rest from the extent.
    *
-   * @param slot this node's own SSD
+   * @param ssd this node's own SSD
    * @param kind as for {@link #fill}
    */
-  public BlockSource asSource(BlockSource slot, Kind kind) {
+  public BlockSource asSource(BlockSource ssd, Kind kind) {
     return (range, sink, scope) -> {
       CountedSink counted = CountedSink.of(sink);
       long before = counted.delivered();
       Answer answer = stream(follow(range, scope, kind), range, counted, scope);
       if (answer instanceof Answer.Absent) {
-        answer = slot.read(range.after((int) (counted.delivered() - before)), counted, scope);
+        answer = ssd.read(range.after((int) (counted.delivered() - before)), counted, scope);
         if (answer instanceof Answer.Absent) { // Evicted meanwhile.
           BlockRange rest = range.after((int) (counted.delivered() - before));
           answer = stream(follow(rest, scope, kind), rest, counted, scope);
@@ -180,13 +180,13 @@ public final class Fills {
     if (view == null) {
       return null;
     }
-    view.leaveToSlot();
+    view.leaveToExtent();
     return new Prefetch() {
       @Override
       public Answer copyTo(ByteSink sink, ReadScope reader) throws IOException {
         Answer answer = send(view, range, sink, reader);
         if (answer instanceof Answer.Absent && view.outcome() instanceof Answer.Complete) {
-          // The reader is late and goes on from the slot, but the block came in for this reader.
+          // The reader is late and goes on from the extent, but the block came in for this reader.
           unread.put(range.key(), view.tier());
         }
         return answer;
@@ -238,11 +238,11 @@ public final class Fills {
     return relayed.containsKey(key) || running.containsKey(key);
   }
 
-  /** Absent when the reader lagged so far that the rest is to be read from the slot. */
+  /** Absent when the reader lagged so far that the rest is to be read from the extent. */
   private Answer stream(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     try (view) {
-      view.leaveToSlot();
+      view.leaveToExtent();
       int end = range.offset() + range.length();
       for (int at = range.offset(), there = at; at < end; ) {
         if (at == there) {
@@ -255,7 +255,7 @@ public final class Fills {
         ByteBuffer room = sink.claim(there - at);
         int step = Math.min(room.remaining(), there - at);
         if (!view.read(at, room.slice(room.position(), step))) {
-          return new Answer.Absent("left to its slot at byte " + at);
+          return new Answer.Absent("left to its extent at byte " + at);
         }
         sink.commit(step, view.tier());
         at += step;

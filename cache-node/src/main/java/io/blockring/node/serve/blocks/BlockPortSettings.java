@@ -20,7 +20,7 @@ import java.time.Duration;
  * @param plainReplyTime the longest a plain reader may take for one reply; a verified one has its
  *     own deadline
  * @param defaultDeadline for requests that name none
- * @param verifyThreads threads that prove large blocks for plain readers
+ * @param verifyThreads threads that verify large blocks for plain readers
  * @param verifyQueue such blocks that may wait; then 503
  * @param drain how long {@link BlockPort#close} lets replies end
  * @param hostNames checked where readers show no credentials
@@ -54,7 +54,7 @@ public record BlockPortSettings(
 
   /** The default limits for this many event loops, verifying threads and connections. */
   public static BlockPortSettings sizedFor(
-      int loops, int proofs, int connections, HostNames hostNames) {
+      int loops, int verifiers, int connections, HostNames hostNames) {
     return new BlockPortSettings(
         loops,
         256 * 1024,
@@ -65,7 +65,7 @@ public record BlockPortSettings(
         Duration.ofMillis(250),
         Duration.ofMinutes(5),
         Duration.ofSeconds(30),
-        proofs,
+        verifiers,
         256,
         Duration.ofSeconds(5),
         hostNames);

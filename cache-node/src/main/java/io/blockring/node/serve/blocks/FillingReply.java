@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A reply from a block that is being filled: its bytes leave as they come in, framed for verified
  * readers. What waits for the kernel are copies, bounded by the channel's water mark. A verified
- * reader that lags behind the end of the fill must ask again: it reads on from the slot.
+ * reader that lags behind the end of the fill must ask again: it reads on from the extent.
  */
 final class FillingReply implements PortExchange.Body {
   private static final long KEEP_ALIVE_NANOS =
@@ -53,7 +53,7 @@ final class FillingReply implements PortExchange.Body {
 
   void start() {
     if (request.isVerified()) {
-      filling.leaveToSlot();
+      filling.leaveToExtent();
     }
     filling.onProgress(this::progressed);
     pump();
@@ -212,7 +212,8 @@ final class FillingReply implements PortExchange.Body {
   private void lags() {
     breakOff(
         new Trouble(
-            Refusal.LAGGED, "block " + range.key() + " is in its slot from byte " + sent + " on"));
+            Refusal.LAGGED,
+            "block " + range.key() + " is in its extent from byte " + sent + " on"));
   }
 
   private ByteBuf frameHead(int length, int checksum) {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * What all connections of one port share.
  *
  * @param admission what a request must show
- * @param verifier proves large ranges for plain readers: 4 MiB would hold up an event loop
+ * @param verifier verifies large ranges for plain readers: 4 MiB would hold up an event loop
  * @param ring this node's ring, as a fingerprint; empty while it has none
  * @param otherRing called for a reader's fingerprint that is not ours; must return at once
  */

@@ -95,7 +95,7 @@ final class ResidentReply implements PortExchange.Body {
       return;
     }
     try {
-      await(CompletableFuture.runAsync(this::prove, port.verifier()), this::sendInOrder);
+      await(CompletableFuture.runAsync(this::verify, port.verifier()), this::sendInOrder);
     } catch (RejectedExecutionException e) {
       failed(e);
     }
@@ -133,7 +133,7 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   /** On a thread of the verifier. */
-  private void prove() {
+  private void verify() {
     ByteBuffer buffer = SCRATCH.get();
     int end = range.offset() + range.length();
     try {
@@ -148,7 +148,7 @@ final class ResidentReply implements PortExchange.Body {
     }
   }
 
-  /** A reader that proves the bytes itself spares us that, until it says that they were wrong. */
+  /** A reader that verifies the bytes itself spares us that, until it says that they were wrong. */
   private boolean isVerifiedHere() {
     return !request.isVerified() || request.isSuspect();
   }
@@ -221,7 +221,7 @@ final class ResidentReply implements PortExchange.Body {
               exchange.connection(),
               lease,
               this::nextChunkBytes,
-              isVerifiedHere() ? BlockTransfer.Mode.PROVED : BlockTransfer.Mode.UNPROVED,
+              isVerifiedHere() ? BlockTransfer.Mode.VERIFIED : BlockTransfer.Mode.UNVERIFIED,
               this::chunkSent,
               this::transferred)
           .send(range.offset(), range.length());

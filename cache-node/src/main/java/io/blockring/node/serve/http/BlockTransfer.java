@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends a range of a resident block, for the S3 port and the block port. The event loop serves its
  * other connections between two chunks. A chunk leaves by sendfile if it is stored plain, needs no
- * TLS and needs no new proof. See ADR 0039.
+ * TLS and need not be verified again. See ADR 0039.
  *
  * <p>Use it on the connection's event loop, and keep the lease open until the transfer has ended.
  *
@@ -41,11 +41,11 @@ public record BlockTransfer(
   /** Which bytes may leave, and how. */
   public enum Mode {
     /** The client compares the checksums itself. A chunk that sendfile cannot send is copied. */
-    UNPROVED,
-    /** A chunk that sendfile cannot send is copied and proved. */
-    PROVED,
+    UNVERIFIED,
+    /** A chunk that sendfile cannot send is copied and verified. */
+    VERIFIED,
     /** A chunk that sendfile cannot send ends the transfer. The caller sends the rest. */
-    PROVED_FILE
+    VERIFIED_FILE
   }
 
   /** Sends bytes of the block, and flushes what was written before. */
@@ -77,7 +77,7 @@ public record BlockTransfer(
     }
     if (chunk != null) {
       connection.write(chunk, true, isWritten -> written(isWritten, offset, length, bytes));
-    } else if (isLoaded || mode == Mode.PROVED_FILE) {
+    } else if (isLoaded || mode == Mode.VERIFIED_FILE) {
       onEnd.accept(false);
     } else {
       lease
@@ -87,20 +87,22 @@ public record BlockTransfer(
   }
 
   private boolean isForSendfile(int offset, int bytes) {
-    // Asked for every client: a missing page must end the proof before sendfile reads the page.
+    // Asked for every client: a missing page must mark the block as unverified before sendfile
+    // reads the page.
     return lease.isPlain()
         && !connection.isEncrypted()
-        && (lease.isVerified(offset, bytes) || mode == Mode.UNPROVED);
+        && (lease.isVerified(offset, bytes) || mode == Mode.UNVERIFIED);
   }
 
   /** Returns null when the bytes have left the page cache, or must not be copied. */
   private @Nullable ByteBuf copy(int offset, int bytes) throws IOException {
-    if (mode == Mode.PROVED_FILE) {
+    if (mode == Mode.VERIFIED_FILE) {
       return null;
     }
     ByteBuf copy = connection.channel().alloc().directBuffer(bytes);
     try {
-      boolean isRead = lease.readNonBlocking(offset, copy.nioBuffer(0, bytes), mode == Mode.PROVED);
+      boolean isRead =
+          lease.readNonBlocking(offset, copy.nioBuffer(0, bytes), mode == Mode.VERIFIED);
       return isRead ? copy.writerIndex(bytes).retain() : null;
     } finally {
       copy.release();

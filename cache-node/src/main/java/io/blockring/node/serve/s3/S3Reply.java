@@ -48,10 +48,12 @@ final class S3Reply implements LeaseSink {
   /** The largest copy on the event loop. It takes no permit, so every connection may hold one. */
   private static final int NON_BLOCKING_COPY_BYTES = 64 * 1024;
 
-  /** Up to this size, one write of a proved copy is cheaper than a head and a sendfile. */
+  /** Up to this size, one write of a verified copy is cheaper than a head and a sendfile. */
   private static final int COPY_BYTES = 16 * 1024;
 
-  /** A shorter block is packed with others, and the store keeps no proof of it. */
+  /**
+   * A shorter block is packed with others, and the store does not remember that it was verified.
+   */
   private static final int SMALL_BLOCK_BYTES = 1024 * 1024;
 
   /** The policy keeps an HTML file in a bucket from reading other files through a browser. */
@@ -372,14 +374,15 @@ final class S3Reply implements LeaseSink {
     sendAndWait(
         range.length(),
         tier,
-        end -> transferOf(lease, tier, Mode.PROVED_FILE, end).send(range.offset(), range.length()));
+        end ->
+            transferOf(lease, tier, Mode.VERIFIED_FILE, end).send(range.offset(), range.length()));
     return (int) (committed - before);
   }
 
   private BlockTransfer transferOf(
       BlockLease lease, TierName tier, Mode mode, Consumer<Boolean> end) {
     int chunkBytes =
-        mode == Mode.PROVED ? NON_BLOCKING_COPY_BYTES : BlockTransfer.LARGE_CHUNK_BYTES;
+        mode == Mode.VERIFIED ? NON_BLOCKING_COPY_BYTES : BlockTransfer.LARGE_CHUNK_BYTES;
     return new BlockTransfer(
         connection, lease, () -> chunkBytes, mode, bytes -> sent(bytes, tier), end);
   }
@@ -421,7 +424,8 @@ final class S3Reply implements LeaseSink {
     BlockRange range = leases.range();
     BlockLease lease = leases.lease();
     if (lease != null && isForSendfile(lease, range)) {
-      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendVerified(range.offset(), range.length());
+      transferOnLoop(lease, leases, Mode.VERIFIED_FILE)
+          .sendVerified(range.offset(), range.length());
       return;
     }
     try (lease) {
@@ -471,15 +475,19 @@ final class S3Reply implements LeaseSink {
     return transferOf(lease, tier, mode, end);
   }
 
-  /** The store keeps no proof of a short last block, so the event loop copies that block. */
+  /**
+   * The store does not remember that a short last block was verified, so the event loop copies that
+   * block.
+   */
   private void sendNextBlock(Leases leases) {
     BlockRange range = leases.range();
     BlockLease lease = leases.lease();
     boolean isShortEnd = committed + range.length() == length && range.length() < SMALL_BLOCK_BYTES;
     if (lease != null && isForSendfile(lease, range)) {
-      transferOnLoop(lease, leases, Mode.PROVED_FILE).sendVerified(range.offset(), range.length());
+      transferOnLoop(lease, leases, Mode.VERIFIED_FILE)
+          .sendVerified(range.offset(), range.length());
     } else if (lease != null && isShortEnd && lease.isInPageCache(range.offset(), range.length())) {
-      transferOnLoop(lease, leases, Mode.PROVED).send(range.offset(), range.length());
+      transferOnLoop(lease, leases, Mode.VERIFIED).send(range.offset(), range.length());
     } else {
       try (lease) {
         leaveLoop();
@@ -487,7 +495,7 @@ final class S3Reply implements LeaseSink {
     }
   }
 
-  /** A thread sends the rest, from the first block that is missing or has lost its proof. */
+  /** A thread sends the rest, from the first block that is missing or must be verified again. */
   private void leaveLoop() {
     if (committed == length || rest == null || !connection.channel().isActive()) {
       endOnLoop(committed == length);

@@ -280,7 +280,7 @@ class FillsTest {
   }
 
   @Test
-  void own_slot_that_is_not_worth_waiting_for_is_not_read() throws Exception {
+  void own_extent_that_is_not_worth_waiting_for_is_not_read() throws Exception {
     assertThat(read(1, 0, BLOCK)).isEqualTo(slice(BLOCK, BLOCK));
     await(() -> store.contains(version.block(1)));
     StoreSource own = new StoreSource(store);

@@ -123,7 +123,8 @@ class FollowersTest {
   }
 
   @Test
-  void a_reader_that_takes_no_bytes_keeps_no_buffer_and_reads_on_from_the_slot() throws Exception {
+  void a_reader_that_takes_no_bytes_keeps_no_buffer_and_reads_on_from_the_extent()
+      throws Exception {
     Slow stuck = new Slow(BLOCK, 100_000);
     CompletableFuture<Answer> answer = later(BlockRange.whole(version, 0), stuck);
     stuck.stalls.await();

@@ -224,7 +224,7 @@ class BlockPortReadTest {
   }
 
   @Test
-  void a_reader_that_lags_behind_a_fill_reads_on_from_the_slot() throws Exception {
+  void a_reader_that_lags_behind_a_fill_reads_on_from_the_extent() throws Exception {
     FakeFilling filling = new FakeFilling(FakeBlocks.content(LARGE, 0));
     fixture.blocks.fills = key -> filling;
     BlockRange range = BlockRange.whole(LARGE, 0);

@@ -39,7 +39,7 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   static final int BLOCK_BYTES = 1 << 20;
   static final VolumeId VOLUME = VolumeId.of("s3://bucket/prefix", "", BLOCK_BYTES, "etag");
   // Blocks do not start at the file's start, as in a real store.
-  private static final int SLOT_OFFSET = 12_288;
+  private static final int EXTENT_OFFSET = 12_288;
 
   final Map<BlockKey, FakeLease.Script> resident = new ConcurrentHashMap<>();
   final Map<BlockKey, FakeFilling> running = new ConcurrentHashMap<>();
@@ -75,10 +75,10 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
     Path file = folder.resolve(version.digest() + "-" + blockIndex);
     Files.createFile(file);
     FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    channel.write(ByteBuffer.wrap(content), SLOT_OFFSET);
-    channel.write(ByteBuffer.wrap(new byte[4096]), SLOT_OFFSET + content.length);
+    channel.write(ByteBuffer.wrap(content), EXTENT_OFFSET);
+    channel.write(ByteBuffer.wrap(new byte[4096]), EXTENT_OFFSET + content.length);
     files.put(version.block(blockIndex), channel);
-    FakeLease.Script script = new FakeLease.Script(channel, SLOT_OFFSET, content);
+    FakeLease.Script script = new FakeLease.Script(channel, EXTENT_OFFSET, content);
     resident.put(version.block(blockIndex), script);
     return script;
   }

@@ -19,7 +19,7 @@ final class FakeFilling implements Filling {
   private final ByteBuffer bytes;
   private volatile int available;
   private volatile boolean mayBeLeft;
-  private volatile boolean isLeftToSlot;
+  private volatile boolean isLeftToExtent;
   private volatile @Nullable Answer outcome;
 
   FakeFilling(byte[] content) {
@@ -78,7 +78,7 @@ final class FakeFilling implements Filling {
     if (closings.get() >= openings.get()) {
       throw new IllegalStateException("used after it was closed");
     }
-    if (isLeftToSlot) {
+    if (isLeftToExtent) {
       return false;
     }
     target.put(bytes.slice(offset, target.remaining()));
@@ -86,14 +86,14 @@ final class FakeFilling implements Filling {
   }
 
   @Override
-  public void leaveToSlot() {
+  public void leaveToExtent() {
     mayBeLeft = true;
   }
 
-  /** The block is in its slot, and who lags may read it there. */
+  /** The block is in its extent, and who lags may read it there. */
   void giveBack() {
     if (mayBeLeft) {
-      isLeftToSlot = true;
+      isLeftToExtent = true;
     }
   }
 

@@ -28,7 +28,7 @@ final class FakeLease implements BlockLease {
     // Leaves the page cache between the question and the read.
     volatile boolean isDropped;
     // On the thread that asks for checksums.
-    volatile Runnable whenProved = () -> {};
+    volatile Runnable whenVerified = () -> {};
     // The file does not hold the content as it is.
     volatile boolean isPacked;
     final CountDownLatch loadAsked = new CountDownLatch(1);
@@ -108,7 +108,7 @@ final class FakeLease implements BlockLease {
   @Override
   public void checksums(int firstCell, int cells, ByteBuffer target) throws IOException {
     requireOpen();
-    script.whenProved.run();
+    script.whenVerified.run();
     if (script.isHeaderCorrupt) {
       throw corrupt();
     }

@@ -145,7 +145,7 @@ class S3HitsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {4_096, 65_536, 2 * BLOCK})
-  void a_block_that_rots_after_its_proof_is_fetched_again(int length) throws IOException {
+  void a_block_that_rots_after_it_was_verified_is_fetched_again(int length) throws IOException {
     rot(0);
     try (RawHttp http = new RawHttp(node.address.s3Port())) {
       assertRight(http.get("/m/k", range(0, length)), 0, length);
@@ -183,7 +183,7 @@ class S3HitsTest {
     }
   }
 
-  /** A hit needs a thread for as long as one of its blocks lacks a proof, so the test retries. */
+  /** A hit needs a thread for as long as one of its blocks is unverified, so the test retries. */
   @Test
   void a_hit_of_several_blocks_takes_no_thread() throws IOException {
     assertThat(takesThread("/m/k?response-content-type=text/x")).isTrue();
@@ -216,12 +216,12 @@ class S3HitsTest {
     return new RawHttp(socket);
   }
 
-  /** Zeroes every slot from this byte on. */
+  /** Zeroes every extent from this byte on. */
   private static void rot(int from) throws IOException {
     try (DiskFile file = DiskFile.open(folder.resolve("disk/segment-000000"))) {
-      for (long slot = BLOCK; slot < file.size(); slot += BLOCK) {
+      for (long extent = BLOCK; extent < file.size(); extent += BLOCK) {
         // Unlike a write, this takes the pages out of the page cache even if a socket holds them.
-        file.punch(slot + from, BLOCK - from);
+        file.punch(extent + from, BLOCK - from);
       }
     }
   }

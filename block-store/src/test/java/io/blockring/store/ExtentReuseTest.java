@@ -20,16 +20,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** sendfile queues references to pages: what they show must not change when a slot is reused. */
+/** sendfile queues references to pages: what they show must not change when an extent is reused. */
 @Timeout(120)
-class SlotReuseTest {
-  private static final int BLOCK_BYTES = TestBlocks.SLOT_BYTES;
+class ExtentReuseTest {
+  private static final int BLOCK_BYTES = TestBlocks.EXTENT_BYTES;
   private static final int SEND_BUFFER = 1 << 20;
 
   @TempDir Path directory;
 
   @Test
-  void stalled_reader_gets_the_old_block_after_its_slot_was_refilled() throws Exception {
+  void stalled_reader_gets_the_old_block_after_its_extent_was_refilled() throws Exception {
     BlockKey old = TestBlocks.key(1);
     BlockKey fresh = TestBlocks.key(2);
     try (SsdBlockStore store =
@@ -47,7 +47,7 @@ class SlotReuseTest {
       store.drop(old, DropReason.ASKED);
       assertThat(TestBlocks.put(store, fresh, BLOCK_BYTES)).isTrue();
       try (BlockLease lease = TestBlocks.lease(store, fresh)) {
-        assertThat(lease.position()).as("the same slot was taken").isEqualTo(position);
+        assertThat(lease.position()).as("the same extent was taken").isEqualTo(position);
       }
       store.flush();
 
@@ -59,7 +59,7 @@ class SlotReuseTest {
 
   @ParameterizedTest
   @ValueSource(ints = {TestBlocks.SMALL_LIMIT - 8, BLOCK_BYTES / 2 + 8})
-  void stalled_reader_gets_the_old_short_block_after_its_slot_was_reclaimed(int length)
+  void stalled_reader_gets_the_old_short_block_after_its_extent_was_reclaimed(int length)
       throws Exception {
     BlockKey old = TestBlocks.key(1);
     try (SsdBlockStore store =
@@ -87,7 +87,7 @@ class SlotReuseTest {
   }
 
   @Test
-  void leased_slot_is_not_reused_however_many_blocks_come() throws Exception {
+  void leased_extent_is_not_reused_however_many_blocks_come() throws Exception {
     BlockKey leased = TestBlocks.key(1);
     try (SsdBlockStore store =
         SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, 4)))) {

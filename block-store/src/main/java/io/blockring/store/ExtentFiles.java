@@ -1,0 +1,150 @@
+package io.blockring.store;
+
+import io.blockring.store.disk.Directory;
+import io.blockring.store.disk.DiskFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+
+/**
+ * The segment files of a disk, and where in them extents lie: headers in front, then the extents,
+ * each aligned to its size. Files stay open. Safe for many threads.
+ */
+final class ExtentFiles {
+  static final int SEGMENT_EXTENTS = 512;
+  static final int PAGE_BYTES = 4096;
+
+  private final Directory directory;
+  private final int extentBytes;
+  private final int headerBytes;
+  private final long dataStart;
+  private final AtomicReferenceArray<DiskFile> files;
+
+  ExtentFiles(Directory directory, int extentBytes, int extents) {
+    this.directory = directory;
+    this.extentBytes = extentBytes;
+    this.headerBytes = headerBytes(extentBytes);
+    this.dataStart = roundUp((long) SEGMENT_EXTENTS * headerBytes, extentBytes);
+    this.files = new AtomicReferenceArray<>((extents + SEGMENT_EXTENTS - 1) / SEGMENT_EXTENTS);
+  }
+
+  /** What the header of a large block takes, in whole pages. */
+  static int headerBytes(int extentBytes) {
+    return wholePages(BlockHeader.bytes(extentBytes));
+  }
+
+  static int wholePages(int bytes) {
+    return (int) roundUp(bytes, PAGE_BYTES);
+  }
+
+  /** The room that a large block takes on the SSD, with its header. */
+  static int room(int length, int extentBytes) {
+    return wholePages(length) + headerBytes(extentBytes);
+  }
+
+  /** Opens the files of the first extents, and gives back the space of all later extents. */
+  void open(int extentsInUse) throws IOException {
+    for (int extent = 0; extent < extentsInUse; extent += SEGMENT_EXTENTS) {
+      openForWriting(extent);
+    }
+    if (extentsInUse % SEGMENT_EXTENTS > 0) {
+      of(extentsInUse).setSize(extentPosition(extentsInUse));
+    }
+    int surplus = Math.ceilDiv(extentsInUse, SEGMENT_EXTENTS);
+    while (Files.deleteIfExists(directory.path().resolve(name(surplus)))) {
+      surplus++;
+    }
+  }
+
+  /** The file of an extent that was written before. */
+  DiskFile of(int extent) {
+    return Objects.requireNonNull(files.get(extent / SEGMENT_EXTENTS));
+  }
+
+  /** The file of an extent, made if need be. */
+  private synchronized DiskFile openForWriting(int extent) throws IOException {
+    DiskFile file = files.get(segment(extent));
+    if (file == null) {
+      file = DiskFile.open(directory.path().resolve(name(segment(extent))));
+      file.disableReadAhead();
+      if (file.size() == 0) {
+        directory.sync();
+      }
+      files.set(segment(extent), file);
+    }
+    return file;
+  }
+
+  static int segment(int extent) {
+    return extent / SEGMENT_EXTENTS;
+  }
+
+  long headerPosition(Place place) {
+    return place.isSmall()
+        ? extentPosition(place.extent()) + place.offset()
+        : (long) (place.extent() % SEGMENT_EXTENTS) * headerBytes;
+  }
+
+  long dataPosition(Place place) {
+    return place.isSmall()
+        ? headerPosition(place) + BlockHeader.bytes(place.length())
+        : extentPosition(place.extent());
+  }
+
+  /**
+   * Must precede the first write into an extent: see docs/adr/0004-slot-reuse-and-sendfile.md. One
+   * call covers the whole extent, because the kernel zeroes a folio in place that a range covers in
+   * part.
+   */
+  void detach(Place first) throws IOException {
+    DiskFile file = openForWriting(first.extent());
+    long start = extentPosition(first.extent());
+    synchronized (this) {
+      // XFS allocates ahead of a write that extends a file, and would fill the extent's unused end.
+      if (file.size() < start + extentBytes) {
+        file.setSize(start + extentBytes);
+      }
+    }
+    if (!first.isSmall() && first.length() == extentBytes) {
+      file.detach(start, extentBytes);
+    } else {
+      file.punch(start, extentBytes);
+    }
+  }
+
+  /** Gives an extent's space back to the file system. */
+  void punch(int extent) throws IOException {
+    DiskFile file = files.get(segment(extent));
+    if (file != null) {
+      file.punch(extentPosition(extent), extentBytes);
+      file.punch(headerPosition(Place.large(extent, 0)), headerBytes);
+    }
+  }
+
+  void sync(int segment) throws IOException {
+    Objects.requireNonNull(files.get(segment)).sync();
+  }
+
+  /** Closes all files. No lease may be open: a descriptor's number is soon another file's. */
+  void close() throws IOException {
+    for (int i = 0; i < files.length(); i++) {
+      DiskFile file = files.getAndSet(i, null);
+      if (file != null) {
+        file.close();
+      }
+    }
+  }
+
+  private long extentPosition(int extent) {
+    return dataStart + (long) (extent % SEGMENT_EXTENTS) * extentBytes;
+  }
+
+  private static String name(int segment) {
+    return "%s%06d".formatted(DiskFormat.SEGMENTS, segment);
+  }
+
+  private static long roundUp(long value, int unit) {
+    return (value + unit - 1) / unit * unit;
+  }
+}

@@ -1,0 +1,275 @@
+package io.blockring.store;
+
+import java.util.Arrays;
+import java.util.function.IntConsumer;
+
+/**
+ * The state and the size of every extent of a disk, 14 bytes each, and the lists of empty extents.
+ * An extent takes room on the SSD only for the bytes written to it. Not thread-safe: guarded by its
+ * disk's lock.
+ */
+final class ExtentTable {
+
+  /** What an extent is at the moment. */
+  enum State {
+    /** No space is allocated for it. */
+    UNUSED,
+    /** Empty, but its space may still be allocated. */
+    FREE,
+    /** Taken by one thread, invisible to others. */
+    HELD,
+    /** A large block. */
+    BLOCK,
+    /** Small blocks. */
+    REGION,
+    /** Emptied while leased: free once the last lease is closed. */
+    DYING
+  }
+
+  static final int NONE = -1;
+
+  private static final State[] STATES = State.values();
+  private static final int LENGTH_MASK = (1 << 25) - 1;
+  private static final int STATE_SHIFT = 25;
+  private static final int STATE_MASK = 7 << STATE_SHIFT;
+  private static final int COMMITTED = 1 << 31;
+
+  /** A region's word: its serial number, its number of owned blocks, and its first entry + 1. */
+  private static final int SERIAL_SHIFT = 44;
+
+  private static final int OWNED_SHIFT = 26;
+  private static final long FIRST_MASK = (1L << OWNED_SHIFT) - 1;
+  private static final long OWNED_MASK = (1L << SERIAL_SHIFT) - 1 - FIRST_MASK;
+
+  private final int extentBytes;
+  private final int maxExtents;
+  private final IntConsumer grown;
+
+  /** A block's fingerprint, or a region's word, or the next extent in a list. */
+  private long[] words;
+
+  /** The length of a block or a region, the state, and whether a large block is committed. */
+  private int[] infos;
+
+  private char[] leases;
+  private int freeHead = NONE;
+  private int unusedHead = NONE;
+  private int freeExtents;
+  private int highWater;
+  private long leaseCount;
+  private long regions;
+  private long usedBytes;
+
+  /**
+   * @param fullExtents how many full extents the disk has room for
+   * @param grown gets the new number of extents when the table grows
+   */
+  ExtentTable(int fullExtents, int extentBytes, IntConsumer grown) {
+    this.extentBytes = extentBytes;
+    this.maxExtents = maxExtents(fullExtents);
+    this.grown = grown;
+    words = new long[fullExtents];
+    infos = new int[fullExtents];
+    leases = new char[fullExtents];
+  }
+
+  /**
+   * A large block fills at least a quarter of its extent. Some more extents are for open regions.
+   */
+  static int maxExtents(int fullExtents) {
+    return Math.min(4 * fullExtents + 16, SmallBlocks.EXTENT_LIMIT - 1);
+  }
+
+  boolean isExtent(int extent) {
+    return extent >= 0 && extent < maxExtents;
+  }
+
+  /** The room that an extent takes on the SSD. */
+  int room(int extent) {
+    return state(extent) == State.REGION || length(extent) == 0
+        ? ExtentFiles.wholePages(length(extent))
+        : ExtentFiles.room(length(extent), extentBytes);
+  }
+
+  /** The room of all extents but the free ones. */
+  long usedBytes() {
+    return usedBytes;
+  }
+
+  /** An upper bound of what is allocated: a free extent counts as full. */
+  long allocatedBytes() {
+    return usedBytes + (long) freeExtents * ExtentFiles.room(extentBytes, extentBytes);
+  }
+
+  /** The extent must be empty. */
+  void becomeRegion(int extent) {
+    setState(extent, State.REGION);
+    words[extent] = regions++ << SERIAL_SHIFT;
+  }
+
+  /** What eviction knows an extent's content by. A region never comes back, so each has its own. */
+  long identity(int extent) {
+    return state(extent) == State.REGION
+        ? FingerprintMap.mix(words[extent] & ~(OWNED_MASK | FIRST_MASK) | extent)
+        : words[extent];
+  }
+
+  /** A region's first entry in {@link SmallBlocks}. */
+  int first(int extent) {
+    return (int) (words[extent] & FIRST_MASK) - 1;
+  }
+
+  void setFirst(int extent, int entry) {
+    words[extent] = words[extent] & ~FIRST_MASK | (entry + 1);
+  }
+
+  boolean hasOwned(int extent) {
+    return (words[extent] & OWNED_MASK) != 0;
+  }
+
+  void addOwned(int extent, int blocks) {
+    words[extent] += (long) blocks << OWNED_SHIFT;
+  }
+
+  /** Extents from here on were never used. */
+  int highWater() {
+    return highWater;
+  }
+
+  State state(int extent) {
+    return STATES[(infos[extent] & STATE_MASK) >>> STATE_SHIFT];
+  }
+
+  void setState(int extent, State state) {
+    infos[extent] = (infos[extent] & ~STATE_MASK) | (state.ordinal() << STATE_SHIFT);
+  }
+
+  long word(int extent) {
+    return words[extent];
+  }
+
+  void setWord(int extent, long word) {
+    words[extent] = word;
+  }
+
+  int length(int extent) {
+    return infos[extent] & LENGTH_MASK;
+  }
+
+  void setLength(int extent, int length) {
+    usedBytes -= room(extent);
+    infos[extent] = (infos[extent] & ~LENGTH_MASK) | length;
+    usedBytes += room(extent);
+  }
+
+  boolean isCommitted(int extent) {
+    return (infos[extent] & COMMITTED) != 0;
+  }
+
+  void commit(int extent) {
+    infos[extent] |= COMMITTED;
+  }
+
+  int leases(int extent) {
+    return leases[extent];
+  }
+
+  /** Leases on all extents. */
+  long leaseCount() {
+    return leaseCount;
+  }
+
+  /** Counts one more lease; false when no more can be counted. */
+  boolean hold(int extent) {
+    if (leases[extent] == Character.MAX_VALUE) {
+      return false;
+    }
+    leases[extent]++;
+    leaseCount++;
+    return true;
+  }
+
+  void release(int extent) {
+    if (leases[extent] == 0) {
+      throw new IllegalStateException("extent " + extent + " was released more often than leased");
+    }
+    leases[extent]--;
+    leaseCount--;
+  }
+
+  /** Takes an allocated empty extent, or {@link #NONE}. */
+  int takeFree() {
+    int extent = freeHead;
+    if (extent != NONE) {
+      freeHead = (int) words[extent];
+      freeExtents--;
+      setState(extent, State.HELD);
+    }
+    return extent;
+  }
+
+  boolean hasEmpty() {
+    return freeHead != NONE || hasUnused();
+  }
+
+  private boolean hasUnused() {
+    return unusedHead != NONE || highWater < maxExtents;
+  }
+
+  /**
+   * Takes an empty extent; there must be one.
+   *
+   * @param isFilled whether all of it will be written, so that a free extent's space can be reused
+   */
+  int take(boolean isFilled) {
+    if (freeHead != NONE && (isFilled || !hasUnused())) {
+      return takeFree();
+    }
+    int extent = unusedHead;
+    if (extent == NONE) {
+      extent = highWater;
+      touch(extent);
+    } else {
+      unusedHead = (int) words[extent];
+    }
+    setState(extent, State.HELD);
+    return extent;
+  }
+
+  /** Gives back an empty extent that nobody leases. */
+  void giveBack(int extent, boolean isAllocated) {
+    setLength(extent, 0);
+    infos[extent] = 0;
+    setState(extent, isAllocated ? State.FREE : State.UNUSED);
+    if (isAllocated) {
+      words[extent] = freeHead;
+      freeHead = extent;
+      freeExtents++;
+    } else {
+      words[extent] = unusedHead;
+      unusedHead = extent;
+    }
+  }
+
+  /** This extent, and all before it, have been used. */
+  void touch(int extent) {
+    highWater = Math.max(highWater, extent + 1);
+    if (extent >= infos.length) {
+      // In small steps, to stay near 32 bytes of memory a block.
+      int count = Math.min(maxExtents, extent + 1 + extent / 16);
+      words = Arrays.copyOf(words, count);
+      infos = Arrays.copyOf(infos, count);
+      leases = Arrays.copyOf(leases, count);
+      grown.accept(count);
+    }
+  }
+
+  /** After the index was read: whatever was used once and is empty can be taken. */
+  void freeUntaken() {
+    for (int extent = highWater - 1; extent >= 0; extent--) {
+      if (state(extent) == State.UNUSED) {
+        giveBack(extent, true);
+      }
+    }
+  }
+}
