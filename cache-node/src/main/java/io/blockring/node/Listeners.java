@@ -26,8 +26,10 @@ import io.blockring.node.serve.control.DoctorService;
 import io.blockring.node.serve.control.ListingService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.node.serve.s3.Buckets;
 import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.serve.s3.S3Settings;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.write.Writes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -98,7 +100,8 @@ record Listeners(
   }
 
   /** An endpoint that does not listen yet. */
-  S3Endpoint s3(NodeSecurity security, NodeNamespace namespace, Writes writes) {
+  S3Endpoint s3(
+      NodeSecurity security, NodeNamespace namespace, VolumeTable volumes, Writes writes) {
     S3Settings s3 =
         new S3Settings(
             security.keys(),
@@ -107,7 +110,8 @@ record Listeners(
             settings.s3().region(),
             hostNames().withDomain(settings.s3().domain()),
             S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
-    S3Endpoint endpoint = closeables.add(new S3Endpoint(s3, security.tls(), namespace, writes));
+    S3Endpoint endpoint =
+        closeables.add(new S3Endpoint(s3, security.tls(), namespace, Buckets.of(volumes), writes));
     EdgeMeters.bindS3(metrics, endpoint.counters());
     return endpoint;
   }

@@ -534,7 +534,7 @@ final class NodeParts implements AutoCloseable {
             new ListingService(reading.indexes),
             new DoctorService(localChecks(base, operating)::examine));
     int blockPort = ports.startBlockPort(security.admission(), reading.blocks, cluster);
-    S3Endpoint s3 = ports.s3(security, reading.namespace.with(listings), writes);
+    S3Endpoint s3 = ports.s3(security, reading.namespace.with(listings), mounted.table, writes);
     int s3Port = ports.startS3(s3);
     int adminPort = ports.startAdmin(security, adminApi(base, mounted, reading, operating));
     closeables.add((AutoCloseable) () -> drainReaders(s3));
@@ -556,8 +556,7 @@ final class NodeParts implements AutoCloseable {
     checks.put(
         "buckets",
         new BucketChecks(
-            operating.volumes::openVolumes,
-            (place, volume) -> VolumeBindings.originSettings(settings, place, volume)));
+            operating.volumes::openVolumes, (place, volume) -> place.settings(settings, volume)));
     checks.put(
         "certificates",
         () -> CertificateChecks.run(base.security, settings.advertisedHost(), Instant.now()));

@@ -5,7 +5,6 @@ import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.security.NodeSecurity;
-import io.blockring.node.volumes.VolumeBindings;
 import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
@@ -32,7 +31,7 @@ final class StartCheck {
         String subject = "/%s (%s): ".formatted(volume.getKey(), place.url());
         long deadlineNanos = System.nanoTime() + settings.timeouts().read().toNanos();
         try {
-          OriginSettings origin = VolumeBindings.originSettings(settings, place, volume.getValue());
+          OriginSettings origin = place.settings(settings, volume.getValue());
           for (Finding found :
               OriginProbe.probe(place.url(), origin, deadlineNanos).getFindingsList()) {
             boolean works = found.getVerdict() != Verdict.FAIL;

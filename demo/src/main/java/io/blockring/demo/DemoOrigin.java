@@ -3,7 +3,7 @@ package io.blockring.demo;
 import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -45,7 +45,7 @@ record DemoOrigin(
     OriginSettings settings = OriginSettings.at(location);
     if (options.endpoint != null) {
       volume = VolumePlan.bucket(location, options.endpoint);
-      settings = settings.withEndpoint(options.endpoint.toString(), "", true);
+      settings = settings.withEndpoint(options.endpoint.toString()).withOption("pathStyle", true);
     }
     Origin direct = Origins.open(settings);
     DemoFiles files = DemoFiles.of(direct, options.limitMib << 20, location);

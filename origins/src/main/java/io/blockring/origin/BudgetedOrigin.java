@@ -4,7 +4,6 @@ import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
 import java.nio.ByteBuffer;
@@ -75,8 +74,8 @@ public final class BudgetedOrigin implements Origin {
   }
 
   @Override
-  public @Nullable BucketDetails details() {
-    return origin.details();
+  public <T> @Nullable T unwrap(Class<T> type) {
+    return origin.unwrap(type);
   }
 
   @Override

@@ -4,10 +4,10 @@ import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Keys are relative to the volume: an implementation adds and removes its prefix.
  */
 public interface Origin extends AutoCloseable {
+  /** How long an origin may take to answer a write: copying a large object takes minutes. */
+  Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
   /**
    * This origin as it is asked for the sake of such traffic; the same where that is no matter.
@@ -85,9 +87,12 @@ public interface Origin extends AutoCloseable {
     return null;
   }
 
-  /** What else a bucket can be asked; null for a directory. */
-  default @Nullable BucketDetails details() {
-    return null;
+  /**
+   * Returns this origin, or the one that it wraps, as a provider's own type; null if it has another
+   * kind. Only code that speaks the origin's own protocol needs this.
+   */
+  default <T> @Nullable T unwrap(Class<T> type) {
+    return type.isInstance(this) ? type.cast(this) : null;
   }
 
   /**

@@ -23,13 +23,13 @@ public record OriginLimits(
     Duration stallTimeout,
     Duration hedgeAfter) {
 
-  // Before DEFAULT, whose constructor needs it.
-  private static final Duration LONGEST = Duration.ofMinutes(10);
+  // This stands before DEFAULT, whose constructor needs it.
+  private static final Duration MAX_TIMEOUT = Duration.ofMinutes(10);
 
-  /** For an origin without settings. It hedges no request. */
+  /** The limits of an origin without settings. They hedge no request. */
   public static final OriginLimits DEFAULT =
       new OriginLimits(
-          64, 3, Duration.ofSeconds(2), Duration.ofSeconds(5), Duration.ofSeconds(10), LONGEST);
+          64, 3, Duration.ofSeconds(2), Duration.ofSeconds(5), Duration.ofSeconds(10), MAX_TIMEOUT);
 
   public OriginLimits {
     requireWithin("maxConcurrentRequests", maxConcurrentRequests, 1, 10_000);
@@ -65,17 +65,18 @@ public record OriginLimits(
         maxConcurrentRequests, maxAttempts, connectTimeout, firstByteTimeout, stallTimeout, delay);
   }
 
-  private static void requireWithin(String key, int value, int least, int most) {
-    if (value < least || value > most) {
+  private static void requireWithin(String key, int value, int min, int max) {
+    if (value < min || value > max) {
       throw new IllegalArgumentException(
-          key + ": " + value + " is not between " + least + " and " + most);
+          key + ": " + value + " is not between " + min + " and " + max);
     }
   }
 
-  private static void requireTimeout(String key, Duration value) {
-    if (value.toMillis() < 1 || value.compareTo(LONGEST) > 0) {
+  /** Refuses a timeout that is out of range, with a message that begins with the key. */
+  public static void requireTimeout(String key, Duration value) {
+    if (value.toMillis() < 1 || value.compareTo(MAX_TIMEOUT) > 0) {
       throw new IllegalArgumentException(
-          key + ": " + value + " is not between 1 ms and " + LONGEST.toMinutes() + " minutes");
+          key + ": " + value + " is not between 1 ms and " + MAX_TIMEOUT.toMinutes() + " minutes");
     }
   }
 }

@@ -3,114 +3,66 @@ package io.blockring.origin;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
-import java.util.regex.Pattern;
 
 /**
- * One volume's origin, as its settings give it. Wrong values are refused with a message that starts
- * with the setting's key. Holds no secrets and may be printed.
+ * The settings of one origin. A wrong value is refused with a message that begins with its key.
+ * They may be printed, because they show no secret.
  *
- * @param assumeRoleArn a role to take with the credentials; empty for none
- * @param followsUpwardLinks whether a symbolic link in a directory may leave its own folder
+ * @param endpoint {@code http(s)://host[:port]}; empty for the provider's usual one
+ * @param options the values of the providers' own keys
+ * @param credentials {@code anonymous}, and the values of the providers' own keys of credentials
  */
 public record OriginSettings(
     OriginLocation location,
-    Endpoint endpoint,
+    String endpoint,
+    OriginOptions options,
+    OriginOptions credentials,
     IdentityMode identityMode,
-    OriginCredentials credentials,
-    String assumeRoleArn,
-    OriginLimits limits,
-    boolean followsUpwardLinks) {
+    OriginLimits limits) {
 
-  private static final Pattern ROLE = Pattern.compile("(arn:[^\\s]{1,2000})?");
-
-  public OriginSettings {
-    if (!ROLE.matcher(assumeRoleArn).matches()) {
-      throw new IllegalArgumentException(
-          "assumeRoleArn: '" + assumeRoleArn + "' does not look like arn:aws:iam::…:role/…");
-    }
-    if (location instanceof OriginLocation.Directory) {
-      requireUnset("endpoint", endpoint.url().isEmpty(), location);
-      requireUnset("region", endpoint.region().isEmpty(), location);
-      requireUnset("assumeRoleArn", assumeRoleArn.isEmpty(), location);
-      requireUnset(
-          "identity",
-          identityMode == IdentityMode.AUTO || identityMode == IdentityMode.NONE,
-          location);
-    }
+  public OriginSettings(
+      OriginLocation location,
+      String endpoint,
+      OriginOptions options,
+      OriginOptions credentials,
+      IdentityMode identityMode,
+      OriginLimits limits) {
+    requireEndpoint(endpoint);
+    this.location = location;
+    this.endpoint = endpoint;
+    this.options = options;
+    this.credentials = credentials;
+    this.identityMode = identityMode;
+    this.limits = limits;
+    location.provider().check(this);
   }
 
-  /** This place with every default. */
-  public static OriginSettings at(String location) {
+  /** Returns the settings in which only the URL is set. */
+  public static OriginSettings at(String url) {
+    OriginOptions none = OriginOptions.NONE;
     return new OriginSettings(
-        OriginLocation.parse(location),
-        new Endpoint("", "", false, false, false),
-        IdentityMode.AUTO,
-        new OriginCredentials.DefaultChain(),
-        "",
-        OriginLimits.DEFAULT,
-        false);
+        OriginLocation.parse(url), "", none, none, IdentityMode.AUTO, OriginLimits.DEFAULT);
   }
 
-  public OriginSettings withEndpoint(String url, String region, boolean isPathStyle) {
-    Endpoint other =
-        new Endpoint(url, region, isPathStyle, endpoint.isRequesterPays(), endpoint.isUnordered());
+  public OriginSettings withEndpoint(String url) {
+    return new OriginSettings(location, url, options, credentials, identityMode, limits);
+  }
+
+  public OriginSettings withOption(String key, Object value) {
     return new OriginSettings(
-        location, other, identityMode, credentials, assumeRoleArn, limits, followsUpwardLinks);
+        location, endpoint, options.with(key, value), credentials, identityMode, limits);
+  }
+
+  public OriginSettings withCredentials(OriginOptions other) {
+    return new OriginSettings(location, endpoint, options, other, identityMode, limits);
   }
 
   public OriginSettings withIdentityMode(IdentityMode mode) {
-    return new OriginSettings(
-        location, endpoint, mode, credentials, assumeRoleArn, limits, followsUpwardLinks);
+    return new OriginSettings(location, endpoint, options, credentials, mode, limits);
   }
 
-  /**
-   * @param newAssumeRoleArn empty for none
-   */
-  public OriginSettings withCredentials(OriginCredentials source, String newAssumeRoleArn) {
-    return new OriginSettings(
-        location, endpoint, identityMode, source, newAssumeRoleArn, limits, followsUpwardLinks);
-  }
-
-  public OriginSettings withLimits(OriginLimits newLimits) {
-    return new OriginSettings(
-        location,
-        endpoint,
-        identityMode,
-        credentials,
-        assumeRoleArn,
-        newLimits,
-        followsUpwardLinks);
-  }
-
-  private static void requireUnset(String key, boolean isUnset, OriginLocation directory) {
-    if (!isUnset) {
-      throw new IllegalArgumentException(key + ": has no meaning for " + directory);
-    }
-  }
-
-  /**
-   * How requests reach a bucket.
-   *
-   * @param url {@code http(s)://host[:port]}; empty for Amazon's own
-   * @param region of the bucket and of signatures; empty: {@code us-east-1} with a URL, else what
-   *     the environment, profile or instance says
-   * @param isPathStyle the bucket is named in the path instead of the host
-   * @param isRequesterPays every request agrees to be charged to the account that signs it
-   * @param isUnordered the bucket is known not to list in key order
-   */
-  public record Endpoint(
-      String url,
-      String region,
-      boolean isPathStyle,
-      boolean isRequesterPays,
-      boolean isUnordered) {
-    public Endpoint {
-      requireEndpoint(url);
-      if (!region.matches("[A-Za-z0-9-]{0,64}")) {
-        throw new IllegalArgumentException(
-            "region: '" + region + "' is not a region (at most 64 letters, digits, dashes)");
-      }
-    }
+  public OriginSettings withLimits(OriginLimits other) {
+    return new OriginSettings(location, endpoint, options, credentials, identityMode, other);
   }
 
   private static void requireEndpoint(String endpoint) {
@@ -124,7 +76,7 @@ public record OriginSettings(
       throw new IllegalArgumentException("endpoint: not an address: " + e.getReason(), e);
     }
     if (uri.getUserInfo() != null) {
-      // Not repeated in the message: it may be a secret.
+      // The message does not repeat the endpoint, which holds a secret.
       throw new IllegalArgumentException("endpoint: must not carry a user or password");
     }
     String scheme = String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT);

@@ -1,6 +1,7 @@
 package io.blockring.origin;
 
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
@@ -9,7 +10,6 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * An origin that is asked again when it breaks off: from the first missing byte, with full jitter
@@ -25,22 +25,23 @@ public record PersistentSource(BlockSource origin, RetryBudget retries) implemen
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     CountedSink counted = new CountedSink(sink);
-    for (int emptyAttempts = 0; ; ) {
+    Retry retry =
+        new Retry(Backoff.DEFAULT)
+            .until(scope.deadlineNanos())
+            .maxAttempts(MAX_EMPTY_ATTEMPTS)
+            .budget(retries::mayRetry);
+    while (true) {
       long before = counted.delivered();
       Answer answer = origin.read(range.after((int) before), counted, scope);
       if (counted.delivered() == range.length()) {
         return new Answer.Complete();
       }
-      emptyAttempts = counted.delivered() > before ? 0 : emptyAttempts + 1;
+      if (counted.delivered() > before) {
+        retry.progressed();
+      }
       if (!(answer instanceof Answer.OriginTrouble trouble)
           || !isWorthAnother(trouble)
-          || emptyAttempts == MAX_EMPTY_ATTEMPTS
-          || !retries.mayRetry()) {
-        return answer;
-      }
-      long jitterNanos = Backoff.DEFAULT.pauseNanos(emptyAttempts + 1, ThreadLocalRandom.current());
-      long pause = Math.max(trouble.retryAfter().toMillis(), jitterNanos / 1_000_000);
-      if (!scope.pause(pause)) {
+          || !retry.pause(trouble.retryAfter())) {
         return answer;
       }
     }

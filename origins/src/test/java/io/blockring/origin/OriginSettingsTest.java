@@ -3,11 +3,12 @@ package io.blockring.origin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.origin.file.FileOrigin;
-import io.blockring.origin.providers.Origins;
-import java.nio.file.Path;
+import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +46,7 @@ class OriginSettingsTest {
         "gs://b"
       })
   void a_location_that_is_none_is_named(String location) {
-    assertRefused(() -> OriginSettings.at(location), "location", "");
+    assertRefused(() -> OriginSettings.at(location), "url", "");
   }
 
   @ParameterizedTest
@@ -59,16 +60,13 @@ class OriginSettingsTest {
         "http://a b"
       })
   void an_endpoint_that_is_none_is_named(String endpoint) {
-    assertRefused(
-        () -> OriginSettings.at("s3://models").withEndpoint(endpoint, "", false), "endpoint", "");
+    assertRefused(() -> OriginSettings.at("s3://models").withEndpoint(endpoint), "endpoint", "");
   }
 
   @Test
   void a_password_in_the_endpoint_is_refused_and_not_repeated() {
     assertThatThrownBy(
-            () ->
-                OriginSettings.at("s3://models")
-                    .withEndpoint("http://user:geheim@minio", "", false))
+            () -> OriginSettings.at("s3://models").withEndpoint("http://user:geheim@minio"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("endpoint: ")
         .hasMessageNotContaining("geheim");
@@ -95,14 +93,19 @@ class OriginSettingsTest {
   @Test
   void what_has_no_meaning_for_a_directory_is_refused() {
     OriginSettings directory = OriginSettings.at("file:///data");
+    assertRefused(() -> directory.withEndpoint("http://minio"), "endpoint", "file:///data");
     assertRefused(
-        () -> directory.withEndpoint("http://minio", "", false), "endpoint", "file:///data");
-    assertRefused(() -> directory.withEndpoint("", "eu-west-1", false), "region", "file:///data");
+        () ->
+            directory
+                .withEndpoint("")
+                .withOption("region", "eu-west-1")
+                .withOption("pathStyle", false),
+        "region",
+        "file:///data");
     assertRefused(() -> directory.withIdentityMode(IdentityMode.ETAG), "identity", "file:///data");
     assertRefused(
         () ->
-            directory.withCredentials(
-                new OriginCredentials.DefaultChain(), "arn:aws:iam::1:role/x"),
+            directory.withCredentials(OriginOptions.NONE.with("roleArn", "arn:aws:iam::1:role/x")),
         "assumeRoleArn",
         "file:///data");
   }
@@ -117,21 +120,50 @@ class OriginSettingsTest {
 
   @Test
   void settings_print_without_secrets() {
-    List<OriginCredentials> all =
-        List.of(
-            new OriginCredentials.Given("AKIAONE", "geheim", "token-geheim"),
-            new OriginCredentials.KeyFile(Path.of("/run/keys")));
-    for (OriginCredentials credentials : all) {
-      assertThat(OriginSettings.at("s3://models").withCredentials(credentials, "").toString())
-          .contains("s3://models/")
-          .doesNotContain("geheim");
-    }
+    OriginOptions credentials =
+        new OriginOptions(
+            Map.of("accessKeyId", "AKIA", "secretAccessKey", "geheim", "sessionToken", "t-geheim"));
+
+    assertThat(OriginSettings.at("s3://models").withCredentials(credentials).toString())
+        .contains("s3://models/")
+        .doesNotContain("geheim");
+  }
+
+  @Test
+  void a_kind_that_is_not_opened_does_not_load_its_sdk() throws Exception {
+    List<String> loaded = new CopyOnWriteArrayList<>();
+    ClassLoader fresh =
+        new ClassLoader(getClass().getClassLoader()) {
+          @Override
+          protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            loaded.add(name);
+            Class<?> known = findLoadedClass(name);
+            if (known != null || !name.startsWith("io.blockring.origin.")) {
+              return known != null ? known : super.loadClass(name, resolve);
+            }
+            try (InputStream in = getResourceAsStream(name.replace('.', '/') + ".class")) {
+              byte[] code = in.readAllBytes();
+              return defineClass(name, code, 0, code.length);
+            } catch (IOException e) {
+              throw new ClassNotFoundException(name, e);
+            }
+          }
+        };
+
+    Class<?> settings = fresh.loadClass(OriginSettings.class.getName());
+    Object directory = settings.getMethod("at", String.class).invoke(null, "file:///data");
+    Class<?> origins = fresh.loadClass(Origins.class.getName());
+    ((AutoCloseable) origins.getMethod("open", settings).invoke(null, directory)).close();
+
+    assertThat(loaded)
+        .contains("io.blockring.origin.s3.S3Provider")
+        .noneMatch(name -> name.startsWith("software.amazon"));
   }
 
   @Test
   void a_directory_opens_without_being_there() {
     try (Origin origin = Origins.open(OriginSettings.at("file:///not/there"))) {
-      assertThat(origin).isInstanceOf(FileOrigin.class);
+      assertThat(origin.getClass().getSimpleName()).isEqualTo("FileOrigin");
     }
   }
 

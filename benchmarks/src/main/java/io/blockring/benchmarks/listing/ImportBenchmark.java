@@ -10,9 +10,9 @@ import io.blockring.demo.LocalNode;
 import io.blockring.demo.Programs;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginCredentials;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
 import io.blockring.warmup.listing.ListingImport;
 import io.blockring.warmup.listing.ListingIndex;
 import io.blockring.wire.v1.Import;
@@ -68,8 +68,9 @@ public final class ImportBenchmark {
   private static Origin open(String port) {
     return Origins.open(
         OriginSettings.at("s3://bench")
-            .withEndpoint("http://127.0.0.1:" + port, "", true)
-            .withCredentials(new OriginCredentials.Anonymous(), ""),
+            .withEndpoint("http://127.0.0.1:" + port)
+            .withOption("pathStyle", true)
+            .withCredentials(OriginOptions.NONE.with("anonymous", true)),
         new OriginCounters());
   }
 

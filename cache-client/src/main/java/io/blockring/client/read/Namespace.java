@@ -85,14 +85,4 @@ public interface Namespace {
       int maxKeys,
       ReadScope scope)
       throws ReadException;
-
-  /**
-   * What else a volume's bucket can be asked. Does not block.
-   *
-   * @return null for a directory, and in a process that is not a node
-   * @throws ReadException while the bucket is known to be down
-   */
-  default @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
-    return null;
-  }
 }

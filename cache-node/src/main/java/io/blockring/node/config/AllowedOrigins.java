@@ -1,8 +1,6 @@
 package io.blockring.node.config;
 
 import io.blockring.origin.OriginLocation;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,19 +43,8 @@ public record AllowedOrigins(NodeSettings own) {
   private static boolean isBelow(OriginLocation location, String allowed) {
     String place = location + "/";
     // Some stores resolve "..", which would lead into another bucket.
-    if (!place.startsWith(allowed.endsWith("/") ? allowed : allowed + "/")
-        || place.contains("/../")) {
-      return false;
-    }
-    return !(location instanceof OriginLocation.Directory(Path path))
-        || !leavesByLink(path, Path.of("/", allowed.substring("file:".length())));
-  }
-
-  private static boolean leavesByLink(Path path, Path allowed) {
-    try {
-      return !path.toRealPath().startsWith(allowed.toRealPath());
-    } catch (IOException e) {
-      return false; // Nothing is there to read. The node checks again when it opens the volume.
-    }
+    return place.startsWith(allowed.endsWith("/") ? allowed : allowed + "/")
+        && !place.contains("/../")
+        && !location.provider().escapes(location, allowed);
   }
 }

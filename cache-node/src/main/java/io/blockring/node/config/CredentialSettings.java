@@ -1,46 +1,71 @@
 package io.blockring.node.config;
 
-import io.blockring.origin.OriginCredentials;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
+import io.blockring.origin.OriginOptions;
+import io.blockring.origin.OriginProvider;
+import io.blockring.origin.Origins;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeSet;
 
-/** How requests to a bucket are signed. Without any key: by the AWS SDK's default chain. */
+/**
+ * How requests to an origin are signed. Without any key, its provider looks in the usual places.
+ *
+ * @param options the values of the keys that the providers bring; some are secrets
+ */
 public record CredentialSettings(
-    String entry,
-    boolean anonymous,
-    String profile,
-    String roleArn,
-    String file,
-    String accessKeyId,
-    Secret secretAccessKey,
-    Secret sessionToken) {
+    String entry, boolean anonymous, @JsonAnySetter Map<String, String> options) {
 
   public CredentialSettings {
-    boolean isOwn = anonymous || !(profile + roleArn + file + accessKeyId).isEmpty();
-    if (!entry.isEmpty() && isOwn) {
+    options = Settings.withPlainFlags(options, "origin.credentials.");
+    boolean hasText =
+        options.entrySet().stream()
+            .filter(one -> !Origins.isSecret(one.getKey()))
+            .anyMatch(
+                one -> Settings.isTextGiven("origin.credentials." + one.getKey(), one.getValue()));
+    if (!entry.isEmpty() && (anonymous || hasText)) {
       throw new IllegalArgumentException(
           "entry: '" + entry + "' stands for all other keys of credentials");
     }
-    Settings.checkBoth(
-        "accessKeyId", !accessKeyId.isEmpty(), "secretAccessKey", secretAccessKey.isGiven());
+    for (OriginProvider provider : Origins.PROVIDERS) {
+      provider.checkCredentials(new OriginOptions(options));
+    }
   }
 
-  /** Where the credentials come from; the first of these that is set. */
-  public OriginCredentials source() {
-    if (anonymous) {
-      return new OriginCredentials.Anonymous();
+  OriginOptions forProvider() {
+    return new OriginOptions(options).with("anonymous", anonymous);
+  }
+
+  /** Returns the node's entry that these credentials name, or else these credentials. */
+  CredentialSettings resolve(NodeSettings node) {
+    CredentialSettings named = entry.isEmpty() ? this : node.credentials().get(entry);
+    if (named == null) {
+      throw new IllegalArgumentException(
+          "credentials.entry '%s' is not in section credentials of this node's settings, which has %s"
+              .formatted(entry, new TreeSet<>(node.credentials().keySet())));
     }
-    if (!profile.isEmpty()) {
-      return new OriginCredentials.Profile(profile, null);
+    return named;
+  }
+
+  /**
+   * Refuses credentials that a node lacks. A key called {@code file} or {@code …File} names a file.
+   *
+   * @throws IllegalArgumentException which says what is missing
+   */
+  public void requirePresent(NodeSettings node) {
+    for (Map.Entry<String, String> one : resolve(node).options.entrySet()) {
+      String file = one.getKey().matches("file|.*File") ? one.getValue() : "";
+      if (!file.isEmpty() && !Files.isReadable(Path.of(file))) {
+        throw new IllegalArgumentException(
+            "credentials.entry '%s' names file %s, which cannot be read".formatted(entry, file));
+      }
     }
-    if (!file.isEmpty()) {
-      return new OriginCredentials.KeyFile(Path.of(file));
-    }
-    if (!accessKeyId.isEmpty()) {
-      return new OriginCredentials.Given(
-          accessKeyId,
-          secretAccessKey.reveal(),
-          sessionToken.isGiven() ? sessionToken.reveal() : null);
-    }
-    return new OriginCredentials.DefaultChain();
+  }
+
+  /** Shows no secret. */
+  @Override
+  public String toString() {
+    return entry.isEmpty() ? forProvider().toString() : entry;
   }
 }

@@ -63,7 +63,7 @@ public final class DeclaredVolume {
         .sorted()
         .map(
             key -> {
-              String otherwise = Settings.defaultOfVolume(key);
+              String otherwise = Settings.defaultOfVolume(key).asText();
               return Difference.newBuilder()
                   .setKey(key)
                   .setBefore(old.getOrDefault(key, otherwise))

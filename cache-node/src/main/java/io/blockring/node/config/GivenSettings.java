@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.blockring.origin.Origins;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -73,9 +74,6 @@ final class GivenSettings {
   /** Parts of keys that version 0.2 called otherwise. The old names still work. */
   private static final Map<String, String> RENAMED =
       Map.of("mounts", "volumes", "ownPatience", "localTimeout", "sourcePatience", "sourceTimeout");
-
-  /** Refused in settings files and flags, which end up in repositories and process lists. */
-  private static final Set<String> SECRETS = Set.of("secretAccessKey", "sessionToken");
 
   /** In a problem of a file. */
   private static final Pattern LINE = Pattern.compile("^\\S+:(\\d{1,7}): ");
@@ -256,7 +254,8 @@ final class GivenSettings {
    */
   private void put(List<String> key, String text, String separator, String place) {
     boolean isSeen = !place.startsWith("environment " + PREFIX) && !defaults.has("keys");
-    if (isSeen && SECRETS.contains(key.getLast())) {
+    // Settings files and flags end up in repositories and process lists.
+    if (isSeen && Origins.isSecret(key.getLast())) {
       String variable = key.stream().map(GivenSettings::dashed).collect(joining("_", PREFIX, ""));
       report(
           key,

@@ -19,18 +19,22 @@ import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
 import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.Origins;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -53,6 +57,10 @@ public final class Settings {
 
   /** The key, and what is wrong with it. */
   private static final Pattern PROBLEM = Pattern.compile("([^:']+): (.*)", Pattern.DOTALL);
+
+  /** The line of {@code settings.yaml} that stands for a resource of every provider. */
+  private static final Pattern PROVIDER_KEYS =
+      Pattern.compile("( +)# The keys of every provider of origins: (\\S+)\\n\\n");
 
   private static final ObjectMapper RECORDS =
       JsonMapper.builder()
@@ -88,8 +96,19 @@ public final class Settings {
   }
 
   private static ObjectNode defaults() {
-    try (InputStream yaml = Settings.class.getResourceAsStream("settings.yaml")) {
-      return RECORDS.valueToTree(new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml));
+    return RECORDS.valueToTree(new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml()));
+  }
+
+  /** Returns {@code settings.yaml} with the keys of the providers of origins in their places. */
+  static String yaml() {
+    try (InputStream in = Settings.class.getResourceAsStream("settings.yaml")) {
+      String own = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+      return PROVIDER_KEYS
+          .matcher(own)
+          .replaceAll(
+              line ->
+                  Matcher.quoteReplacement(
+                      Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -172,16 +191,35 @@ public final class Settings {
     if (value.path(0).isObject()) {
       return flags(flag + ".0", value.path(0));
     }
-    if (flag.endsWith(".secretAccessKey") || flag.endsWith(".sessionToken")) {
+    if (Origins.isSecret(flag.substring(flag.lastIndexOf('.') + 1))) {
       return Stream.of(); // Secrets do not belong on a command line.
     }
     boolean isFile = flag.matches(".*(File|Dir|\\.(file|path|certificate|key|ca))");
     return Stream.of(flag + (isFile ? "=FILE" : "=VALUE"));
   }
 
-  /** The default of a key of every volume, such as {@code origin.url}. */
-  static String defaultOfVolume(String key) {
-    return DEFAULTS.path("volumes").path("NAME").at("/" + key.replace('.', '/')).asText();
+  /** Returns the default of a key of every volume, such as {@code origin.url}. */
+  static JsonNode defaultOfVolume(String key) {
+    return DEFAULTS.path("volumes").path("NAME").at("/" + key.replace('.', '/'));
+  }
+
+  /** Returns whether a key of a volume is not a flag, and has another value than its default. */
+  static boolean isTextGiven(String key, String value) {
+    return !defaultOfVolume(key).isBoolean() && !defaultOfVolume(key).asText().equals(value);
+  }
+
+  /** Writes each flag among the providers' keys of a section as true or false, or refuses it. */
+  static Map<String, String> withPlainFlags(Map<String, String> options, String section) {
+    Map<String, String> plain = new HashMap<>(options);
+    options.forEach(
+        (key, value) -> {
+          if (defaultOfVolume(section + key).isBoolean()) {
+            String flag = value.strip().toLowerCase(Locale.ROOT);
+            check(flag.matches("true|false"), key, "'" + value + "'", "true or false");
+            plain.put(key, flag);
+          }
+        });
+    return Map.copyOf(plain);
   }
 
   /** No settings yet, for a record whose components are sections. */

@@ -1,89 +1,91 @@
 package io.blockring.node.config;
 
+import com.fasterxml.jackson.annotation.JsonAnySetter;
+import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import java.time.Duration;
+import java.util.Map;
 
 /**
- * One place that a volume reads from: a bucket, or a directory. A volume has two of these sections,
- * and a section without {@code url} is not there.
+ * One origin that a volume reads from. A volume has two such sections, and one without a {@code
+ * url} is absent.
+ *
+ * @param options the values of the keys that the providers of origins bring
  */
 public record VolumeOrigin(
     String url,
     String endpoint,
-    String region,
-    boolean pathStyle,
-    boolean requesterPays,
-    boolean unorderedListing,
-    boolean upwardLinks,
     CredentialSettings credentials,
     int maxConcurrentRequests,
     Duration connectTimeout,
     Duration requestTimeout,
-    Duration hedgeAfter) {
+    Duration hedgeAfter,
+    @JsonAnySetter Map<String, String> options) {
 
   public VolumeOrigin {
-    if (url.isEmpty() && (pathStyle || !(endpoint + region).isEmpty())) {
+    options = Settings.withPlainFlags(options, "origin.");
+    boolean hasText =
+        options.entrySet().stream()
+            .anyMatch(one -> Settings.isTextGiven("origin." + one.getKey(), one.getValue()));
+    if (url.isEmpty() && (hasText || !endpoint.isEmpty())) {
       throw new IllegalArgumentException("url: is not set, but other keys of the place are");
     }
-    try {
-      // Refuses what could not be opened, before anybody writes it down.
-      OriginSettings.at(url.isEmpty() ? "s3://any" : url)
-          .withEndpoint(endpoint, region, false)
-          .withLimits(limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter));
-    } catch (IllegalArgumentException e) {
-      String message = String.valueOf(e.getMessage());
-      throw new IllegalArgumentException(
-          message
-              .replaceFirst("^location: ", "url: ")
-              .replaceFirst("^firstByteTimeout: ", "requestTimeout: "),
-          e);
+    // This refuses what could not be opened, before anybody writes it down.
+    if (!url.isEmpty()) {
+      OriginSettings unused = settings(url, endpoint, options);
     }
+    OriginLimits unused = limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter);
+  }
+
+  private static OriginSettings settings(String url, String endpoint, Map<String, String> options) {
+    return new OriginSettings(
+        OriginLocation.parse(url),
+        endpoint,
+        new OriginOptions(options),
+        OriginOptions.NONE,
+        IdentityMode.AUTO,
+        OriginLimits.DEFAULT);
   }
 
   private static OriginLimits limits(
       int requests, Duration connect, Duration request, Duration hedgeAfter) {
+    OriginLimits.requireTimeout("requestTimeout", request);
     int attempts = OriginLimits.DEFAULT.maxAttempts();
     return new OriginLimits(requests, attempts, connect, request, request, hedgeAfter);
   }
 
-  /** How requests reach the place. */
-  public OriginSettings.Endpoint access() {
-    return new OriginSettings.Endpoint(
-        canonicalEndpoint(), region, pathStyle, requesterPays, unorderedListing);
+  /** Returns how this origin is reached with the default credentials and limits. */
+  public OriginSettings plainSettings() {
+    return settings(url, canonicalEndpoint(), options);
   }
 
-  /** Bounds of the requests to the place. */
-  public OriginLimits limits() {
-    return limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter);
+  /**
+   * Returns how a node reaches this origin for a volume.
+   *
+   * @throws IllegalArgumentException when the node lacks the credentials, or the provider refuses
+   */
+  public OriginSettings settings(NodeSettings node, VolumeSettings volume) {
+    return plainSettings()
+        .withCredentials(credentials.resolve(node).forProvider())
+        .withIdentityMode(volume.identity())
+        .withLimits(limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter));
   }
 
-  /** Whether the volume has this place. */
+  /** Returns whether the volume has this origin. */
   public boolean isGiven() {
     return !url.isEmpty();
   }
 
-  /** Where the bytes are, in the one form in which places are compared. */
+  /** Returns where the bytes are, in the form in which origins are compared. */
   public OriginLocation location() {
     return OriginLocation.parse(url);
   }
 
-  /** The endpoint in the one form in which places are compared: without a slash at its end. */
+  /** Returns the endpoint in the form in which origins are compared: without a final slash. */
   public String canonicalEndpoint() {
     return endpoint.replaceAll("/+$", "");
-  }
-
-  /**
-   * Whether one of both may lie within the other: buckets of one name, whatever the endpoints, as
-   * two endpoints may lead to one store.
-   */
-  boolean mayOverlap(VolumeOrigin other) {
-    return isGiven()
-        && other.isGiven()
-        && location() instanceof OriginLocation.Bucket mine
-        && other.location() instanceof OriginLocation.Bucket theirs
-        && mine.bucket().equals(theirs.bucket())
-        && (mine.prefix().startsWith(theirs.prefix()) || theirs.prefix().startsWith(mine.prefix()));
   }
 }

@@ -94,20 +94,22 @@ public record VolumeSettings(
         throw new IllegalArgumentException("importSchedule: " + e.getMessage(), e);
       }
     }
-    if (source.isGiven() && origin.url().startsWith("file:")) {
+    if (source.isGiven() && origin.isGiven() && !origin.location().provider().holdsCopies()) {
       throw new IllegalArgumentException(
           "origin.url: "
               + origin.url()
               + " cannot be a mirror's own bucket: files have no place for the mark of a copy");
     }
-    if (writable && (source.isGiven() || origin.url().startsWith("file:"))) {
+    boolean isReadOnly = origin.isGiven() && !origin.location().provider().takesWrites();
+    if (writable && (source.isGiven() || isReadOnly)) {
       throw new IllegalArgumentException(
           "writable: only a volume of a bucket takes writes, not a mirror or a directory");
     }
     if (cacheOnWrite && !writable) {
       throw new IllegalArgumentException("cacheOnWrite: needs writable: true");
     }
-    if (origin.mayOverlap(source)) {
+    // The endpoints do not count, because two endpoints may lead to one store.
+    if (origin.isGiven() && source.isGiven() && origin.location().overlaps(source.location())) {
       throw new IllegalArgumentException(
           "origin.url: "
               + origin.url()

@@ -1,7 +1,7 @@
 package io.blockring.node.metadata;
 
 import io.blockring.client.names.ObjectName;
-import io.blockring.origin.s3.S3Relay;
+import io.blockring.origin.Origin;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -16,7 +16,7 @@ final class MarkedKeys {
   static final int MAX_KEYS = 50_000;
 
   /** Longer than a node waits for the bucket's answer. */
-  static final Duration LIFETIME = S3Relay.ANSWER_DEADLINE.plusMinutes(5);
+  static final Duration LIFETIME = Origin.WRITE_TIMEOUT.plusMinutes(5);
 
   private record Mark(List<ObjectName> names, long sinceNanos) {}
 

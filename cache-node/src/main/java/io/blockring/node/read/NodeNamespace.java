@@ -7,7 +7,6 @@ import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.Namespace;
@@ -191,17 +190,6 @@ public final class NodeNamespace implements Namespace {
     } catch (OriginException e) {
       throw Opens.refusal(volume, prefix, e);
     }
-  }
-
-  @Override
-  public @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
-    VolumeTable.Bound bound = bound(volume);
-    BucketDetails details = bound.origin().details();
-    OriginException outage = details == null ? null : bound.health().totalOutage();
-    if (outage != null) {
-      throw Opens.refusal(volume, "", outage);
-    }
-    return details;
   }
 
   /**

@@ -2,19 +2,10 @@ package io.blockring.node.volumes;
 
 import io.blockring.node.config.VolumeSettings;
 import io.blockring.origin.OriginLocation;
-import io.blockring.origin.s3.S3Relay;
-import org.jspecify.annotations.Nullable;
 
-/**
- * A volume that shows a bucket, or a prefix of one.
- *
- * @param relay sends writes to the bucket; null unless the volume is writable
- */
+/** A volume that shows a bucket, or a prefix of one. */
 public record BucketVolume(
-    VolumeTable.Bound bound,
-    VolumeSettings settings,
-    OriginLocation.Bucket location,
-    @Nullable S3Relay relay) {
+    VolumeTable.Bound bound, VolumeSettings settings, OriginLocation location) {
 
   public String name() {
     return bound.volume().name();

@@ -16,7 +16,6 @@ import io.blockring.origin.Copies;
 import io.blockring.origin.OriginLocation;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Problem.Health;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -121,9 +120,9 @@ public final class LiveVolumes implements AutoCloseable {
   public List<BucketVolume> bucketVolumes() {
     List<BucketVolume> volumes = new ArrayList<>();
     for (var open : Stream.concat(bindings.own().stream(), live.values().stream()).toList()) {
-      if (open.settings().authoritativeOrigin().location()
-          instanceof OriginLocation.Bucket location) {
-        volumes.add(new BucketVolume(open.bound(), open.settings(), location, open.relay()));
+      OriginLocation location = open.settings().authoritativeOrigin().location();
+      if (location.provider().takesWrites()) {
+        volumes.add(new BucketVolume(open.bound(), open.settings(), location));
       }
     }
     return volumes;
@@ -272,9 +271,7 @@ public final class LiveVolumes implements AutoCloseable {
       if (refusal != null) {
         throw new IllegalArgumentException(refusal);
       }
-      if (location instanceof OriginLocation.Directory(var path) && !Files.isDirectory(path)) {
-        throw new IllegalArgumentException("directory " + path + " does not exist on this node");
-      }
+      location.provider().requirePresent(location);
     }
     long blockBytes = volume.blockBytes().bytes();
     if (blockBytes > largestBlock) {
@@ -288,7 +285,7 @@ public final class LiveVolumes implements AutoCloseable {
     } catch (StartException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
-    bindings.requireCredentials(volume);
+    volume.places().forEach(place -> place.credentials().requirePresent(settings));
     store.accept(together);
   }
 

@@ -7,10 +7,8 @@ import io.blockring.client.read.TierName;
 import io.blockring.mirror.LocalBucket;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
-import io.blockring.node.config.CredentialSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
-import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.VolumeSettings;
 import io.blockring.origin.BudgetedOrigin;
 import io.blockring.origin.Copies;
@@ -18,12 +16,8 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
-import io.blockring.origin.s3.S3Relay;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.blockring.origin.Origins;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +26,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -53,14 +46,9 @@ public final class VolumeBindings implements AutoCloseable {
   /**
    * A volume with its buckets open.
    *
-   * @param relay null unless the volume is writable
    * @param closings of its buckets, in order
    */
-  record Open(
-      VolumeTable.Bound bound,
-      VolumeSettings settings,
-      @Nullable S3Relay relay,
-      Deque<Runnable> closings)
+  record Open(VolumeTable.Bound bound, VolumeSettings settings, Deque<Runnable> closings)
       implements AutoCloseable {
     String name() {
       return bound.volume().name();
@@ -139,7 +127,7 @@ public final class VolumeBindings implements AutoCloseable {
   Open open(String name, VolumeSettings set) {
     Deque<Runnable> closings = new ArrayDeque<>();
     try {
-      return new Open(bind(name, set, closings), set, relay(set, closings), closings);
+      return new Open(bind(name, set, closings), set, closings);
     } catch (RuntimeException e) {
       closings.forEach(Runnable::run);
       throw e;
@@ -175,7 +163,6 @@ public final class VolumeBindings implements AutoCloseable {
             bound.copies(),
             bound.health()),
         set,
-        before.relay(),
         before.closings());
   }
 
@@ -187,7 +174,7 @@ public final class VolumeBindings implements AutoCloseable {
   private VolumeTable.Bound bind(String name, VolumeSettings set, Deque<Runnable> closings) {
     TierName tier = set.isMirror() ? TierName.SOURCE_REGION : TierName.ORIGIN;
     OriginCounters counted = counted(name, tier);
-    Origin origin = Origins.open(settings(set.authoritativeOrigin(), set), counted);
+    Origin origin = Origins.open(set.authoritativeOrigin().settings(settings, set), counted);
     closings.push(origin::close);
     // The probe is a GET, because the answer to a HEAD has no error code.
     BucketHealth health =
@@ -203,15 +190,6 @@ public final class VolumeBindings implements AutoCloseable {
     Origin budgeted = new BudgetedOrigin(origin, budget(name, set, counted));
     return VolumeTable.bind(
         volume(name, set), budgeted, set.freshness().longest(), tier, copies, health);
-  }
-
-  private @Nullable S3Relay relay(VolumeSettings set, Deque<Runnable> closings) {
-    if (!set.writable() || !(set.origin().location() instanceof OriginLocation.Bucket place)) {
-      return null;
-    }
-    S3Relay relay = new S3Relay(place.bucket(), settings(set.origin(), set));
-    closings.push(relay::close);
-    return relay;
   }
 
   private OriginBudget budget(String name, VolumeSettings set, OriginCounters counted) {
@@ -232,7 +210,7 @@ public final class VolumeBindings implements AutoCloseable {
   /** Asked once and given up soon: there is another bucket to ask. */
   private LocalBucket localBucket(String name, VolumeSettings set, Deque<Runnable> closings) {
     Duration timeout = set.mirror().localTimeout();
-    OriginSettings usual = settings(set.origin(), set);
+    OriginSettings usual = set.origin().settings(settings, set);
     Duration connect = set.origin().connectTimeout();
     OriginLimits limits =
         usual
@@ -241,7 +219,9 @@ public final class VolumeBindings implements AutoCloseable {
             .withTimeouts(connect.compareTo(timeout) < 0 ? connect : timeout, timeout, timeout);
     var copies =
         Origins.openCopies(
-            usual.withLimits(limits), settings(set.source(), set), counted(name, TierName.ORIGIN));
+            usual.withLimits(limits),
+            set.source().settings(settings, set),
+            counted(name, TierName.ORIGIN));
     closings.push(copies::close);
     return new LocalBucket(
         copies,
@@ -260,10 +240,10 @@ public final class VolumeBindings implements AutoCloseable {
     if (!set.isMirror() || !set.origin().isGiven() || !set.mirror().replicate()) {
       return null;
     }
-    OriginSettings settings = settings(set.origin(), set);
-    OriginLimits limits = settings.limits().withMaxConcurrentRequests(WRITES);
+    OriginSettings usual = set.origin().settings(settings, set);
+    OriginLimits limits = usual.limits().withMaxConcurrentRequests(WRITES);
     return Origins.openCopies(
-        settings.withLimits(limits), settings(set.source(), set), new OriginCounters());
+        usual.withLimits(limits), set.source().settings(settings, set), new OriginCounters());
   }
 
   private synchronized OriginCounters counted(String volume, TierName tier) {
@@ -274,54 +254,5 @@ public final class VolumeBindings implements AutoCloseable {
           OriginMeters.bind(metrics, volume, tier, counted);
           return counted;
         });
-  }
-
-  /** How this node signs requests to a place. */
-  private static CredentialSettings credentials(NodeSettings settings, VolumeOrigin place) {
-    CredentialSettings given = place.credentials();
-    if (given.entry().isEmpty()) {
-      return given;
-    }
-    CredentialSettings entry = settings.credentials().get(given.entry());
-    if (entry == null) {
-      throw new IllegalArgumentException(
-          "credentials.entry '%s' is not in section credentials of this node's settings, which has %s"
-              .formatted(given.entry(), new TreeSet<>(settings.credentials().keySet())));
-    }
-    return entry;
-  }
-
-  /**
-   * Refuses a volume whose credentials this node does not have.
-   *
-   * @throws IllegalArgumentException which says what is missing
-   */
-  void requireCredentials(VolumeSettings set) {
-    for (VolumeOrigin place : set.places()) {
-      String file = credentials(settings, place).file();
-      if (!file.isEmpty() && !Files.isReadable(Path.of(file))) {
-        throw new IllegalArgumentException(
-            "credentials.entry '%s' names file %s, which cannot be read"
-                .formatted(place.credentials().entry(), file));
-      }
-    }
-  }
-
-  private OriginSettings settings(VolumeOrigin place, VolumeSettings set) {
-    return originSettings(settings, place, set);
-  }
-
-  /** How a node with these settings reaches one place of a volume. */
-  public static OriginSettings originSettings(
-      NodeSettings settings, VolumeOrigin place, VolumeSettings set) {
-    CredentialSettings credentials = credentials(settings, place);
-    return new OriginSettings(
-        place.location(),
-        place.access(),
-        set.identity(),
-        credentials.source(),
-        credentials.roleArn(),
-        place.limits(),
-        place.upwardLinks());
   }
 }

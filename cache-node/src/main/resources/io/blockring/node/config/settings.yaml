@@ -218,22 +218,7 @@ credentials:
     # Send unsigned requests, for public buckets.
     anonymous: false
 
-    # Profile of the AWS configuration files.
-    profile: ""
-
-    # Role to assume with the credentials found.
-    roleArn: ""
-
-    # File with two lines, access key id and secret access key. The node reads it again when it changes.
-    file: ""
-
-    accessKeyId: ""
-
-    # Taken from the environment only.
-    secretAccessKey: ""
-
-    # Taken from the environment only.
-    sessionToken: ""
+    # The keys of every provider of origins: credentials.yaml
 
 # Names bound to origins. NAME is the first part of every path and the bucket of the S3 endpoint: 1 to 63 of a-z, 0-9,
 # dot and dash. `cachectl apply` declares volumes with the same keys for the whole cluster.
@@ -247,22 +232,7 @@ volumes:
       # URL of the S3 endpoint. Empty: the endpoint of AWS for the region.
       endpoint: ""
 
-      # Region to sign for. Empty: as the AWS environment says, else us-east-1.
-      region: ""
-
-      # Put the bucket into the path, as most stores other than AWS want it.
-      pathStyle: false
-
-      # Agree to pay for requests and bytes. A requester-pays bucket refuses every request without this.
-      requesterPays: false
-
-      # The store does not list in the order of UTF-8 bytes, so nodes sort its listings. Without this key a node starts
-      # to sort when it sees names out of order. Directory buckets of S3 Express need no key.
-      unorderedListing: false
-
-      # For directories: also follow symbolic links that leave their own folder but stay in the volume, as those of a
-      # Hugging Face cache do. Anyone who may write in a folder can then lead that folder's keys to all files of the volume.
-      upwardLinks: false
+      # The keys of every provider of origins: settings.yaml
 
       # How to sign requests: the keys of section credentials.
       credentials: *credentials

@@ -2,15 +2,11 @@ package io.blockring.node.config;
 
 import io.blockring.node.config.LimitSettings.Pool;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Writes the reference page of all settings from {@code settings.yaml}. */
 final class SettingsReference {
-  static final Path YAML = Path.of("src/main/resources/io/blockring/node/config/settings.yaml");
-
   /** What a section is for, its name, its keys. */
   private static final Pattern SECTION =
       Pattern.compile("((?:# .*\\n)+)((\\w+):\\n(?:(?: .*)?\\n)+)");
@@ -63,7 +59,7 @@ final class SettingsReference {
   /** The page, in Markdown. */
   static String page() throws IOException {
     StringBuilder page = new StringBuilder(HEAD);
-    Matcher section = SECTION.matcher(Files.readString(YAML));
+    Matcher section = SECTION.matcher(Settings.yaml());
     while (section.find()) {
       page.append("\n## ").append(section.group(3)).append("\n\n");
       page.append(section.group(1).replaceAll("(?m)^# ", ""));

@@ -34,7 +34,7 @@ class SettingsReferenceTest {
   void limits_in_the_comments_are_those_of_the_records() throws Exception {
     List<String> key = new ArrayList<>();
     int limits = 0;
-    for (String line : Files.readAllLines(SettingsReference.YAML)) {
+    for (String line : Settings.yaml().lines().toList()) {
       Matcher matcher = KEY.matcher(line);
       if (matcher.matches()) {
         int depth = matcher.group(1).length() / 2;

@@ -78,10 +78,10 @@ class SettingsTest {
     VolumeSettings models = volume(settings, "models");
     assertThat(models.freshness()).isEqualTo(new Freshness(Duration.ofMinutes(5)));
     assertThat(models.identity()).isEqualTo(IdentityMode.VERSION_ID);
-    assertThat(models.origin().pathStyle()).isTrue();
+    assertThat(models.origin().options()).containsEntry("pathStyle", "true");
     assertThat(models.isMirror()).isTrue();
-    assertThat(models.source().region()).isEqualTo("eu-west-1");
-    assertThat(models.source().pathStyle()).isFalse();
+    assertThat(models.source().options()).containsEntry("region", "eu-west-1");
+    assertThat(models.source().options()).containsEntry("pathStyle", "false");
     assertThat(models.source().requestTimeout()).hasMinutes(2);
     assertThat(volume(settings, "mirrored").origin().isGiven()).isFalse();
     assertThat(volume(settings, "data.sets").isMirror()).isFalse();
@@ -107,7 +107,7 @@ class SettingsTest {
 
     assertThat(settings.ports()).isEqualTo(new PortSettings("127.0.0.1", 1, 22, 33, 7073));
     assertThat(volume(settings, "a.b").blockBytes()).isEqualTo(new ByteSize(1 << 20));
-    assertThat(volume(settings, "a.b").origin().region()).isEqualTo("there");
+    assertThat(volume(settings, "a.b").origin().options()).containsEntry("region", "there");
     assertThat(settings.cluster().join().stream().map(JoinEntry::toString))
         .containsExactly("one:1", "two:2");
   }
@@ -324,8 +324,8 @@ class SettingsTest {
             List.of(
                 "--volumes.m.origin.url=s3://bb", "--volumes.m.origin.credentials.accessKeyId=AK"),
             Map.of("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY", "hunter2"));
-    assertThat(volume(settings, "m").origin().credentials().secretAccessKey().reveal())
-        .isEqualTo("hunter2");
+    assertThat(volume(settings, "m").origin().credentials().options())
+        .containsEntry("secretAccessKey", "hunter2");
     assertThat(settings.toString()).doesNotContain("hunter2");
   }
 

@@ -14,9 +14,8 @@ import io.blockring.client.read.TierName;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
-import io.blockring.origin.file.FileOrigin;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +37,7 @@ class ReadThroughTest {
     ReadCounters counters = new ReadCounters(_ -> _ -> {});
     ReadScope scope = ReadScope.forReader(60_000);
     try (Origin origin =
-        new FileOrigin(folder, IdentityMode.NONE, OriginLimits.DEFAULT, new OriginCounters())) {
+        Origins.open(OriginSettings.at("file://" + folder).withIdentityMode(IdentityMode.NONE))) {
       VolumeTable.Bound bound = VolumeTable.bind(VOLUME, origin, Duration.ZERO);
       ObjectName name = new ObjectName(VOLUME.id(), "key");
       OpenObject object = OpenObject.of(VOLUME, name, origin.head("key", scope.deadlineNanos()));

@@ -21,10 +21,9 @@ import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.origin.IdentityMode;
-import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
-import io.blockring.origin.file.FileOrigin;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
 import io.blockring.wire.v1.Import;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,8 +69,7 @@ class ImportsTest {
                 .volumes()
                 .get("models"));
     id = settings.id();
-    FileOrigin origin =
-        new FileOrigin(files, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
+    Origin origin = Origins.open(OriginSettings.at("file://" + files));
     volume = VolumeTable.bind(new VolumeInfo("models", id, 1 << 22), origin, Resolver.IMMUTABLE);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     client = new ControlClient();

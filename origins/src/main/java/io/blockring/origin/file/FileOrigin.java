@@ -10,7 +10,7 @@ import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimiter;
-import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
 import io.blockring.origin.file.FileBody.OpenFile;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * nanoseconds; one that was written within the last few milliseconds is looked at again when a
  * further write would be sure to show.
  */
-public final class FileOrigin implements Origin {
+final class FileOrigin implements Origin {
   // A file that is still being written after this many looks has no identity yet.
   private static final int MAX_LOOKS = 5;
 
@@ -39,29 +39,13 @@ public final class FileOrigin implements Origin {
   private final DirectoryThreads threads;
   private final RetryBudget retries = new RetryBudget(System::nanoTime);
 
-  /**
-   * @param directory absolute; need not exist yet
-   * @param identityMode AUTO, or NONE for files that change without a new modification time
-   */
-  public FileOrigin(
-      Path directory, IdentityMode identityMode, OriginLimits limits, OriginCounters counters) {
-    this(directory, false, identityMode, limits, counters);
-  }
-
-  /**
-   * @param followsUpwardLinks whether a symbolic link may leave its own folder; none leaves the
-   *     directory
-   */
-  public FileOrigin(
-      Path directory,
-      boolean followsUpwardLinks,
-      IdentityMode identityMode,
-      OriginLimits limits,
-      OriginCounters counters) {
-    this.root = new DirectoryRoot(directory, followsUpwardLinks);
-    this.identityMode = identityMode;
+  /** The directory need not exist yet. */
+  FileOrigin(OriginSettings settings, OriginCounters counters) {
+    Path directory = FileProvider.path(settings.location().url());
+    this.root = new DirectoryRoot(directory, settings.options().flag("upwardLinks"));
+    this.identityMode = settings.identityMode();
     this.counters = counters;
-    int count = limits.maxConcurrentRequests();
+    int count = settings.limits().maxConcurrentRequests();
     OriginLimiter limiter =
         new OriginLimiter("file://" + directory, count, OriginLimiter.MAX_WAITING, counters);
     this.threads = new DirectoryThreads(root, count, limiter);

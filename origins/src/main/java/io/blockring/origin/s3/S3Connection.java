@@ -24,7 +24,7 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  */
 record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider credentials)
     implements AutoCloseable {
-  private static final Duration LONGEST_IDLE = Duration.ofSeconds(20);
+  private static final Duration MAX_IDLE = Duration.ofSeconds(20);
   // Renewing a role's credentials must not wait for a body to end.
   private static final int SPARE_CONNECTIONS = 4;
 
@@ -32,14 +32,15 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
     Region region = region(settings);
     SdkHttpClient http = http(settings.limits());
     AwsCredentialsProvider credentials = S3Credentials.of(settings.credentials());
-    if (!settings.assumeRoleArn().isEmpty()) {
-      credentials = S3Credentials.assuming(settings.assumeRoleArn(), credentials, region, http);
+    String role = settings.credentials().text("roleArn");
+    if (!role.isEmpty()) {
+      credentials = S3Credentials.assuming(role, credentials, region, http);
     }
     var overrides = ClientOverrideConfiguration.builder();
     overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
     overrides.addExecutionInterceptor(new PathTraversalGuard());
-    overrides.addExecutionInterceptor(new S3Details.XmlCapture());
-    if (settings.endpoint().isRequesterPays()) {
+    overrides.addExecutionInterceptor(new BucketDetails.XmlCapture());
+    if (settings.options().flag("requesterPays")) {
       overrides.putHeader("x-amz-request-payer", "requester");
     }
     S3ClientBuilder builder =
@@ -47,12 +48,12 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
             .httpClient(http)
             .region(region)
             .credentialsProvider(credentials)
-            .forcePathStyle(settings.endpoint().isPathStyle())
+            .forcePathStyle(settings.options().flag("pathStyle"))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .overrideConfiguration(overrides.build());
-    if (!settings.endpoint().url().isEmpty()) {
-      builder.endpointOverride(URI.create(settings.endpoint().url()));
+    if (!settings.endpoint().isEmpty()) {
+      builder.endpointOverride(URI.create(settings.endpoint()));
     }
     return new S3Connection(builder.build(), http, credentials);
   }
@@ -63,7 +64,7 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
         .connectionTimeout(limits.connectTimeout())
         .connectionAcquisitionTimeout(limits.firstByteTimeout())
         .socketTimeout(limits.stallTimeout())
-        .connectionMaxIdleTime(LONGEST_IDLE)
+        .connectionMaxIdleTime(MAX_IDLE)
         .useIdleConnectionReaper(true)
         .tcpKeepAlive(true)
         .expectContinueEnabled(false)
@@ -71,11 +72,11 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
   }
 
   private static Region region(OriginSettings settings) {
-    if (!settings.endpoint().region().isEmpty()) {
-      return Region.of(settings.endpoint().region());
+    if (!settings.options().text("region").isEmpty()) {
+      return Region.of(settings.options().text("region"));
     }
-    if (!settings.endpoint().url().isEmpty()) {
-      return Region.US_EAST_1; // what stores without regions sign with
+    if (!settings.endpoint().isEmpty()) {
+      return Region.US_EAST_1; // Stores without regions sign with this one.
     }
     try {
       return DefaultAwsRegionProviderChain.builder().build().getRegion();

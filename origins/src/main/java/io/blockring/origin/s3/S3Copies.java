@@ -12,6 +12,8 @@ import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.RangeCheck;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,31 +33,21 @@ import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /** Copies in a bucket, or in the part of it below a prefix. */
-public final class S3Copies implements Copies {
+final class S3Copies implements Copies {
   private final S3Origin bucket;
   private final S3Client s3;
   private final String name;
   private final String prefix;
   private final CopyMark mark;
 
-  /**
-   * Opens a bucket. No request is made.
-   *
-   * @param source the place whose objects are copied, at {@code sourceEndpoint}
-   */
-  public S3Copies(
-      OriginLocation.Bucket location,
-      OriginSettings settings,
-      OriginLocation source,
-      String sourceEndpoint,
-      OriginCounters counters) {
+  S3Copies(OriginSettings settings, OriginSettings source, OriginCounters counters) {
     // An upload has no answer until its last byte is sent, so nothing is hedged here.
     OriginLimits limits = settings.limits().withHedgeAfter(settings.limits().firstByteTimeout());
-    this.bucket = new S3Origin(location, settings.withLimits(limits), counters);
+    this.bucket = new S3Origin(settings.withLimits(limits), counters);
     this.s3 = bucket.client();
-    this.name = location.bucket();
-    this.prefix = location.prefix();
-    this.mark = CopyMark.ofSource(source, sourceEndpoint);
+    this.name = settings.location().bucket();
+    this.prefix = settings.location().prefix();
+    this.mark = CopyMark.ofSource(source.location(), source.endpoint());
   }
 
   @Override
@@ -66,17 +58,27 @@ public final class S3Copies implements Copies {
       return new Origin.EmptyBody(wanted);
     }
     String what = "GET copy " + bucket.address(key) + " bytes " + offset + "+" + length;
-    var call = bucket.get(what, bucket.request(key, offset, length).build(), false, deadlineNanos);
-    if (call.answer().stream() == null) {
-      call.succeeded();
+    Origin.Body body =
+        bucket.get(
+            new OriginCalls.Question(what, false),
+            bucket.request(key, offset, length).build(),
+            deadlineNanos,
+            head -> {
+              RangeCheck check = S3Origin.check(what, head);
+              ObjectMetadata copied = mark.read(head.metadata(), head.contentType());
+              if (!CopyMark.isOf(copied, check.objectSize(), wanted)) {
+                String is = copied == null ? "is no copy" : "is a copy of " + copied.identity();
+                throw new OriginException(
+                    Kind.CHANGED,
+                    "%s: %s, %s was asked for".formatted(what, is, wanted.identity()));
+              }
+              return check.range(wanted, offset, length);
+            });
+    if (body == null) {
       throw new OriginException(
           Kind.CHANGED, what + ": the object is shorter, it is no copy of " + wanted.identity());
     }
-    return bucket.body(
-        what,
-        call,
-        deadlineNanos,
-        response -> bucket.check(what).copy(mark, response, wanted, offset, length));
+    return body;
   }
 
   @Override
@@ -130,12 +132,12 @@ public final class S3Copies implements Copies {
     bucket.close();
   }
 
-  /** The caller's bytes as they are: read from the start again with each attempt. */
+  /** Each attempt reads the caller's bytes from their start, without a copy. */
   private static RequestBody body(ByteBuffer bytes) {
     return RequestBody.fromRemainingByteBuffer(bytes.duplicate());
   }
 
-  /** What every store checks an upload by; this is no matter of secrecy. */
+  /** Every store can verify an upload by its MD5. It need not resist an attacker. */
   private static String md5(ByteBuffer bytes) {
     return Md5Utils.md5AsBase64(SdkBytes.fromByteBuffer(bytes).asByteArrayUnsafe());
   }
@@ -251,11 +253,11 @@ public final class S3Copies implements Copies {
             userMetadata.getOrDefault(ETAG, ""),
             contentType == null ? "" : contentType);
       } catch (IllegalArgumentException e) {
-        return null; // somebody else's idea of such a name
+        return null; // Somebody else has used these names for other values.
       }
     }
 
-    /** Whether an object of this size, marked so, has the wanted version's bytes. */
+    /** Returns whether an object with this mark and this size has the wanted version's bytes. */
     static boolean isOf(@Nullable ObjectMetadata copied, long bytes, ObjectMetadata wanted) {
       return copied != null
           && copied.identity() != null

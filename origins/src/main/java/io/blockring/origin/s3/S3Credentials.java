@@ -1,7 +1,7 @@
 package io.blockring.origin.s3;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockring.origin.OriginCredentials;
+import io.blockring.origin.OriginOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -20,9 +20,8 @@ import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.profiles.ProfileFileSupplier;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider;
@@ -46,29 +45,35 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     this.factory = factory;
   }
 
-  static AwsCredentialsProvider of(OriginCredentials credentials) {
-    return switch (credentials) {
-      case OriginCredentials.DefaultChain _ ->
-          new S3Credentials(
-              "the SDK's default chain", false, () -> DefaultCredentialsProvider.builder().build());
-      case OriginCredentials.Anonymous _ -> AnonymousCredentialsProvider.create();
-      case OriginCredentials.Profile profile ->
-          new S3Credentials(
-              "profile '" + profile.name() + "'" + in(profile.file()),
-              profile.file() != null,
-              () -> profile(profile));
-
-      case OriginCredentials.KeyFile file ->
-          new S3Credentials("key file", true, () -> new RereadKeys(file.file(), System::nanoTime));
-      case OriginCredentials.Given given -> {
-        AwsCredentials keys =
-            credentials(given.accessKeyId(), given.secretAccessKey(), given.sessionToken());
-        yield new S3Credentials("given keys", true, () -> () -> keys);
-      }
-    };
+  /** Returns the first source that the keys of {@code credentials.yaml} name. */
+  static AwsCredentialsProvider of(OriginOptions given) {
+    String profile = given.text("profile");
+    String file = given.text("file");
+    String id = given.text("accessKeyId");
+    if (given.flag("anonymous")) {
+      return AnonymousCredentialsProvider.create();
+    }
+    if (!profile.isEmpty()) {
+      return new S3Credentials(
+          "profile '" + profile + "'", false, () -> ProfileCredentialsProvider.create(profile));
+    }
+    if (!file.isEmpty()) {
+      Path path = Path.of(file);
+      return new S3Credentials("key file", true, () -> new RereadKeys(path, System::nanoTime));
+    }
+    if (!id.isEmpty()) {
+      String secret = given.text("secretAccessKey");
+      String token = given.text("sessionToken");
+      return new S3Credentials(
+          "given keys",
+          true,
+          () -> StaticCredentialsProvider.create(credentials(id, secret, token)));
+    }
+    return new S3Credentials(
+        "the SDK's default chain", false, () -> DefaultCredentialsProvider.builder().build());
   }
 
-  /** Credentials of a role, taken with others; renewed before they expire. */
+  /** Assumes a role with the base credentials, and renews it before it expires. */
   static AwsCredentialsProvider assuming(
       String roleArn, AwsCredentialsProvider base, Region region, SdkHttpClient http) {
     return new S3Credentials(
@@ -105,24 +110,10 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     return source;
   }
 
-  private static AwsCredentialsProvider profile(OriginCredentials.Profile profile) {
-    ProfileCredentialsProvider.Builder builder =
-        ProfileCredentialsProvider.builder().profileName(profile.name());
-    if (profile.file() != null) {
-      builder.profileFile(
-          ProfileFileSupplier.reloadWhenModified(profile.file(), ProfileFile.Type.CREDENTIALS));
-    }
-    return builder.build();
-  }
-
-  private static AwsCredentials credentials(String access, String secret, @Nullable String token) {
-    return token == null
+  private static AwsCredentials credentials(String access, String secret, String token) {
+    return token.isEmpty()
         ? AwsBasicCredentials.create(access, secret)
         : AwsSessionCredentials.create(access, secret, token);
-  }
-
-  private static String in(@Nullable Path file) {
-    return file == null ? "" : " in " + file;
   }
 
   /** The SDK's role provider together with the STS client that it does not close by itself. */
@@ -173,7 +164,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   /** Keys from a file that is read again every few seconds, so that they can be rotated. */
   static final class RereadKeys implements AwsCredentialsProvider {
     static final Duration INTERVAL = Duration.ofSeconds(10);
-    private static final int LONGEST_FILE = 16 * 1024;
+    private static final int MAX_FILE_BYTES = 16 * 1024;
 
     private final Path file;
     private final LongSupplier nanoClock;
@@ -199,22 +190,22 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
       return keys;
     }
 
-    /** A line for each value. */
+    /** The lines are the access key id, the secret and, for short-lived keys, the session token. */
     private static AwsCredentials parse(Path file) {
       List<String> lines = read(file).lines().map(String::strip).toList();
       if (lines.size() < 2 || lines.size() > 3) {
         throw failure(file, new IOException("has " + lines.size() + " lines instead of 2 or 3"));
       }
-      return credentials(lines.get(0), lines.get(1), lines.size() == 3 ? lines.get(2) : null);
+      return credentials(lines.get(0), lines.get(1), lines.size() == 3 ? lines.get(2) : "");
     }
 
     private static String read(Path file) {
       try (var in = Files.newInputStream(file)) {
-        byte[] bytes = in.readNBytes(LONGEST_FILE + 1);
+        byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
         String value = new String(bytes, StandardCharsets.UTF_8).strip();
-        if (value.isEmpty() || bytes.length > LONGEST_FILE) {
+        if (value.isEmpty() || bytes.length > MAX_FILE_BYTES) {
           throw new IOException(
-              value.isEmpty() ? "is empty" : "is longer than " + LONGEST_FILE + " bytes");
+              value.isEmpty() ? "is empty" : "is longer than " + MAX_FILE_BYTES + " bytes");
         }
         return value;
       } catch (IOException e) {

@@ -2,7 +2,8 @@ package io.blockring.origin.s3;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.s3.S3Calls.Question;
+import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.OriginCalls.Question;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -16,10 +17,10 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.retry.ClockSkew;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
-/** Turns what the SDK throws into what a caller can act on. The only place that does. */
-final class S3Errors {
-  private static final int LONGEST_TEXT = 300;
-  private static final Duration LONGEST_RETRY_AFTER = Duration.ofHours(1);
+/** Turns what the SDK throws into what a caller can act on. No other class does that. */
+final class S3Errors implements OriginCalls.Errors {
+  private static final int MAX_TEXT_LENGTH = 300;
+  private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
   private static final Set<String> THROTTLING =
       Set.of(
@@ -47,9 +48,8 @@ final class S3Errors {
           "SignatureDoesNotMatch",
           "TokenRefreshRequired");
 
-  private S3Errors() {}
-
-  static OriginException translate(Question<?> question, Throwable thrown) {
+  @Override
+  public OriginException translate(Question question, Throwable thrown) {
     if (thrown instanceof PathTraversalGuard.Refusal) {
       String message = question.what() + ": " + thrown.getMessage();
       return OriginException.ofCaller(Kind.DENIED, message, Duration.ZERO, thrown);
@@ -71,7 +71,7 @@ final class S3Errors {
   }
 
   private static OriginException noCredentials(
-      Question<?> question, S3Credentials.CredentialsFailure failure) {
+      Question question, S3Credentials.CredentialsFailure failure) {
     AwsServiceException byService = find(AwsServiceException.class, failure);
     boolean isOutage =
         byService == null
@@ -83,7 +83,7 @@ final class S3Errors {
         : OriginException.ofCredentials(message, failure);
   }
 
-  private static OriginException refused(Question<?> question, AwsServiceException refusal) {
+  private static OriginException refused(Question question, AwsServiceException refusal) {
     int status = refusal.statusCode();
     AwsErrorDetails details = refusal.awsErrorDetails();
     String code = details == null || details.errorCode() == null ? "" : details.errorCode();
@@ -116,7 +116,7 @@ final class S3Errors {
       return Kind.DENIED;
     }
     return switch (status) {
-      // A bucket is where it is: a redirect says that it is not here.
+      // Redirects are not followed: the bucket is not at this endpoint.
       case 301, 307, 308 -> Kind.NO_BUCKET;
       // A request without a body is refused without a code: HEAD with an expired token gives this.
       case 400 -> code.equals("KeyTooLongError") ? Kind.NOT_FOUND : badRequest(code);
@@ -162,9 +162,11 @@ final class S3Errors {
   }
 
   /**
-   * Whether a wrong clock can explain a refusal. The refusal of a HEAD has only a date to go by.
+   * A refusal cures a wrong clock, because the SDK takes the bucket's time from it and signs with
+   * that time from then on. The refusal of a HEAD has no code, so only its date can show this.
    */
-  static boolean mayBeOfClock(OriginException e) {
+  @Override
+  public boolean isCured(OriginException e) {
     if (e.kind() != Kind.DENIED
         || !(e.getCause() instanceof AwsServiceException refusal)
         || refusal.awsErrorDetails() == null) {
@@ -179,7 +181,7 @@ final class S3Errors {
     }
   }
 
-  /** Seconds, or a date that is counted from the response's own, as clocks may differ. */
+  /** Reads Retry-After. A date counts from the response's own date, because clocks may differ. */
   static Duration retryAfter(@Nullable SdkHttpResponse response) {
     String value = header(response, "Retry-After").strip();
     if (value.isEmpty()) {
@@ -192,9 +194,9 @@ final class S3Errors {
               : Duration.between(date(header(response, "Date")), date(value));
       return wait.isNegative()
           ? Duration.ZERO
-          : wait.compareTo(LONGEST_RETRY_AFTER) > 0 ? LONGEST_RETRY_AFTER : wait;
+          : wait.compareTo(MAX_RETRY_AFTER) > 0 ? MAX_RETRY_AFTER : wait;
     } catch (NumberFormatException | DateTimeException e) {
-      return Duration.ZERO; // a hint that cannot be read is no hint
+      return Duration.ZERO; // An unreadable hint is ignored.
     }
   }
 
@@ -228,6 +230,6 @@ final class S3Errors {
   }
 
   private static String shortened(String text) {
-    return text.length() <= LONGEST_TEXT ? text : text.substring(0, LONGEST_TEXT) + "…";
+    return text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH) + "…";
   }
 }

@@ -1,28 +1,31 @@
 package io.blockring.origin.s3;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimiter;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.s3.S3Calls.OpenCall;
-import java.io.IOException;
+import io.blockring.origin.remote.ConfirmedBody;
+import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.NameSource;
+import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.OriginCalls.Question;
+import io.blockring.origin.remote.RangeCheck;
+import io.blockring.origin.remote.SortedListings;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
+import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumMode;
 import software.amazon.awssdk.services.s3.model.ChecksumType;
@@ -30,45 +33,46 @@ import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * A bucket, or the part of it below a prefix. Asking is in {@link S3Calls}, what an answer must say
- * in {@link RangeCheck} and {@link S3Listing}, what a refusal means in {@link S3Errors}.
+ * A bucket, or the part of it below a prefix. This class makes S3's requests, {@link OriginCalls}
+ * sends them, and {@link S3Errors} says what a refusal means.
  */
 public final class S3Origin implements Origin {
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
+  private final OriginSettings settings;
   private final String bucket;
   private final String prefix;
   private final S3Connection connection;
   private final S3Client s3;
-  private final RetryBudget retries = new RetryBudget(System::nanoTime);
-  private final S3Calls calls;
+  private final OriginCalls calls;
   private final S3Identities identities;
   private final OriginCounters counters;
-  private final S3Body.Alarms alarms;
   private final SortedListings listings;
-  // Something was found there once: a 404 without a code is then about the key.
+
+  /** Once anything was found in the bucket, a 404 without a code is about the key. */
   private volatile boolean isBucketKnown;
 
-  /** Opens a bucket. No request is made. */
-  public S3Origin(
-      OriginLocation.Bucket location, OriginSettings settings, OriginCounters counters) {
-    this.bucket = location.bucket();
-    this.prefix = location.prefix();
+  @GuardedBy("this")
+  private @Nullable S3Relay relay;
+
+  S3Origin(OriginSettings settings, OriginCounters counters) {
+    this.settings = settings;
+    this.bucket = settings.location().bucket();
+    this.prefix = settings.location().prefix();
     this.connection = S3Connection.open(settings);
     this.s3 = connection.s3();
     this.identities = new S3Identities(settings.identityMode());
     this.counters = counters;
-    int most = settings.limits().maxConcurrentRequests();
-    OriginLimiter limiter =
-        new OriginLimiter(location.toString(), most, OriginLimiter.MAX_WAITING, counters);
-    this.calls = new S3Calls(limiter, settings.limits(), counters, retries);
-    this.alarms = new S3Body.Alarms(bucket, settings.limits());
+    this.calls = new OriginCalls(settings, counters, new S3Errors());
     this.listings =
         new SortedListings(
-            settings.endpoint().isUnordered() || S3Listing.isDirectoryBucket(bucket),
+            new S3Listing(bucket, prefix, this::listObjects),
+            settings.options().flag("unorderedListing") || S3Listing.isDirectoryBucket(bucket),
             SortedListings.WINDOW_NAMES);
   }
 
@@ -101,7 +105,7 @@ public final class S3Origin implements Origin {
         throw new OriginException(Kind.NO_BUCKET, what + ": there is no such bucket", e);
       }
       if (e.kind() != Kind.DENIED) {
-        throw e; // not known; a bucket that may not be asked about does exist
+        throw e; // Only a denial shows that the bucket exists.
       }
     }
     isBucketKnown = true;
@@ -115,19 +119,23 @@ public final class S3Origin implements Origin {
     String what = "GET " + address(key) + " bytes 0+" + maxBytes;
     GetObjectRequest request = request(key, 0, maxBytes).build();
     for (int attempt = 1; ; attempt++) {
-      var call = get(what, request, false, deadlineNanos);
-      if (call.answer().stream() != null) {
-        Body body =
-            body(what, call, deadlineNanos, response -> check(what).first(response, maxBytes));
+      Body body =
+          get(
+              new Question(what, false),
+              request,
+              deadlineNanos,
+              head ->
+                  check(what, head)
+                      .first(maxBytes, size -> identities.metadata(head.sdkHttpResponse(), size)));
+      if (body != null) {
         return confirmed(body, key, body.metadata().identity(), deadlineNanos);
       }
-      call.succeeded();
-      // Nothing to read in a range from 0: the object is empty. The answer has no identity.
+      // A range from 0 has no byte, so the object is empty. That answer has no identity.
       ObjectMetadata metadata = head(key, deadlineNanos);
       if (metadata.size() == 0) {
         return new Origin.EmptyBody(metadata);
       }
-      if (attempt == 2) { // once may be an overwrite between the two requests
+      if (attempt == 2) { // The first time, an overwrite between the two requests explains it.
         throw new OriginException(
             Kind.BROKEN, what + ": answered 416, but HEAD says " + metadata.size() + " bytes");
       }
@@ -150,9 +158,22 @@ public final class S3Origin implements Origin {
       case WEAK -> {} // If-Match takes no weak ETag; the answer is compared instead.
       case FILE -> throw new IllegalArgumentException(identity + " is not of a bucket");
     }
-    var call = get(what, request.build(), true, deadlineNanos);
-    HeadersCheck pinned = response -> check(what).pinned(response, identity, size, offset, length);
-    return confirmed(body(what, call, deadlineNanos, pinned), key, identity, deadlineNanos);
+    Body body =
+        get(
+            new Question(what, true),
+            request.build(),
+            deadlineNanos,
+            head -> {
+              RangeCheck check = check(what, head);
+              switch (identity.kind()) {
+                case VERSION_ID -> check.requireIdentity(identity, head.versionId());
+                case ETAG -> check.requireIdentity(identity, S3Identities.quoted(head.eTag()));
+                case WEAK, FILE ->
+                    requireWeak(what, identity, head.sdkHttpResponse(), check.objectSize());
+              }
+              return check.range(identities.metadata(head.sdkHttpResponse(), size), offset, length);
+            });
+    return confirmed(Objects.requireNonNull(body), key, identity, deadlineNanos);
   }
 
   private Body confirmed(Body body, String key, @Nullable Identity identity, long deadlineNanos) {
@@ -167,8 +188,17 @@ public final class S3Origin implements Origin {
     String what = "HEAD " + address(key) + " after its last byte";
     Callable<HeadObjectResponse> send =
         () -> s3.headObject(h -> h.bucket(bucket).key(prefix + key));
-    HeadObjectResponse head = ask(what, true, deadlineNanos, send);
-    check(what).requireWeak(head.sdkHttpResponse(), size(head), identity);
+    HeadObjectResponse head = calls.ask(new Question(what, true), deadlineNanos, send);
+    requireWeak(what, identity, head.sdkHttpResponse(), size(head));
+  }
+
+  /** Refuses the headers of a HEAD or GET unless they show this weak identity. */
+  private static void requireWeak(String what, Identity asked, SdkHttpResponse response, long size)
+      throws OriginException {
+    Identity given = S3Identities.weak(response, size);
+    if (!given.equals(asked)) {
+      throw new OriginException(Kind.CHANGED, "%s: was %s, is %s".formatted(what, asked, given));
+    }
   }
 
   private static long size(HeadObjectResponse head) {
@@ -186,18 +216,17 @@ public final class S3Origin implements Origin {
     if (maxKeys < 1) {
       throw new IllegalArgumentException("maxKeys: " + maxKeys + " is less than 1");
     }
-    S3Listing.Ask ask =
-        (what, request) -> {
-          var answer = ask(what, deadlineNanos, () -> s3.listObjectsV2(request));
-          counters.lastListingEpochMillis.set(
-              S3Identities.epochMillis(answer.sdkHttpResponse(), "Date"));
-          return answer;
-        };
-    String after = startAfter == null ? "" : startAfter;
-    S3Listing listing = new S3Listing(bucket, prefix, listPrefix, delimiter, after);
-    ListPage page = listings.page(listing, maxKeys, ask, deadlineNanos);
+    var query = new NameSource.Query(listPrefix, delimiter, startAfter == null ? "" : startAfter);
+    ListPage page = listings.page(query, maxKeys, deadlineNanos);
     isBucketKnown = true;
     return page;
+  }
+
+  private ListObjectsV2Response listObjects(
+      String what, ListObjectsV2Request request, long deadlineNanos) throws OriginException {
+    var answer = ask(what, deadlineNanos, () -> s3.listObjectsV2(request));
+    counters.lastListingEpochMillis.set(S3Identities.epochMillis(answer.sdkHttpResponse(), "Date"));
+    return answer;
   }
 
   @Override
@@ -249,99 +278,72 @@ public final class S3Origin implements Origin {
     return s3;
   }
 
-  @Override
+  /** Returns what S3 clients can ask the bucket besides bytes and current names. */
   public BucketDetails details() {
-    return new S3Details(this, bucket, prefix);
+    return new BucketDetails(this, bucket, prefix);
+  }
+
+  /** Returns the relay for clients' writes. It is opened at its first use. */
+  public synchronized S3Relay relay() {
+    if (relay == null) {
+      relay = new S3Relay(settings);
+    }
+    return relay;
   }
 
   @Override
   public RetryBudget retries() {
-    return retries;
+    return calls.retries();
   }
 
   @Override
-  public void close() {
-    alarms.close();
+  public synchronized void close() {
+    if (relay != null) {
+      relay.close();
+    }
+    calls.close();
     connection.close();
   }
 
-  /** A whole answer without a body. */
+  OriginCalls calls() {
+    return calls;
+  }
+
+  /** Asks about whatever version is current, for an answer that has no body to stream. */
   <A> A ask(String what, long deadlineNanos, Callable<A> send) throws OriginException {
-    return ask(what, false, deadlineNanos, send);
+    return calls.ask(new Question(what, false), deadlineNanos, send);
   }
 
-  <A> A ask(String what, boolean isPinned, long deadlineNanos, Callable<A> send)
+  /** Returns null when the question is not pinned and the object has no byte in the range. */
+  @Nullable Body get(
+      Question question,
+      GetObjectRequest request,
+      long deadlineNanos,
+      OriginCalls.HeadCheck<GetObjectResponse> check)
       throws OriginException {
-    OpenCall<A> call =
-        calls.ask(new S3Calls.Question<>(what, send, _ -> {}, isPinned), deadlineNanos);
-    call.succeeded();
-    return call.answer();
-  }
-
-  /** The stream of a GET; null when there is nothing in the range. */
-  record Got(@Nullable ResponseInputStream<GetObjectResponse> stream) {
-    void discard() {
-      if (stream != null) {
-        stream.abort();
-      }
-    }
-  }
-
-  interface HeadersCheck {
-    RangeCheck.Expected check(GetObjectResponse response) throws OriginException;
-  }
-
-  OpenCall<Got> get(String what, GetObjectRequest request, boolean isPinned, long deadlineNanos)
-      throws OriginException {
-    Callable<Got> send =
+    Callable<Optional<Download<GetObjectResponse>>> send =
         () -> {
           try {
-            // Zero: our own alarm watches the stream.
-            return new Got(s3.getObject(request, ResponseTransformer.toInputStream(Duration.ZERO)));
+            // The SDK needs no timeout of its own, because an alarm watches the stream.
+            var stream = s3.getObject(request, ResponseTransformer.toInputStream(Duration.ZERO));
+            return Optional.of(new Download<>(stream.response(), stream, stream::abort));
           } catch (S3Exception e) {
-            if (e.statusCode() == RANGE_NOT_SATISFIABLE && !isPinned) {
-              return new Got(null);
+            if (e.statusCode() == RANGE_NOT_SATISFIABLE && !question.isPinned()) {
+              return Optional.empty();
             }
             throw e;
           }
         };
-    return calls.ask(new S3Calls.Question<>(what, send, Got::discard, isPinned), deadlineNanos);
-  }
-
-  Body body(String what, OpenCall<Got> call, long deadlineNanos, HeadersCheck headers)
-      throws OriginException {
-    var stream = Objects.requireNonNull(call.answer().stream());
-    try {
-      RangeCheck.Expected expected = headers.check(stream.response());
+    Body body = calls.get(question, deadlineNanos, send, check);
+    if (body != null) {
       isBucketKnown = true;
-      if (expected.length() == 0) {
-        closeEmpty(stream);
-        call.succeeded();
-        return new Origin.EmptyBody(expected.metadata());
-      }
-      return new S3Body(what, call, stream, expected, counters, alarms, deadlineNanos);
-    } catch (OriginException e) {
-      stream.abort();
-      call.failed(e.kind());
-      throw e;
-    } catch (RejectedExecutionException e) {
-      stream.abort();
-      call.failed(Kind.UNAVAILABLE);
-      throw new OriginException(Kind.UNAVAILABLE, what + ": the origin was closed", e);
     }
+    return body;
   }
 
-  /** Gives the connection back if that is possible. */
-  private static void closeEmpty(ResponseInputStream<?> stream) {
-    try {
-      stream.close();
-    } catch (IOException e) {
-      stream.abort();
-    }
-  }
-
-  RangeCheck check(String what) {
-    return new RangeCheck(what, identities);
+  static RangeCheck check(String what, GetObjectResponse head) {
+    return new RangeCheck(
+        what, head.sdkHttpResponse().statusCode(), head.contentRange(), head.contentLength());
   }
 
   GetObjectRequest.Builder request(String key, long offset, int length) {

@@ -1,6 +1,7 @@
 package io.blockring.origin.s3;
 
 import io.blockring.client.names.Digest;
+import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import java.io.FilterInputStream;
@@ -39,16 +40,13 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  * hold up fills. Safe for many threads.
  */
 public final class S3Relay implements AutoCloseable {
-  /** Callers send no more requests at once. */
+  /** Callers must not send more concurrent requests than this. */
   public static final int MAX_REQUESTS = 128;
-
-  /** How long the bucket may take for its answer: copying a large object takes minutes. */
-  public static final Duration ANSWER_DEADLINE = Duration.ofMinutes(10);
 
   /** The header that has the SHA-256 of the body, or names its framing. */
   public static final String PAYLOAD_HASH = "x-amz-content-sha256";
 
-  private static final Duration STALL_DEADLINE = Duration.ofMinutes(1);
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_ANSWER_BYTES = 4 << 20;
 
   /** From this size on, the bucket is given the chance to refuse before the body is sent. */
@@ -83,18 +81,18 @@ public final class S3Relay implements AutoCloseable {
   private final String region;
   private final boolean isRequesterPays;
 
-  /** Of the bucket, with a slash at its end. */
+  /** The URL of the bucket, with a slash at its end. */
   private final String url;
 
   /** Makes no request. */
-  public S3Relay(String bucket, OriginSettings settings) {
+  S3Relay(OriginSettings settings) {
     OriginLimits usual = settings.limits();
     OriginLimits limits =
         usual
             .withMaxConcurrentRequests(MAX_REQUESTS)
-            .withTimeouts(usual.connectTimeout(), usual.firstByteTimeout(), ANSWER_DEADLINE);
+            .withTimeouts(usual.connectTimeout(), usual.firstByteTimeout(), Origin.WRITE_TIMEOUT);
     this.connection = S3Connection.open(settings.withLimits(limits));
-    this.isRequesterPays = settings.endpoint().isRequesterPays();
+    this.isRequesterPays = settings.options().flag("requesterPays");
     var client = connection.s3().serviceClientConfiguration();
     this.region = client.region().id();
     String given = client.endpointOverride().map(URI::toString).orElse(null);
@@ -103,10 +101,10 @@ public final class S3Relay implements AutoCloseable {
             .resolveEndpoint(
                 where ->
                     where
-                        .bucket(bucket)
+                        .bucket(settings.location().bucket())
                         .region(client.region())
                         .endpoint(given)
-                        .forcePathStyle(settings.endpoint().isPathStyle()))
+                        .forcePathStyle(settings.options().flag("pathStyle")))
             .join()
             .endpointUrl()
             .toUri()
@@ -251,7 +249,8 @@ public final class S3Relay implements AutoCloseable {
 
     private void advance(int bytes) {
       left -= bytes;
-      deadlineNanos = System.nanoTime() + (left > 0 ? STALL_DEADLINE : ANSWER_DEADLINE).toNanos();
+      deadlineNanos =
+          System.nanoTime() + (left > 0 ? STALL_TIMEOUT : Origin.WRITE_TIMEOUT).toNanos();
     }
 
     void watch(ExecutableHttpRequest call) {

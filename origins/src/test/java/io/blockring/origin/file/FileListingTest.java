@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
-import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -136,7 +135,7 @@ class FileListingTest {
   }
 
   private Origin open() {
-    return new FileOrigin(root, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
+    return Origins.open(OriginSettings.at("file://" + root));
   }
 
   private static List<String> names(ListPage page) {

@@ -11,6 +11,8 @@ import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,8 +60,10 @@ class FileOriginTest {
   }
 
   private Origin open(Path directory) {
-    return new FileOrigin(
-        directory, IdentityMode.AUTO, OriginLimits.DEFAULT.withMaxConcurrentRequests(2), counters);
+    return Origins.open(
+        OriginSettings.at("file://" + directory)
+            .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(2)),
+        counters);
   }
 
   @Test
@@ -99,7 +103,7 @@ class FileOriginTest {
   @Test
   void identity_mode_none_gives_no_identity() throws Exception {
     origin.close();
-    origin = new FileOrigin(root, IdentityMode.NONE, OriginLimits.DEFAULT, counters);
+    origin = Origins.open(OriginSettings.at("file://" + root).withIdentityMode(IdentityMode.NONE));
 
     assertThat(origin.head("dir/file", in(5000)).identity()).isNull();
   }

@@ -8,10 +8,10 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginCredentials;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
 import io.blockring.origin.s3.S3Copies.CopyMark;
 import java.util.HashMap;
 import java.util.Map;
@@ -57,11 +57,12 @@ class S3CopiesTest extends ScriptedBucketTests {
   private Copies copies(String source, String endpoint) {
     OriginSettings own =
         OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint(), "", true)
-            .withCredentials(new OriginCredentials.Anonymous(), "")
+            .withEndpoint(bucket.endpoint())
+            .withOption("pathStyle", true)
+            .withCredentials(OriginOptions.NONE.with("anonymous", true))
             .withLimits(OriginLimits.DEFAULT.withMaxAttempts(1));
     return Origins.openCopies(
-        own, OriginSettings.at(source).withEndpoint(endpoint, "", false), new OriginCounters());
+        own, OriginSettings.at(source).withEndpoint(endpoint), new OriginCounters());
   }
 
   /** The answer to a HEAD, or to a GET of the first 100 bytes. */

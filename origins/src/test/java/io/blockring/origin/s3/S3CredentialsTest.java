@@ -8,8 +8,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginCredentials;
-import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.s3.S3Credentials.RereadKeys;
 import java.io.IOException;
@@ -29,6 +28,8 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 class S3CredentialsTest {
   private static final String SECRET = "wJalrXUtnFEMI-geheim";
 
+  private static final String SHARED_FILE = "aws.sharedCredentialsFile";
+
   @TempDir Path directory;
   private ScriptedBucket bucket = newBucket();
 
@@ -40,15 +41,14 @@ class S3CredentialsTest {
 
   @AfterEach
   void close() throws IOException {
+    System.clearProperty(SHARED_FILE);
     bucket.close();
   }
 
   @Test
   void keys_come_from_one_file_of_lines() throws Exception {
     assertSignedBy(
-        "AKIALINES",
-        "the-token",
-        new OriginCredentials.KeyFile(file("keys", "AKIALINES\n" + SECRET + "\nthe-token\n")));
+        "AKIALINES", "the-token", keyFile(file("keys", "AKIALINES\n" + SECRET + "\nthe-token\n")));
   }
 
   @Test
@@ -66,13 +66,13 @@ class S3CredentialsTest {
             """
                 .formatted(SECRET));
 
-    assertSignedBy("AKIATEAM", "", new OriginCredentials.Profile("team", file));
-    assertSignedBy("AKIADEFAULT", "", new OriginCredentials.Profile("default", file));
+    assertSignedBy("AKIATEAM", "", profile("team", file));
+    assertSignedBy("AKIADEFAULT", "", profile("default", file));
   }
 
   @Test
   void keys_can_be_given() throws Exception {
-    assertSignedBy("AKIAGIVEN", "", new OriginCredentials.Given("AKIAGIVEN", SECRET, null));
+    assertSignedBy("AKIAGIVEN", "", ScriptedBucketTests.keys("AKIAGIVEN", SECRET));
   }
 
   @Test
@@ -82,7 +82,7 @@ class S3CredentialsTest {
       System.setProperty("aws.endpointUrlSts", sts.endpoint());
       try (Origin origin =
           open(
-              new OriginCredentials.Given("AKIABASE", SECRET, null),
+              ScriptedBucketTests.keys("AKIABASE", SECRET),
               "arn:aws:iam::123456789012:role/models")) {
         origin.head("key", in(10_000));
         origin.head("key", in(10_000));
@@ -117,7 +117,7 @@ class S3CredentialsTest {
       try {
         assertNoKeys(
             Kind.DENIED,
-            new OriginCredentials.Given("AKIABASE", SECRET, null),
+            ScriptedBucketTests.keys("AKIABASE", SECRET),
             "arn:aws:iam::123456789012:role/models",
             "role arn:aws:iam::123456789012:role/models",
             "sts:AssumeRole");
@@ -130,32 +130,23 @@ class S3CredentialsTest {
   @Test
   void a_missing_source_is_denied_and_named() throws Exception {
     Path missing = directory.resolve("missing");
+    assertNoKeys(Kind.DENIED, keyFile(missing), "", missing.toString(), "does not exist");
     assertNoKeys(
         Kind.DENIED,
-        new OriginCredentials.KeyFile(missing),
-        "",
-        missing.toString(),
-        "does not exist");
-    assertNoKeys(
-        Kind.DENIED,
-        new OriginCredentials.KeyFile(file("one", "AKIAONE\n")),
+        keyFile(file("one", "AKIAONE\n")),
         "",
         directory.resolve("one").toString(),
         "1 lines");
-    assertNoKeys(Kind.DENIED, new OriginCredentials.KeyFile(file("empty", " \n")), "", "is empty");
+    assertNoKeys(Kind.DENIED, keyFile(file("empty", " \n")), "", "is empty");
 
     assertNoKeys(
-        Kind.DENIED,
-        new OriginCredentials.Profile("nobody", file("credentials", "[default]\n")),
-        "",
-        "profile 'nobody' in " + directory.resolve("credentials"));
+        Kind.DENIED, profile("nobody", file("credentials", "[default]\n")), "", "profile 'nobody'");
     assertThat(bucket.requests()).isEmpty();
   }
 
   @Test
   void what_a_key_file_holds_is_never_in_a_message() throws Exception {
-    OriginCredentials credentials =
-        new OriginCredentials.KeyFile(file("keys", SECRET + "\n" + SECRET + "\na\nb\n"));
+    OriginOptions credentials = keyFile(file("keys", SECRET + "\n" + SECRET + "\na\nb\n"));
     try (Origin origin = open(credentials, "")) {
       assertThatThrownBy(() -> origin.head("key", in(10_000)))
           .isInstanceOf(OriginException.class)
@@ -184,7 +175,7 @@ class S3CredentialsTest {
     assertThat(((AwsSessionCredentials) renewed).sessionToken()).isEqualTo("token");
   }
 
-  private void assertSignedBy(String accessKey, String token, OriginCredentials credentials)
+  private void assertSignedBy(String accessKey, String token, OriginOptions credentials)
       throws OriginException {
     try (Origin origin = open(credentials, "")) {
       origin.head("key", in(10_000));
@@ -196,7 +187,7 @@ class S3CredentialsTest {
   }
 
   private void assertNoKeys(
-      Kind kind, OriginCredentials credentials, String role, String... messageParts) {
+      Kind kind, OriginOptions credentials, String role, String... messageParts) {
     try (Origin origin = open(credentials, role)) {
       OriginException e =
           catchThrowableOfType(OriginException.class, () -> origin.head("key", in(10_000)));
@@ -206,13 +197,14 @@ class S3CredentialsTest {
     }
   }
 
-  private Origin open(OriginCredentials credentials, String role) {
+  private Origin open(OriginOptions credentials, String role) {
     OriginSettings settings =
         OriginSettings.at("s3://bucket")
-            .withEndpoint(bucket.endpoint(), "eu-test-1", true)
-            .withCredentials(credentials, role);
-    return new S3Origin(
-        (OriginLocation.Bucket) settings.location(), settings, new OriginCounters());
+            .withEndpoint(bucket.endpoint())
+            .withOption("region", "eu-test-1")
+            .withOption("pathStyle", true)
+            .withCredentials(credentials.with("roleArn", role));
+    return new S3Origin(settings, new OriginCounters());
   }
 
   private static ScriptedBucket.Reply stsAnswer() {
@@ -226,6 +218,15 @@ class S3CredentialsTest {
             .getBytes(StandardCharsets.UTF_8);
     return ScriptedBucket.answer(
         200, Map.of("Content-Type", "text/xml", "Content-Length", String.valueOf(xml.length)), xml);
+  }
+
+  private static OriginOptions keyFile(Path file) {
+    return OriginOptions.NONE.with("file", file);
+  }
+
+  private static OriginOptions profile(String name, Path sharedFile) {
+    System.setProperty(SHARED_FILE, sharedFile.toString());
+    return OriginOptions.NONE.with("profile", name);
   }
 
   private Path file(String name, String content) throws IOException {

@@ -11,11 +11,10 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginCredentials;
 import io.blockring.origin.OriginLimits;
-import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
@@ -96,8 +95,9 @@ class S3OriginIT {
 
   private OriginSettings at(String location) {
     return OriginSettings.at(location)
-        .withEndpoint("http://127.0.0.1:" + server.getPort(), "", true)
-        .withCredentials(new OriginCredentials.Given(ACCESS_KEY, SECRET_KEY, null), "");
+        .withEndpoint("http://127.0.0.1:" + server.getPort())
+        .withOption("pathStyle", true)
+        .withCredentials(ScriptedBucketTests.keys(ACCESS_KEY, SECRET_KEY));
   }
 
   private void put(String key, byte[] bytes) throws Exception {
@@ -192,8 +192,8 @@ class S3OriginIT {
 
   @Test
   void a_wrong_secret_is_denied_with_the_servers_code() {
-    OriginCredentials wrong = new OriginCredentials.Given(ACCESS_KEY, "wrong", null);
-    try (Origin denied = Origins.open(settings().withCredentials(wrong, ""))) {
+    OriginOptions wrong = ScriptedBucketTests.keys(ACCESS_KEY, "wrong");
+    try (Origin denied = Origins.open(settings().withCredentials(wrong))) {
       assertFails(
           Kind.DENIED,
           () -> denied.getFirst("model.safetensors", 1, in(10_000)),
@@ -211,16 +211,19 @@ class S3OriginIT {
             secrets.resolve("credentials"),
             "[team]\naws_access_key_id=" + ACCESS_KEY + "\naws_secret_access_key=" + SECRET_KEY);
     Path keys = Files.writeString(secrets.resolve("keys"), ACCESS_KEY + "\n" + SECRET_KEY);
-    for (OriginCredentials credentials :
-        List.of(
-            new OriginCredentials.Profile("team", profile), new OriginCredentials.KeyFile(keys))) {
-      OriginSettings settings = settings().withCredentials(credentials, "");
-      try (Origin opened =
-          new S3Origin((OriginLocation.Bucket) settings.location(), settings, counters)) {
-        assertThat(opened.head("model.safetensors", in(10_000)).size())
-            .as(credentials.toString())
-            .isEqualTo(SIZE);
+    System.setProperty("aws.sharedCredentialsFile", profile.toString());
+    try {
+      for (OriginOptions credentials :
+          List.of(
+              OriginOptions.NONE.with("profile", "team"), OriginOptions.NONE.with("file", keys))) {
+        try (Origin opened = Origins.open(settings().withCredentials(credentials))) {
+          assertThat(opened.head("model.safetensors", in(10_000)).size())
+              .as(credentials.toString())
+              .isEqualTo(SIZE);
+        }
       }
+    } finally {
+      System.clearProperty("aws.sharedCredentialsFile");
     }
   }
 

@@ -9,11 +9,9 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginCredentials;
 import io.blockring.origin.OriginLimits;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -180,18 +178,14 @@ class S3RefusalsTest extends ScriptedBucketTests {
 
   private void openSigned(boolean isRequesterPays) {
     origin.close();
-    var endpoint = new OriginSettings.Endpoint(bucket.endpoint(), "", true, isRequesterPays, false);
-    var keys = new OriginCredentials.Given("id", "secret", null);
     origin =
         Origins.open(
-            new OriginSettings(
-                OriginLocation.parse("s3://bucket"),
-                endpoint,
-                IdentityMode.AUTO,
-                keys,
-                "",
-                PATIENT,
-                false));
+            OriginSettings.at("s3://bucket")
+                .withEndpoint(bucket.endpoint())
+                .withOption("pathStyle", true)
+                .withOption("requesterPays", isRequesterPays)
+                .withCredentials(keys("id", "secret"))
+                .withLimits(PATIENT));
   }
 
   @Test

@@ -10,9 +10,8 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginCredentials;
 import io.blockring.origin.OriginLimits;
-import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -64,15 +63,20 @@ abstract class ScriptedBucketTests {
     counters = new OriginCounters();
     OriginSettings settings =
         OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint(), "", true)
+            .withEndpoint(bucket.endpoint())
+            .withOption("pathStyle", true)
             .withIdentityMode(mode)
-            .withCredentials(new OriginCredentials.Anonymous(), "")
+            .withCredentials(OriginOptions.NONE.with("anonymous", true))
             .withLimits(limits);
-    return new S3Origin((OriginLocation.Bucket) settings.location(), settings, counters);
+    return new S3Origin(settings, counters);
   }
 
   Origin.Body getRange(int offset, int length) throws OriginException {
     return origin.getRange("dir/key", IDENTITY, OBJECT.length, offset, length, in(10_000));
+  }
+
+  static OriginOptions keys(String id, String secret) {
+    return OriginOptions.NONE.with("accessKeyId", id).with("secretAccessKey", secret);
   }
 
   static ScriptedBucket.Reply range(int offset, int length) {

@@ -7,6 +7,8 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.remote.NameSource;
+import io.blockring.origin.remote.SortedListings;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -30,12 +32,11 @@ class SortedListingsTest {
           IntStream.range(0, 200).mapToObj(i -> "d%d/%03d".formatted(i / 50, i)).toList());
 
   private final List<ListObjectsV2Request> requests = new ArrayList<>();
-  private SortedListings listings = new SortedListings(false, 100);
-  private String bucket = "bucket";
+  private SortedListings listings = new SortedListings(source("bucket"), false, 100);
   private int failingRequest;
 
-  private ListObjectsV2Response respond(String what, ListObjectsV2Request request)
-      throws OriginException {
+  private ListObjectsV2Response respond(
+      String what, ListObjectsV2Request request, long deadlineNanos) throws OriginException {
     requests.add(request);
     if (requests.size() == failingRequest) {
       throw new OriginException(Kind.UNAVAILABLE, what);
@@ -63,8 +64,34 @@ class SortedListingsTest {
 
   private ListPage page(String prefix, String delimiter, String after, int most)
       throws OriginException {
-    S3Listing listing = new S3Listing(bucket, "", prefix, delimiter, after);
-    return listings.page(listing, most, this::respond, ScriptedBucketTests.in(60_000));
+    var query = new NameSource.Query(prefix, delimiter, after);
+    return listings.page(query, most, ScriptedBucketTests.in(60_000));
+  }
+
+  private NameSource source(String bucket) {
+    return new S3Listing(bucket, "", this::respond);
+  }
+
+  /** The same bucket, if it had only cursors. */
+  private NameSource withoutSeeking() {
+    NameSource bucket = source("bucket");
+    return new NameSource() {
+      @Override
+      public String what(Query query) {
+        return bucket.what(query);
+      }
+
+      @Override
+      public boolean canSeek() {
+        return false;
+      }
+
+      @Override
+      public Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos)
+          throws OriginException {
+        return bucket.batch(query.after(""), cursor, maxKeys, deadlineNanos);
+      }
+    };
   }
 
   private List<String> all(String prefix, String delimiter, int most) throws OriginException {
@@ -101,6 +128,26 @@ class SortedListingsTest {
     assertThat(all("", "/", most)).containsExactly("d0/", "d1/", "d2/", "d3/");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {8, PER_ANSWER})
+  void a_store_with_only_cursors_costs_one_request_for_a_page(int most) throws Exception {
+    listings = new SortedListings(withoutSeeking(), false, 100);
+
+    assertThat(all("", "", most)).isEqualTo(keys);
+    assertThat(requests).hasSize(keys.size() / most);
+  }
+
+  @Test
+  void a_store_with_only_cursors_is_read_from_its_start_for_an_unknown_name() throws Exception {
+    listings = new SortedListings(withoutSeeking(), false, 100);
+
+    ListPage page = page("", "", keys.get(89), PER_ANSWER);
+
+    assertThat(page.entries()).extracting(ListPage.Entry::name).isEqualTo(keys.subList(90, 120));
+    assertThat(page.isSortedHere()).isFalse();
+    assertThat(requests).hasSize(3);
+  }
+
   @Test
   void disorder_within_a_later_page_is_sorted() throws Exception {
     keys.addAll(100, List.of("d1/😀", "d1/！"));
@@ -119,7 +166,7 @@ class SortedListingsTest {
 
   @Test
   void a_retry_continues_the_scan_and_a_new_listing_sees_new_names() throws Exception {
-    listings = new SortedListings(true, 100);
+    listings = new SortedListings(source("bucket"), true, 100);
     failingRequest = 4;
     assertThatThrownBy(() -> page("", "", "", 1)).isInstanceOf(OriginException.class);
     assertThat(page("", "", "", 1).nextStartAfter()).isEqualTo("d0/000");
@@ -130,8 +177,7 @@ class SortedListingsTest {
 
   @Test
   void a_directory_bucket_gets_only_requests_that_it_supports() throws Exception {
-    bucket = "models--use1-az4--x-s3";
-    listings = new SortedListings(true, 100);
+    listings = new SortedListings(source("models--use1-az4--x-s3"), true, 100);
     Collections.reverse(keys);
     assertThat(page("d0/", ListPage.ANY_NAME, "", 1).entries()).hasSize(1);
     assertThat(requests).hasSize(1);

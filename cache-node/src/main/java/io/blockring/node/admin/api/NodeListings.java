@@ -84,9 +84,10 @@ public record NodeListings(
     Set<String> buckets = new TreeSet<>();
     for (VolumeTable.Bound bound : volumes.all()) {
       VolumeSettings settings = settingsOf.apply(bound.volume().name());
-      if (settings != null
-          && settings.authoritativeOrigin().location()
-              instanceof OriginLocation.Bucket(var bucket, var prefix)) {
+      OriginLocation location = settings == null ? null : settings.authoritativeOrigin().location();
+      if (location != null && !location.bucket().isEmpty()) {
+        String bucket = location.bucket();
+        String prefix = location.prefix();
         buckets.add(bucket);
         if (bucket.equals(object.bucket())
             && object.key().startsWith(prefix)

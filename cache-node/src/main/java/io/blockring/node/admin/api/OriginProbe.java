@@ -8,15 +8,18 @@ import io.blockring.node.admin.http.Call;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.config.SettingsException;
+import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginProvider;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
 import io.blockring.wire.v1.OriginFindings;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -33,12 +36,20 @@ public final class OriginProbe {
   static OriginFindings answer(Call call, AllowedOrigins allowed) throws OperationException {
     Call.Fields fields = call.fields(Set.of("url", "endpoint", "region", "pathStyle"));
     String url = fields.text("url");
-    if (!url.startsWith("s3://") && !url.startsWith("file:///")) {
-      throw OperationException.badInput("url", url, "s3://BUCKET/PREFIX or file:///DIRECTORY");
-    }
-    requireAllowed(url, fields.text("endpoint", ""), allowed);
     try {
-      return probe(url, settings(url, fields), call.deadlineNanos());
+      OriginProvider unused = Origins.providerOf(url);
+    } catch (IllegalArgumentException e) {
+      List<String> forms = Origins.PROVIDERS.stream().map(OriginProvider::urlForm).toList();
+      throw OperationException.badInput("url", url, String.join(" or ", forms));
+    }
+    VolumeOrigin place = requireAllowed(url, fields.text("endpoint", ""), allowed);
+    try {
+      OriginSettings settings =
+          place
+              .plainSettings()
+              .withOption("region", fields.text("region", ""))
+              .withOption("pathStyle", fields.flag("pathStyle", false));
+      return probe(url, settings, call.deadlineNanos());
     } catch (IllegalArgumentException e) {
       throw new OperationException(
           OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
@@ -79,26 +90,20 @@ public final class OriginProbe {
   }
 
   /** A probe may read what a declared volume with the default credentials may read. */
-  private static void requireAllowed(String url, String endpoint, AllowedOrigins allowed)
+  private static VolumeOrigin requireAllowed(String url, String endpoint, AllowedOrigins allowed)
       throws OperationException {
     try {
       Map<String, String> volume = Map.of("origin.url", url, "origin.endpoint", endpoint);
-      String refusal = allowed.refusal(DeclaredVolume.read("probe", volume).origin());
+      VolumeOrigin place = DeclaredVolume.read("probe", volume).origin();
+      String refusal = allowed.refusal(place);
       if (refusal != null) {
         throw new OperationException(OperationException.Kind.FORBIDDEN, refusal);
       }
+      return place;
     } catch (SettingsException e) {
       throw new OperationException(
           OperationException.Kind.INVALID, String.join("; ", e.problems()));
     }
-  }
-
-  private static OriginSettings settings(String url, Call.Fields fields) throws OperationException {
-    return OriginSettings.at(url)
-        .withEndpoint(
-            fields.text("endpoint", ""),
-            fields.text("region", ""),
-            fields.flag("pathStyle", false));
   }
 
   private static Finding finding(String check, Verdict verdict, String message) {

@@ -92,9 +92,9 @@ public record BucketChecks(
   }
 
   private static String store(OriginSettings place) {
-    return place.endpoint().url().isEmpty()
-        ? "Amazon S3"
-        : "the store at " + place.endpoint().url();
+    return place.endpoint().isEmpty()
+        ? place.location().provider().storeName()
+        : "the store at " + place.endpoint();
   }
 
   private static Diagnosis diagnosis(OriginCounters counters) {

@@ -1,13 +1,13 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.BucketDetails.Document;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.origin.s3.BucketDetails.Document;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -6,14 +6,14 @@ import io.blockring.client.cluster.Opens;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.BucketDetails;
-import io.blockring.client.read.BucketDetails.Owner;
-import io.blockring.client.read.BucketDetails.Part;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.origin.s3.BucketDetails;
+import io.blockring.origin.s3.BucketDetails.Owner;
+import io.blockring.origin.s3.BucketDetails.Part;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -47,6 +47,7 @@ final class Details {
   private record PartKey(Digest version, int number) {}
 
   private final Namespace namespace;
+  private final Buckets buckets;
   private final Cache<PartKey, Future<Part>> parts =
       Caffeine.newBuilder().maximumSize(MAX_KNOWN_PARTS).build();
   private final Cache<Digest, Future<Map<String, String>>> checksums =
@@ -54,13 +55,14 @@ final class Details {
   private final Cache<VolumeId, Future<Owner>> owners =
       Caffeine.newBuilder().expireAfterWrite(Duration.ofHours(1)).build();
 
-  Details(Namespace namespace) {
+  Details(Namespace namespace, Buckets buckets) {
+    this.buckets = buckets;
     this.namespace = namespace;
   }
 
   boolean hasBucket(VolumeInfo volume) {
     try {
-      return namespace.details(volume) != null;
+      return buckets.details(volume) != null;
     } catch (ReadException outage) {
       return true;
     }
@@ -69,7 +71,7 @@ final class Details {
   /** Only for a volume that {@linkplain #hasBucket has a bucket}. */
   <T> T ask(VolumeInfo volume, String key, Question<T> question) throws S3Exception, ReadException {
     try {
-      return question.ask(Objects.requireNonNull(namespace.details(volume)));
+      return question.ask(Objects.requireNonNull(buckets.details(volume)));
     } catch (BucketDetails.Rejection e) {
       S3Code code =
           Arrays.stream(S3Code.values())

@@ -2,10 +2,10 @@ package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ListPage.Entry;
-import io.blockring.client.read.BucketDetails.ListedVersion;
-import io.blockring.client.read.BucketDetails.Marker;
-import io.blockring.client.read.BucketDetails.Owner;
-import io.blockring.client.read.BucketDetails.VersionPage;
+import io.blockring.origin.s3.BucketDetails.ListedVersion;
+import io.blockring.origin.s3.BucketDetails.Marker;
+import io.blockring.origin.s3.BucketDetails.Owner;
+import io.blockring.origin.s3.BucketDetails.VersionPage;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;

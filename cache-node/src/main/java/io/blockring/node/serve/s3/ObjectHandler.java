@@ -2,7 +2,6 @@ package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
@@ -11,6 +10,7 @@ import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.serve.http.ByteRange;
+import io.blockring.origin.s3.BucketDetails;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -50,14 +50,17 @@ public final class S3Endpoint implements AutoCloseable {
    * @param tls null for plain HTTP
    */
   public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
-    this(settings, tls, namespace, null);
+    this(settings, tls, namespace, _ -> null, null);
   }
 
-  /** The same with writes; null refuses them all. */
+  /**
+   * Creates an endpoint that also passes requests on to buckets. Null writes refuses all writes.
+   */
   public S3Endpoint(
       S3Settings settings,
       @Nullable TlsIdentity tls,
       Namespace namespace,
+      Buckets buckets,
       @Nullable Writes writes) {
     this.settings = settings;
     SSLContext context = tls == null ? null : contextOf(tls);
@@ -65,7 +68,13 @@ public final class S3Endpoint implements AutoCloseable {
         new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
     this.requests =
         new RequestHandler(
-            new S3Service(settings, namespace, connections, counters, writes),
+            new S3Service(
+                settings,
+                namespace,
+                new Details(namespace, buckets),
+                connections,
+                counters,
+                writes),
             settings.limits(),
             counters);
     Function<SocketChannel, S3Connection> plain =

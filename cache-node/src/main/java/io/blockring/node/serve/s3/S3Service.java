@@ -66,6 +66,7 @@ final class S3Service {
   S3Service(
       S3Settings settings,
       Namespace namespace,
+      Details details,
       ConnectionLimit connections,
       S3Counters counters,
       @Nullable Writes writes) {
@@ -75,7 +76,6 @@ final class S3Service {
     this.keys = settings.keys();
     this.namespace = namespace;
     Duration deadline = settings.limits().requestDeadline();
-    Details details = new Details(namespace);
     this.detailAnswers = new DetailHandler(namespace, details, deadline);
     this.buckets = new BucketHandler(namespace, details, settings.region(), deadline);
     this.objects = new ObjectHandler(namespace, details, deadline);

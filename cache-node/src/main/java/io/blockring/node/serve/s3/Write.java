@@ -9,6 +9,7 @@ import io.blockring.node.write.CacheOnWrite;
 import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
+import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -120,7 +121,8 @@ final class Write {
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
       String key = operation.isOfBucket() ? "" : volume.inBucket(request.key());
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
-      WriteResult answer = WriteResult.of(Objects.requireNonNull(volume.relay()).send(sent));
+      S3Origin bucket = Objects.requireNonNull(volume.bound().origin().unwrap(S3Origin.class));
+      WriteResult answer = WriteResult.of(bucket.relay().send(sent));
       if (answer.isFinal()) {
         mark.end();
       }

@@ -43,7 +43,7 @@ final class WriteHandler {
 
   private @Nullable BucketVolume writable(S3Request request) {
     BucketVolume volume = writes == null ? null : writes.volume(request.bucket());
-    return volume == null || volume.relay() == null ? null : volume;
+    return volume == null || !volume.settings().writable() ? null : volume;
   }
 
   void answer(S3Request request, ApiKey asker, S3Reply reply) throws S3Exception, IOException {

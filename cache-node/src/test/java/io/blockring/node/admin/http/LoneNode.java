@@ -32,11 +32,9 @@ import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
-import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
-import io.blockring.origin.file.FileOrigin;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.FigureSample;
@@ -99,8 +97,7 @@ final class LoneNode implements AutoCloseable {
                 "--volumes.own.origin.url=s3://own",
                 "--security.declaredOrigins=s3://,file://" + folder),
             Map.of());
-    Origin origin =
-        new FileOrigin(folder, IdentityMode.AUTO, OriginLimits.DEFAULT, new OriginCounters());
+    Origin origin = Origins.open(OriginSettings.at("file://" + folder));
     VolumeTable volumes =
         new VolumeTable(
             List.of(VolumeTable.bind(namespace.volumes().getFirst(), origin, Duration.ZERO)));

@@ -7,10 +7,11 @@ import com.sun.net.httpserver.HttpServer;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginCredentials;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.providers.Origins;
+import io.blockring.origin.Origins;
+import io.blockring.origin.s3.S3Origin;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,14 +52,16 @@ class DetailsTest {
     origin =
         Origins.open(
             OriginSettings.at("s3://bucket/prod")
-                .withEndpoint("http://127.0.0.1:" + bucket.getAddress().getPort(), "", true)
-                .withCredentials(new OriginCredentials.Anonymous(), "")
+                .withEndpoint("http://127.0.0.1:" + bucket.getAddress().getPort())
+                .withOption("pathStyle", true)
+                .withCredentials(OriginOptions.NONE.with("anonymous", true))
                 .withLimits(
                     OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(minute, minute, minute)),
             new OriginCounters());
-    namespace.buckets.put("models", Objects.requireNonNull(origin.details()));
+    namespace.buckets.put(
+        "models", Objects.requireNonNull(origin.unwrap(S3Origin.class)).details());
     namespace.put("models", "k", 100, "abc-3", "");
-    endpoint = new S3Endpoint(S3Settings.loopback(), null, namespace);
+    endpoint = new S3Endpoint(S3Settings.loopback(), null, namespace, namespace::details, null);
     http = new RawHttp(endpoint.listen("127.0.0.1", 0));
   }
 
@@ -280,7 +283,7 @@ class DetailsTest {
     // Keys with paths may ask for the versioning, so the answer must have no names.
     assertThat(http.get("/files?versioning&versions").text()).contains("VersioningConfiguration");
 
-    Details details = new Details(namespace);
+    Details details = new Details(namespace, namespace::details);
     assertThat(details.etag(files, "", 10, 1))
         .matches("\"[0-9a-f]{32}-1\"")
         .isNotEqualTo(details.etag(files, "", 10, 2));

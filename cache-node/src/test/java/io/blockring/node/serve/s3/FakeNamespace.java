@@ -7,7 +7,6 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
@@ -15,6 +14,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.origin.s3.BucketDetails;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -111,8 +111,7 @@ final class FakeNamespace implements Namespace {
 
   volatile boolean isInOutage;
 
-  @Override
-  public @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
+  @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
     if (isInOutage) {
       throw new ReadException(ReadException.Kind.UNAVAILABLE, "the bucket is away");
     }

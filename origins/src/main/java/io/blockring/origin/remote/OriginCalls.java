@@ -1,88 +1,195 @@
-package io.blockring.origin.s3;
+package io.blockring.origin.remote;
 
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimiter;
 import io.blockring.origin.OriginLimiter.Permit;
 import io.blockring.origin.OriginLimiter.Verdict;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a bucket one question: waits for a permit, asks, asks again when that may help, gives up at
- * the deadline. The SDK's own retries are off, so what is counted here is what the bucket sees.
+ * Sends the requests of one origin. A request waits for a permit, is hedged when it stays
+ * unanswered, is repeated when that may help, and ends at its deadline. A provider turns its SDK's
+ * own retries off, so the store sees exactly the requests that are counted here.
  */
-record S3Calls(
-    OriginLimiter limiter, OriginLimits limits, OriginCounters counters, RetryBudget retries) {
+public final class OriginCalls implements AutoCloseable {
+  /** Explains the failures of one provider's requests. */
+  public interface Errors {
+    /** Returns what the exception of a request means to its caller. */
+    OriginException translate(Question question, Throwable thrown);
+
+    /** Returns whether the refusal itself has cured its cause. One such repeat is free. */
+    default boolean isCured(OriginException refusal) {
+      return false;
+    }
+  }
 
   /**
-   * A question.
+   * What a request asks.
    *
-   * @param what method and address, for messages
-   * @param send asks through the SDK; runs once per attempt
-   * @param discard closes an answer that came too late
-   * @param isPinned asks for one exact version, so that "not there" means changed
+   * @param what the method and the address, for messages
+   * @param isPinned whether it asks for one exact version, so that "not found" means "changed"
    */
-  record Question<A>(String what, Callable<A> send, Consumer<A> discard, boolean isPinned) {}
+  public record Question(String what, boolean isPinned) {}
 
-  /** Returns the first answer; the caller ends the call. */
-  <A> OpenCall<A> ask(Question<A> question, long deadlineNanos) throws OriginException {
+  /** Checks the head of a download with a {@link RangeCheck}. */
+  public interface HeadCheck<H> {
+    RangeCheck.Expected check(H head) throws OriginException;
+  }
+
+  private final OriginLimiter limiter;
+  private final OriginLimits limits;
+  private final OriginCounters counters;
+  private final Errors errors;
+  private final StreamBody.Alarms alarms;
+  private final RetryBudget retries = new RetryBudget(System::nanoTime);
+
+  public OriginCalls(OriginSettings settings, OriginCounters counters, Errors errors) {
+    this.limits = settings.limits();
+    this.counters = counters;
+    this.errors = errors;
+    this.limiter =
+        new OriginLimiter(
+            settings.location().url(),
+            limits.maxConcurrentRequests(),
+            OriginLimiter.MAX_WAITING,
+            counters);
+    this.alarms = new StreamBody.Alarms(settings.location().bucket(), limits);
+  }
+
+  /** See {@link Origin#retries}. */
+  public RetryBudget retries() {
+    return retries;
+  }
+
+  /**
+   * Returns an answer that has no body to stream.
+   *
+   * @param send makes one request; it runs once for each attempt
+   */
+  public <A> A ask(Question question, long deadlineNanos, Callable<A> send) throws OriginException {
+    OpenCall<A> call = call(question, send, _ -> {}, deadlineNanos);
+    call.succeeded();
+    return call.answer();
+  }
+
+  /**
+   * Returns the body of a GET after its head has passed the check.
+   *
+   * @param send makes one request; its result is empty if the object has no byte in the range
+   * @return null if the object has no byte in the range
+   */
+  public <H> Origin.@Nullable Body get(
+      Question question,
+      long deadlineNanos,
+      Callable<Optional<Download<H>>> send,
+      HeadCheck<H> headCheck)
+      throws OriginException {
+    OpenCall<Optional<Download<H>>> call =
+        call(question, send, late -> late.ifPresent(one -> one.abort().run()), deadlineNanos);
+    Download<H> download = call.answer().orElse(null);
+    if (download == null) {
+      call.succeeded();
+      return null;
+    }
+    try {
+      RangeCheck.Expected expected = headCheck.check(download.head());
+      if (expected.length() == 0) {
+        download.finish();
+        call.succeeded();
+        return new Origin.EmptyBody(expected.metadata());
+      }
+      return new StreamBody(
+          question.what(), call, download, expected, counters, alarms, deadlineNanos);
+    } catch (OriginException e) {
+      download.abort().run();
+      call.failed(e.kind());
+      throw e;
+    } catch (RejectedExecutionException e) {
+      download.abort().run();
+      call.failed(Kind.UNAVAILABLE);
+      throw new OriginException(Kind.UNAVAILABLE, question.what() + ": the origin was closed", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    alarms.close();
+  }
+
+  /** Returns the first answer. The caller ends the call; a later answer is discarded. */
+  private <A> OpenCall<A> call(
+      Question question, Callable<A> send, Consumer<A> discard, long deadlineNanos)
+      throws OriginException {
     retries.asked();
-    boolean isClockCorrected = false;
-    for (int failures = 0; ; ) {
+    Retry retry =
+        new Retry(Backoff.DEFAULT)
+            .until(deadlineNanos)
+            .maxAttempts(limits.maxAttempts())
+            .budget(this::mayRetry);
+    boolean wasCured = false;
+    while (true) {
       Permit permit = limiter.acquire(deadlineNanos);
       try {
-        int hedges = limits.maxAttempts() - 1 - failures;
-        return new Attempt<>(question).run(permit, hedges, deadlineNanos);
+        int hedges = limits.maxAttempts() - 1 - retry.failures();
+        return new Attempt<>(question, send, discard).run(permit, hedges, deadlineNanos);
       } catch (OriginException e) {
-        if (!isClockCorrected && S3Errors.mayBeOfClock(e)) {
-          // The SDK has taken the bucket's time from the refusal, and signs with it from now on.
-          isClockCorrected = true;
-          counters.retries.increment();
-          continue;
-        }
-        failures++;
-        if (!mayHelpToAskAgain(e.kind()) || failures >= limits.maxAttempts()) {
+        if (!wasCured && errors.isCured(e)) {
+          wasCured = true;
+        } else if (!mayHelpToAskAgain(e.kind()) || !retry.pause(e.retryAfter())) {
           throw e;
         }
-        if (!retries.mayRetry()) {
-          counters.notRetried.increment();
-          throw e;
-        }
-        pauseOrThrow(e, failures, deadlineNanos);
         counters.retries.increment();
       }
     }
   }
 
+  private boolean mayRetry() {
+    if (retries.mayRetry()) {
+      return true;
+    }
+    counters.notRetried.increment();
+    return false;
+  }
+
   /**
    * One request and its hedges. Each runs on a thread of its own, so the caller is free at its
    * deadline even if a name look-up or a handshake hangs. An earlier request keeps running beside
-   * its hedges, because the bucket may only be slow.
+   * its hedges, because the store may only be slow.
    */
   private final class Attempt<A> {
-    private final Question<A> question;
+    private final Question question;
+    private final Callable<A> send;
+    private final Consumer<A> discard;
     private final CompletableFuture<OpenCall<A>> first = new CompletableFuture<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicInteger unanswered = new AtomicInteger();
 
-    Attempt(Question<A> question) {
+    Attempt(Question question, Callable<A> send, Consumer<A> discard) {
       this.question = question;
+      this.send = send;
+      this.discard = discard;
     }
 
     OpenCall<A> run(Permit permit, int hedges, long deadlineNanos) throws OriginException {
@@ -141,17 +248,17 @@ record S3Calls(
       threads.add(Thread.ofVirtual().name("origin-call").start(() -> send(permit)));
     }
 
-    /** The permit stays with a request until the request has let go of its connection. */
+    /** The permit stays with a request until the request has released its connection. */
     private void send(Permit permit) {
       try {
-        A answer = question.send().call();
+        A answer = send.call();
         if (first.complete(new OpenCall<>(answer, permit, counters))) {
           return;
         }
-        question.discard().accept(answer);
+        discard.accept(answer);
       } catch (Throwable thrown) {
         if (!first.isDone()) {
-          refused(S3Errors.translate(question, thrown), permit);
+          refused(errors.translate(question, thrown), permit);
           return;
         }
       }
@@ -172,21 +279,6 @@ record S3Calls(
 
   private static boolean mayHelpToAskAgain(Kind kind) {
     return kind == Kind.UNAVAILABLE || kind == Kind.THROTTLED;
-  }
-
-  private void pauseOrThrow(OriginException failure, int failures, long deadlineNanos)
-      throws OriginException {
-    long pauseNanos = Backoff.DEFAULT.pauseNanos(failures, ThreadLocalRandom.current());
-    pauseNanos = Math.max(pauseNanos, failure.retryAfter().toNanos());
-    if (Thread.currentThread().isInterrupted() || pauseNanos >= deadlineNanos - System.nanoTime()) {
-      throw failure;
-    }
-    try {
-      TimeUnit.NANOSECONDS.sleep(pauseNanos);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw failure;
-    }
   }
 
   private static long millis(long nanos) {

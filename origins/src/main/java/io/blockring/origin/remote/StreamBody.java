@@ -1,4 +1,4 @@
-package io.blockring.origin.s3;
+package io.blockring.origin.remote;
 
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
@@ -6,7 +6,7 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
-import io.blockring.origin.s3.S3Calls.OpenCall;
+import io.blockring.origin.remote.OriginCalls.OpenCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Future;
@@ -14,22 +14,19 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.ResponseInputStream;
-import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
- * A GET's bytes from the socket into the caller's buffer. One reader; the alarm is a second thread
- * that drops the connection at the deadline or when the body stalls, which wakes the reader
+ * Moves a GET's bytes from the socket into the buffer of its one reader. The alarm is a second
+ * thread that drops the connection at the deadline or when the body stalls, which wakes the reader
  * wherever it waits. A body that was read to its end gives its connection back, any other closes
  * it.
  */
-final class S3Body implements Origin.Body {
-  private static final int LONGEST_READ = 128 * 1024;
+final class StreamBody implements Origin.Body {
+  private static final int MAX_READ_BYTES = 128 * 1024;
 
   private final String what;
   private final OpenCall<?> call;
-  private final ResponseInputStream<GetObjectResponse> stream;
+  private final Download<?> download;
   private final RangeCheck.Expected expected;
   private final OriginCounters counters;
   private final Alarms alarms;
@@ -45,13 +42,13 @@ final class S3Body implements Origin.Body {
   private boolean isOver;
   private volatile @Nullable String whyDropped;
 
-  /** The timer of all bodies of one bucket. */
+  /** The timer of all bodies of one origin. */
   static final class Alarms implements AutoCloseable {
     private final ScheduledThreadPoolExecutor timer;
     private final OriginLimits limits;
 
-    /** After a stalled body, new bodies get all their time: the bucket may just be slow. */
-    private volatile long timeoutAtNanos = System.nanoTime();
+    /** After a stalled body, new bodies get all their time: the store may just be slow. */
+    private volatile long watchFromNanos = System.nanoTime();
 
     Alarms(String bucket, OriginLimits limits) {
       this.limits = limits;
@@ -67,17 +64,17 @@ final class S3Body implements Origin.Body {
     }
   }
 
-  S3Body(
+  StreamBody(
       String what,
       OpenCall<?> call,
-      ResponseInputStream<GetObjectResponse> stream,
+      Download<?> download,
       RangeCheck.Expected expected,
       OriginCounters counters,
       Alarms alarms,
       long deadlineNanos) {
     this.what = what;
     this.call = call;
-    this.stream = stream;
+    this.download = download;
     this.expected = expected;
     this.counters = counters;
     this.alarms = alarms;
@@ -86,7 +83,7 @@ final class S3Body implements Origin.Body {
         alarms.timer.schedule(
             () -> drop("the deadline passed"), deadlineNanos - now, TimeUnit.NANOSECONDS);
     // Only a body with an identity can be resumed at its first missing byte.
-    boolean isWatched = expected.metadata().identity() != null && now - alarms.timeoutAtNanos >= 0;
+    boolean isWatched = expected.metadata().identity() != null && now - alarms.watchFromNanos >= 0;
     long period = alarms.limits.hedgeAfter().toNanos();
     this.stallCheck =
         isWatched
@@ -99,7 +96,7 @@ final class S3Body implements Origin.Body {
   private void dropIfStalled() {
     long now = steps.get();
     if (now % 2 == 1 && now == stepsAtLastCheck) {
-      alarms.timeoutAtNanos = System.nanoTime() + alarms.limits.stallTimeout().toNanos();
+      alarms.watchFromNanos = System.nanoTime() + alarms.limits.stallTimeout().toNanos();
       drop("no byte came for " + alarms.limits.hedgeAfter().toMillis() + " ms");
     }
     stepsAtLastCheck = now;
@@ -140,7 +137,7 @@ final class S3Body implements Origin.Body {
         end();
       }
       return count;
-    } catch (IOException | SdkException e) {
+    } catch (IOException | RuntimeException e) {
       throw broken(e);
     }
   }
@@ -148,14 +145,15 @@ final class S3Body implements Origin.Body {
   private int transfer(ByteBuffer target) throws IOException {
     int wanted = Math.min(target.remaining(), length() - delivered);
     if (target.hasArray()) {
-      int count = stream.read(target.array(), target.arrayOffset() + target.position(), wanted);
+      int count =
+          download.stream().read(target.array(), target.arrayOffset() + target.position(), wanted);
       target.position(target.position() + Math.max(count, 0));
       return count;
     }
     if (scratch == null) {
-      scratch = new byte[Math.min(LONGEST_READ, length())];
+      scratch = new byte[Math.min(MAX_READ_BYTES, length())];
     }
-    int count = stream.read(scratch, 0, Math.min(wanted, scratch.length));
+    int count = download.stream().read(scratch, 0, Math.min(wanted, scratch.length));
     target.put(scratch, 0, Math.max(count, 0));
     return count;
   }
@@ -166,14 +164,14 @@ final class S3Body implements Origin.Body {
       return;
     }
     try {
-      if (!expected.isCounted() && stream.read() >= 0) {
+      if (!expected.isCounted() && download.stream().read() >= 0) {
         fail(Kind.BROKEN);
         throw new OriginException(
             Kind.BROKEN, "%s: more than the %d bytes of the range".formatted(what, length()));
       }
-      stream.close();
-    } catch (IOException | SdkException e) {
-      stream.abort(); // the bytes are all here; only the connection is lost
+      download.finish();
+    } catch (IOException | RuntimeException e) {
+      download.abort().run(); // All bytes are here, so only the connection is lost.
     }
     stopAlarms();
     call.succeeded();
@@ -193,7 +191,7 @@ final class S3Body implements Origin.Body {
 
   private void fail(Kind kind) {
     stopAlarms();
-    stream.abort();
+    download.abort().run();
     call.failed(kind);
   }
 
@@ -207,8 +205,8 @@ final class S3Body implements Origin.Body {
 
   private void drop(String why) {
     whyDropped = why;
-    // Closing may block: not on the one thread that serves every alarm.
-    Thread.ofVirtual().name("origin-alarm").start(stream::abort);
+    // Closing may block, so it must not run on the one thread that serves every alarm.
+    Thread.ofVirtual().name("origin-alarm").start(download.abort());
     call.failed(Kind.UNAVAILABLE);
   }
 
@@ -216,7 +214,7 @@ final class S3Body implements Origin.Body {
   public void close() {
     if (!isOver) {
       stopAlarms();
-      stream.abort();
+      download.abort().run();
       call.abandoned();
     }
   }

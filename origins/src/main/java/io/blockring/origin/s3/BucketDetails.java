@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.read.BucketDetails;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.remote.OriginCalls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,8 +37,11 @@ import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** Asks for details over the connections of an origin. */
-record S3Details(S3Origin origin, String bucket, String volumePrefix) implements BucketDetails {
+/**
+ * What S3 clients can ask a bucket besides bytes and current names. Each call is one request, with
+ * the connections, limits and credentials of the origin.
+ */
+public record BucketDetails(S3Origin origin, String bucket, String volumePrefix) {
   private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-.*");
   private static final Set<String> REJECTIONS =
       Set.of(
@@ -48,7 +51,61 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
           "NoSuchVersion",
           "NotImplemented");
 
-  @Override
+  /**
+   * One part of a multipart upload.
+   *
+   * @param offset of its first byte in the object; -1 when the bucket does not say
+   * @param length in bytes
+   * @param count of the object's parts; 0 when the object is in one piece
+   */
+  public record Part(long offset, long length, int count) {}
+
+  /** The owner of objects. Unknown values are empty. */
+  public record Owner(String id, String displayName) {
+    public static final Owner UNKNOWN = new Owner("", "");
+  }
+
+  /** The bucket's own XML, and the headers that belong to it. */
+  public record Document(String xml, Map<String, String> headers) {}
+
+  /**
+   * A place in a listing of versions. The key is empty before the first and after the last version.
+   */
+  public record Marker(String key, String versionId) {}
+
+  /** A version of an object, a delete marker, or a common prefix. */
+  public record ListedVersion(
+      ListPage.Entry entry,
+      String versionId,
+      boolean isLatest,
+      boolean isDeleteMarker,
+      Owner owner) {}
+
+  /** One page of ListObjectVersions. */
+  public record VersionPage(List<ListedVersion> versions, Marker next) {}
+
+  /** The bucket rejects the request itself, so asking again cannot help. */
+  public static final class Rejection extends Exception {
+    private static final long serialVersionUID = 1L;
+    private final String code;
+
+    public Rejection(String code, String message) {
+      super(message);
+      this.code = code;
+    }
+
+    /** S3's error code. */
+    public String code() {
+      return code;
+    }
+  }
+
+  /**
+   * Where a part lies in the version with this ETag.
+   *
+   * @param number from 1 to the count that part 1 names
+   * @throws OriginException of kind CHANGED when the key has another version now
+   */
   public Part part(String key, String etag, int number, long deadlineNanos)
       throws OriginException, Rejection {
     String what = "HEAD " + origin.address(key) + " part " + number;
@@ -72,7 +129,7 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
         requireNonNullElse(head.partsCount(), 0));
   }
 
-  @Override
+  /** The {@code x-amz-checksum-*} headers of an object; none when the key has another ETag now. */
   public Map<String, String> checksums(String key, String etag, long deadlineNanos)
       throws OriginException, Rejection {
     var head =
@@ -97,7 +154,7 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
     return Map.copyOf(checksums);
   }
 
-  @Override
+  /** The owner of the first object under a prefix. */
   public Owner owner(String prefix, long deadlineNanos) throws OriginException, Rejection {
     var page =
         ask(
@@ -115,7 +172,7 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
     return page.contents().isEmpty() ? Owner.UNKNOWN : ownerOf(page.contents().getFirst().owner());
   }
 
-  @Override
+  /** GetObjectTagging; of the current version without a version id. */
   public Document tagging(String key, @Nullable String versionId, long deadlineNanos)
       throws OriginException, Rejection {
     return document(
@@ -133,7 +190,11 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
                             .overrideConfiguration(with)));
   }
 
-  @Override
+  /**
+   * GetObjectAttributes.
+   *
+   * @param headers of the request, which select attributes and parts
+   */
   public Document attributes(
       String key, @Nullable String versionId, Map<String, String> headers, long deadlineNanos)
       throws OriginException, Rejection {
@@ -152,7 +213,7 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
                             .overrideConfiguration(with)));
   }
 
-  @Override
+  /** GetBucketVersioning. */
   public Document versioning(long deadlineNanos) throws OriginException, Rejection {
     return document(
         "?versioning",
@@ -162,7 +223,7 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
             origin.client().getBucketVersioning(r -> r.bucket(bucket).overrideConfiguration(with)));
   }
 
-  @Override
+  /** ListObjectVersions. */
   public VersionPage versions(
       String prefix, String delimiter, Marker after, int maxKeys, long deadlineNanos)
       throws OriginException, Rejection {
@@ -280,7 +341,12 @@ record S3Details(S3Origin origin, String bucket, String volumePrefix) implements
   private <A> A ask(String what, boolean isPinned, long deadlineNanos, Function<S3Client, A> send)
       throws OriginException, Rejection {
     try {
-      return origin.ask(what, isPinned, deadlineNanos, () -> send.apply(origin.client()));
+      return origin
+          .calls()
+          .ask(
+              new OriginCalls.Question(what, isPinned),
+              deadlineNanos,
+              () -> send.apply(origin.client()));
     } catch (OriginException e) {
       if (e.getCause() instanceof S3Exception refusal && refusal.awsErrorDetails() != null) {
         String code =

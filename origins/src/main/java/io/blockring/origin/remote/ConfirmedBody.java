@@ -1,4 +1,4 @@
-package io.blockring.origin.s3;
+package io.blockring.origin.remote;
 
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * a writer can change it while a GET runs. Readers follow a fill byte by byte, so no byte is given
  * out until the whole body has arrived and the bucket has confirmed the identity again.
  */
-final class ConfirmedBody implements Origin.Body {
+public final class ConfirmedBody implements Origin.Body {
   /** Throws unless the object still has the body's identity. */
-  interface Confirmation {
+  public interface Confirmation {
     void run() throws OriginException;
   }
 
@@ -23,7 +23,7 @@ final class ConfirmedBody implements Origin.Body {
   /** Confirmed bytes that the caller has yet to take; null before the confirmation. */
   private @Nullable ByteBuffer rest;
 
-  ConfirmedBody(Origin.Body body, Confirmation confirmation) {
+  public ConfirmedBody(Origin.Body body, Confirmation confirmation) {
     this.body = body;
     this.confirmation = confirmation;
   }
@@ -40,7 +40,7 @@ final class ConfirmedBody implements Origin.Body {
 
   @Override
   public int read(ByteBuffer target) throws OriginException {
-    if (rest == null && target.remaining() >= length()) { // A fill: it needs no second buffer.
+    if (rest == null && target.remaining() >= length()) { // A fill needs no second buffer.
       receive(target);
       rest = ByteBuffer.allocate(0);
       return length();

@@ -1,0 +1,38 @@
+package io.blockring.node.serve.s3;
+
+import io.blockring.client.cluster.Opens;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.origin.s3.BucketDetails;
+import io.blockring.origin.s3.S3Origin;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the S3 buckets behind volumes, for the requests that only a bucket can answer. */
+@FunctionalInterface
+public interface Buckets {
+  /**
+   * Returns null for a volume with another kind of origin. It does not block.
+   *
+   * @throws ReadException while the bucket is known to be down
+   */
+  @Nullable BucketDetails details(VolumeInfo volume) throws ReadException;
+
+  /** Returns the buckets of a node's volumes. */
+  static Buckets of(VolumeTable volumes) {
+    return info -> {
+      var volume = volumes.byId(info.id());
+      if (volume == null) {
+        throw new ReadException(
+            ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
+      }
+      S3Origin bucket = volume.origin().unwrap(S3Origin.class);
+      OriginException outage = bucket == null ? null : volume.health().totalOutage();
+      if (outage != null) {
+        throw Opens.refusal(info, "", outage);
+      }
+      return bucket == null ? null : bucket.details();
+    };
+  }
+}

@@ -1,0 +1,90 @@
+package io.blockring.origin.s3;
+
+import io.blockring.origin.Copies;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginOptions;
+import io.blockring.origin.OriginProvider;
+import io.blockring.origin.OriginSettings;
+import java.util.Set;
+
+/** Provides {@code s3://}: Amazon S3 and the stores that speak its protocol. */
+public final class S3Provider implements OriginProvider {
+  @Override
+  public String urlForm() {
+    return "s3://bucket/prefix";
+  }
+
+  /** A prefix is a folder: {@code s3://b/prod} does not hold {@code production/x}. */
+  @Override
+  public OriginLocation locate(String url) {
+    String[] parts = url.substring("s3://".length()).split("/", 2);
+    String bucket = parts[0];
+    // This is looser than Amazon's rule (lower case, 3 to 63), because other stores allow more.
+    if (!bucket.matches("[A-Za-z0-9][A-Za-z0-9._-]{1,254}")) {
+      throw new IllegalArgumentException(
+          "url: '%s' is not a bucket's name (2 to 255 letters, digits, dots, dashes, underscores)"
+              .formatted(bucket));
+    }
+    String given = parts.length == 1 ? "" : parts[1];
+    String prefix = given.isEmpty() || given.endsWith("/") ? given : given + "/";
+    return new OriginLocation("s3://" + bucket + "/" + prefix, bucket, prefix);
+  }
+
+  @Override
+  public Origin open(OriginSettings settings, OriginCounters counters) {
+    return new S3Origin(settings, counters);
+  }
+
+  @Override
+  public void check(OriginSettings settings) {
+    String region = settings.options().text("region");
+    if (!region.matches("[A-Za-z0-9-]{0,64}")) {
+      throw new IllegalArgumentException(
+          "region: '" + region + "' is not a region (at most 64 letters, digits, dashes)");
+    }
+    String role = settings.credentials().text("roleArn");
+    if (!role.matches("(arn:[^\\s]{1,2000})?")) {
+      throw new IllegalArgumentException(
+          "assumeRoleArn: '" + role + "' does not look like arn:aws:iam::…:role/…");
+    }
+  }
+
+  @Override
+  public void checkCredentials(OriginOptions credentials) {
+    boolean hasId = !credentials.text("accessKeyId").isEmpty();
+    if (hasId == credentials.text("secretAccessKey").isEmpty()) {
+      throw new IllegalArgumentException(
+          hasId
+              ? "secretAccessKey: is not set, but accessKeyId is"
+              : "accessKeyId: is not set, but secretAccessKey is");
+    }
+  }
+
+  @Override
+  public Set<String> secretKeys() {
+    return Set.of("secretAccessKey", "sessionToken");
+  }
+
+  @Override
+  public String storeName() {
+    return "Amazon S3";
+  }
+
+  @Override
+  public boolean takesWrites() {
+    return true;
+  }
+
+  @Override
+  public boolean holdsCopies() {
+    return true;
+  }
+
+  @Override
+  public Copies openCopies(
+      OriginSettings settings, OriginSettings source, OriginCounters counters) {
+    return new S3Copies(settings, source, counters);
+  }
+}

@@ -1,0 +1,12 @@
+# Region to sign for. Empty: as the AWS environment says, else us-east-1.
+region: ""
+
+# Put the bucket into the path, as most stores other than AWS want it.
+pathStyle: false
+
+# Agree to pay for requests and bytes. A requester-pays bucket refuses every request without this.
+requesterPays: false
+
+# The store does not list in the order of UTF-8 bytes, so nodes sort its listings. Without this key a node starts
+# to sort when it sees names out of order. Directory buckets of S3 Express need no key.
+unorderedListing: false
