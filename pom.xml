@@ -65,6 +65,7 @@
     <vertx.version>5.2.0</vertx.version>
 
     <!-- Tests -->
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.6</assertj.version>
     <jmh.version>1.37</jmh.version>
     <playwright.version>1.62.0</playwright.version>
@@ -157,6 +158,7 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
+      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency>
         <!-- Only the file-system blob store is used: the cloud back ends and their conflicting jars stay out. -->

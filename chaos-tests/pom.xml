@@ -15,6 +15,7 @@
     <dependency><groupId>io.blockring</groupId><artifactId>demo</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>cache-mount</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -1,60 +1,316 @@
 package io.blockring.chaos;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.have;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noConstructors;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaConstructor;
+import com.tngtech.archunit.core.domain.JavaFieldAccess;
+import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.JavaPackage;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.CompositeArchRule;
+import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each rule of {@code .mvn/Rules.java} is seen to fail on a class that breaks it. That the product
- * keeps them is tested in each module.
+ * The product keeps the rules of docs/ARCHITECTURE.md. Each test also sees its rule fail on the
+ * classes that break it on purpose, which lie in the packages called {@code wrong}. Changing a rule
+ * takes an ADR; ADR 0049 has the reasons.
  */
 class ArchitectureTest {
-  private static final String PORT = "io.blockring.node.blockport.wrong";
+  private static final String OURS = "io.blockring.";
+
+  /** What each module may use of our code besides itself. The package wire is generated. */
+  private static final Map<String, List<String>> ARROWS =
+      Map.of(
+          "ring", List.of(),
+          "client", List.of("ring", "wire"),
+          "store", List.of("client.names", "client.flow", "client.units", "client.credentials"),
+          "origin", List.of("client", "ring"),
+          "mirror", List.of("origin", "client", "ring", "wire"),
+          "warmup", List.of("origin", "store.compression", "client", "ring", "wire"),
+          "ui", List.of(),
+          "cachectl", List.of("client.credentials"),
+          "mount", List.of("client", "ring", "wire.csi"),
+          "node", List.of("ui", "warmup", "mirror", "origin", "store", "client", "ring", "wire"));
+
+  /** The packages below the node's wiring. Each may use only those that follow it. */
+  private static final List<String> NODE_LAYERS =
+      List.of(
+          "admin", "serve", "warm", "write", "read", "metadata", "volumes", "cluster", "config");
+
+  /** The only places that may use a library: packages with all below them, or single classes. */
+  private static final Map<String, List<String>> HOMES =
+      Map.ofEntries(
+          entry("com.hazelcast", List.of("node.cluster.membership")),
+          entry("software.amazon.awssdk", List.of("origin.s3")),
+          entry(
+              "io.grpc",
+              List.of(
+                  "client.cluster",
+                  "node.serve.control",
+                  "mount.csi", // The wiring makes an array of the services.
+                  "node.Listeners")),
+          entry("io.vertx", List.of("node.admin.http")),
+          entry(
+              "io.netty",
+              List.of(
+                  "client.peer",
+                  "node.serve.blocks",
+                  // See ADR 0030.
+                  "client.cluster.TokenNegotiator",
+                  // See ADR 0032.
+                  "node.serve.http",
+                  "node.admin.http.HttpServers",
+                  // See ADR 0039.
+                  "node.serve.s3",
+                  // gRPC needs Netty's channel for a Unix socket. See ADR 0043.
+                  "mount.csi.CsiPlugin",
+                  // gRPC takes the version and the sessions of TLS only from Netty's settings.
+                  "node.serve.control.ControlServer")),
+          entry("io.micrometer", List.of("node.admin.metrics")),
+          entry("net.jpountz", List.of("store.compression")),
+          entry("org.bouncycastle", List.of("client.credentials.CertificateAuthority")),
+          entry("org.h2", List.of("warmup.listing")),
+          entry(
+              "java.lang.foreign", List.of("node.warm.Background", "store.disk", "mount.kernel")));
+
+  private static final int MAX_NODE_PACKAGES = 10;
+  private static final int MAX_PARAMETERS = 7;
+
+  private static final JavaClasses PRODUCT =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(file -> !file.contains("-tests.jar"))
+          .withImportOption(file -> !file.contains("io/blockring/wire/"))
+          .withImportOption(file -> !file.contains("io/blockring/demo/"))
+          .importPackages("io.blockring");
+
+  private static final JavaClasses WRONG =
+      new ClassFileImporter()
+          .withImportOption(file -> !file.contains("io/blockring/chaos/"))
+          .importPath("target/test-classes");
 
   @Test
-  void every_rule_fails_on_a_class_that_breaks_it() throws Exception {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("-XX:TieredStopAtLevel=1");
-    command.add("../.mvn/Rules.java");
-    try (Stream<Path> folders = Files.walk(Path.of("target/test-classes/io/blockring"))) {
-      folders
-          .filter(folder -> folder.endsWith("wrong") || folder.endsWith("client/util"))
-          .forEach(folder -> command.add(folder.toString()));
-    }
-    Process rules = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String broken = new String(rules.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  void the_rules_see_every_module_and_know_its_arrows() {
+    assertThat(PRODUCT.stream().map(type -> type.getName().split("\\.", -1)[2]).distinct())
+        .containsExactlyInAnyOrderElementsOf(ARROWS.keySet());
+  }
 
-    assertThat(rules.waitFor()).isEqualTo(1);
-    assertThat(broken)
-        .contains(
-            "arrow: io.blockring.ring.wrong.RingThatNeedsTheNode needs",
-            "arrow: io.blockring.client.util.Helper needs",
-            "arrow: io.blockring.mount.wrong.MountThatNeedsTheNode needs",
-            "arrow: io.blockring.warmup.wrong.WarmupThatNeedsTheDemo needs",
-            "arrow: io.blockring.mirror.wrong.MirrorThatNeedsTheNode needs",
-            "arrow: io.blockring.ui.wrong.ConsoleThatNeedsTheNode needs",
-            "arrow: " + PORT + ".PortWithEveryLibrary needs io.blockring.demo.",
-            "arrow: io.blockring.cachectl.wrong.CommandThatNeedsTheClient needs",
-            "wall: " + PORT + ".PortWithEveryLibrary needs com.hazelcast.",
-            "wall: " + PORT + ".PortWithEveryLibrary needs software.amazon.awssdk.",
-            "wall: " + PORT + ".PortWithEveryLibrary needs io.grpc.",
-            "wall: " + PORT + ".PortWithEveryLibrary needs io.vertx.",
-            "wall: " + PORT + ".PortWithEveryLibrary needs io.micrometer.",
-            "wall: " + PORT + ".PortWithEveryLibrary needs net.jpountz.",
-            "wall: " + PORT + ".PortWithEveryLibrary needs java.lang.foreign.",
-            "wall: io.blockring.client.util.Helper needs io.netty.",
-            "package name: io.blockring.client.util ",
-            "null: io.blockring.client.util ",
-            "pools: " + PORT + ".PortThatCountsProcessors ",
-            "constructor: io.blockring.ring.wrong.RingOfManyParts takes 8",
-            "setter: " + PORT + ".PortThatIsCompletedLater.onClose ",
-            "circle: " + PORT + " needs itself");
+  @Test
+  void modules_use_each_other_only_along_the_arrows() {
+    List<ArchRule> rules = new ArrayList<>();
+    ARROWS.forEach(
+        (module, allowed) ->
+            rules.add(
+                noClasses()
+                    .that(areIn(module))
+                    .should()
+                    .dependOnClassesThat(
+                        resideInAPackage(OURS + ".").and(not(areIn(module).or(areIn(allowed)))))));
+    check(
+        CompositeArchRule.of(rules),
+        "RingThatNeedsTheNode",
+        "client.util.Helper",
+        "StoreThatNeedsTheNode",
+        "OriginThatNeedsTheNode",
+        "MirrorThatNeedsTheNode",
+        "WarmupThatNeedsTheDemo",
+        "ConsoleThatNeedsTheNode",
+        "CommandThatNeedsTheClient",
+        "MountThatNeedsTheNode",
+        "PortWithEveryLibrary");
+  }
+
+  @Test
+  void the_packages_of_the_node_use_only_those_below_them() {
+    LayeredArchitecture layers =
+        layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .withOptionalLayers(true)
+            .ensureAllClassesAreContainedInArchitectureIgnoring(not(areIn("node")))
+            .layer("wiring")
+            .definedBy(OURS + "node")
+            .whereLayer("wiring")
+            .mayNotBeAccessedByAnyLayer();
+    List<String> above = new ArrayList<>(List.of("wiring"));
+    for (String layer : NODE_LAYERS) {
+      layers =
+          layers
+              .layer(layer)
+              .definedBy(OURS + "node." + layer + "..")
+              .whereLayer(layer)
+              .mayOnlyBeAccessedByLayers(above.toArray(String[]::new));
+      above.add(layer);
+    }
+    check(layers, "ReadThatNeedsAPort.port", "PackageWithoutALayer");
+  }
+
+  @Test
+  void the_node_has_few_packages() {
+    assertThat(PRODUCT.getPackage(OURS + "node").getSubpackages())
+        .extracting(JavaPackage::getRelativeName)
+        .hasSizeLessThanOrEqualTo(MAX_NODE_PACKAGES);
+  }
+
+  @Test
+  void packages_need_each_other_in_no_circle() {
+    check(slices().matching(OURS + "(**)").should().beFreeOfCycles(), "PartOfAPort");
+  }
+
+  @Test
+  void each_library_stays_in_its_home() {
+    HOMES.forEach(
+        (library, homes) ->
+            check(
+                noClasses()
+                    .that(not(areIn(homes)))
+                    .should()
+                    .dependOnClassesThat(resideInAPackage(library + "..")),
+                library));
+  }
+
+  @Test
+  void the_name_of_a_package_says_what_it_holds() {
+    check(
+        noClasses()
+            .should(
+                be(
+                    resideInAnyPackage(
+                        "..util..",
+                        "..common..",
+                        "..impl..",
+                        "..base..",
+                        "..manager..",
+                        "..helper.."))),
+        "client.util.Helper");
+  }
+
+  @Test
+  void every_package_is_null_marked() {
+    DescribedPredicate<JavaClass> marked =
+        describe(
+            "in a @NullMarked package",
+            type -> type.getPackage().isAnnotatedWith(NullMarked.class));
+    check(classes().should(be(marked)), "client.util.Helper");
+  }
+
+  @Test
+  void only_the_limits_count_processors() {
+    check(
+        noClasses()
+            .that(areIn("node", "warmup", "mirror", "origin", "store", "client"))
+            .and()
+            .doNotHaveFullyQualifiedName(OURS + "node.config.LimitSettings")
+            .should()
+            .accessTargetWhere(
+                describe(
+                    "it counts processors", use -> use.getName().equals("availableProcessors")))
+            .because("limits.cpu sizes every pool of a node; see LimitSettings.Pool"),
+        "PortThatCountsProcessors");
+  }
+
+  @Test
+  void a_constructor_takes_few_parameters() {
+    DescribedPredicate<JavaConstructor> tooMany =
+        describe("more than " + MAX_PARAMETERS + " parameters", ArchitectureTest::isTooLong);
+    // Cluster is the one exception. Let it go, and add no other.
+    check(
+        noConstructors()
+            .that()
+            .areNotDeclaredIn(OURS + "node.cluster.membership.Cluster")
+            .should(have(tooMany)),
+        "RingOfManyParts");
+  }
+
+  @Test
+  void no_setter_completes_what_a_constructor_returned() {
+    DescribedPredicate<JavaMethod> setter =
+        describe("a setter of something to call", ArchitectureTest::isSetter);
+    // A Retry is no part of a node. It is made for one call, and its options follow in a chain.
+    check(
+        noMethods().that().areNotDeclaredIn(OURS + "client.flow.Retry").should(be(setter)),
+        "PortThatIsCompletedLater.onClose");
+  }
+
+  @Test
+  void a_bound_is_called_max() {
+    check(noFields().should().haveNameStartingWith("MOST_"), "MOST_PARTS");
+  }
+
+  /** Checks that the product keeps a rule, and that the rule finds each planted violation. */
+  private static void check(ArchRule rule, String... planted) {
+    List<String> found = rule.evaluate(WRONG).getFailureReport().getDetails();
+    assertThat(String.join("\n", found)).contains(planted);
+    rule.check(PRODUCT);
+  }
+
+  private static DescribedPredicate<JavaClass> areIn(String... places) {
+    return areIn(List.of(places));
+  }
+
+  /** Matches the classes in some of our packages or classes, and all that lie below those. */
+  private static DescribedPredicate<JavaClass> areIn(List<String> places) {
+    return describe(
+        "are in " + places,
+        type -> {
+          String name = type.getBaseComponentType().getName().replace('$', '.') + ".";
+          return places.stream().anyMatch(place -> name.startsWith(OURS + place + "."));
+        });
+  }
+
+  /** Records may be long, and the parameters that the compiler adds do not count. */
+  private static boolean isTooLong(JavaConstructor constructor) {
+    return !constructor.getOwner().isRecord()
+        && constructor.getRawParameterTypes().size() > MAX_PARAMETERS
+        && Stream.of(constructor.reflect().getParameters())
+                .filter(parameter -> !parameter.isSynthetic() && !parameter.isImplicit())
+                .count()
+            > MAX_PARAMETERS;
+  }
+
+  /**
+   * Tells whether a method only gives its object something to call, which the constructor should
+   * have got. Plain values may change during an object's life.
+   */
+  private static boolean isSetter(JavaMethod method) {
+    return !method.getRawParameterTypes().isEmpty()
+        && !method.getModifiers().contains(JavaModifier.SYNTHETIC)
+        && method.getCallsFromSelf().stream()
+            .allMatch(call -> call.isDeclaredInLambda() || call.getName().equals("requireNonNull"))
+        && method.getFieldAccesses().stream()
+            .filter(access -> access.getAccessType() == JavaFieldAccess.AccessType.SET)
+            .filter(access -> !access.isDeclaredInLambda())
+            .anyMatch(access -> isCallable(access.getTarget().getRawType()));
+  }
+
+  private static boolean isCallable(JavaClass type) {
+    return type.getPackageName().equals("java.util.function")
+        || type.isEquivalentTo(Runnable.class)
+        || (type.getName().startsWith(OURS) && type.isInterface());
   }
 }

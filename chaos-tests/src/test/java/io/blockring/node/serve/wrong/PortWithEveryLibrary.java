@@ -1,4 +1,4 @@
-package io.blockring.node.blockport.wrong;
+package io.blockring.node.serve.wrong;
 
 import com.hazelcast.core.HazelcastInstance;
 import io.blockring.demo.SampleFiles;
@@ -7,9 +7,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.vertx.core.Vertx;
 import java.lang.foreign.Arena;
 import net.jpountz.lz4.LZ4Factory;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.h2.mvstore.MVStore;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Breaks on purpose the walls of all libraries that have no business in the block port. */
+/** Breaks on purpose the walls of all libraries that have no business in a port. */
 public record PortWithEveryLibrary(
     HazelcastInstance members,
     S3Client bucket,
@@ -18,4 +20,6 @@ public record PortWithEveryLibrary(
     MeterRegistry meters,
     Arena arena,
     LZ4Factory compression,
+    MVStore index,
+    X500Name authority,
     SampleFiles samples) {}

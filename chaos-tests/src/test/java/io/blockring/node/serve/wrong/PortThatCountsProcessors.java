@@ -1,4 +1,4 @@
-package io.blockring.node.blockport.wrong;
+package io.blockring.node.serve.wrong;
 
 /** Breaks on purpose the rule that a node's limits size its pools. */
 public final class PortThatCountsProcessors {

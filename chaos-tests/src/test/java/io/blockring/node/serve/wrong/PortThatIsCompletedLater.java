@@ -1,6 +1,6 @@
-package io.blockring.node.blockport.wrong;
+package io.blockring.node.serve.wrong;
 
-import io.blockring.node.blockport.wrong.circle.PartOfAPort;
+import io.blockring.node.serve.wrong.circle.PartOfAPort;
 
 /** Breaks on purpose: a setter after construction, and a circle of packages. */
 public final class PortThatIsCompletedLater {
