@@ -18,6 +18,7 @@ import io.blockring.node.admin.api.NodesHandler;
 import io.blockring.node.admin.api.RingHandler;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.api.VolumesHandler;
+import io.blockring.node.admin.api.WarmupsHandler;
 import io.blockring.node.admin.doctor.BucketChecks;
 import io.blockring.node.admin.doctor.CertificateChecks;
 import io.blockring.node.admin.doctor.DiskChecks;
@@ -614,7 +615,7 @@ final class NodeParts implements AutoCloseable {
             operating.declared.routes(),
             new BlocksHandler(cluster, namespace, base.control, owners, listings).routes(),
             new ListingHandler(listings, namespace).routes(),
-            operating.warmups.routes(namespace))
+            new WarmupsHandler(operating.warmups, namespace).routes())
         .flatMap(List::stream)
         .toList();
   }

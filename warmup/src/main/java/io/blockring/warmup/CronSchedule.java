@@ -8,10 +8,10 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 
 /**
- * When something is due, as in a crontab: minute, hour, day of the month, month, day of the week,
- * always in UTC. When both days are restricted, either of them will do. Immutable.
+ * A schedule as in a crontab: minute, hour, day of the month, month, day of the week, always in
+ * UTC. When both days are restricted, either of them will do. Immutable.
  *
- * @param text with single spaces
+ * @param text the five fields, separated by single spaces
  */
 public record CronSchedule(String text) {
   private static final int MAX_LENGTH = 200;
@@ -42,15 +42,20 @@ public record CronSchedule(String text) {
   }
 
   /**
-   * The first full minute after an instant at which it is due.
+   * Returns the first scheduled minute after an instant.
    *
-   * @throws IllegalArgumentException when there is none, which {@link #parse} has made sure of
+   * @throws IllegalArgumentException when there is none; {@link #parse} refuses such a schedule
    */
   public Instant nextAfter(Instant after) {
     return ExecutionTime.forCron(PARSER.parse(text))
         .nextExecution(after.atZone(ZoneOffset.UTC))
         .orElseThrow(() -> new IllegalArgumentException("no year has such a day"))
         .toInstant();
+  }
+
+  /** Whether a scheduled time has come since the last run began. */
+  public boolean isDue(long lastEpochMillis, long nowEpochMillis) {
+    return nextAfter(Instant.ofEpochMilli(lastEpochMillis)).toEpochMilli() <= nowEpochMillis;
   }
 
   @Override

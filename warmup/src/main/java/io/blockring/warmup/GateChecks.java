@@ -31,7 +31,7 @@ public final class GateChecks implements AutoCloseable {
   /** A check that nobody has asked for during this time gives up its place. */
   static final Duration ABANDONED = Duration.ofMinutes(1);
 
-  /** A result is as old as the beginning of its check, and holds only for the owners of then. */
+  /** A result dates from the beginning of its check, and holds only while the owners stay. */
   private record Result(Warmup end, long beganNanos, String owners) {}
 
   private static final class Gate {
@@ -52,7 +52,7 @@ public final class GateChecks implements AutoCloseable {
   private final WarmupClock clock;
   private final Executor threads;
 
-  /** The least recently asked is first. The lock also guards each gate. */
+  /** The least recently asked gate comes first. The lock also guards each gate. */
   @GuardedBy("this")
   private final SequencedMap<WarmSet, Gate> gates = new LinkedHashMap<>();
 
@@ -60,7 +60,7 @@ public final class GateChecks implements AutoCloseable {
   private int running;
 
   /**
-   * @param owners as {@link WarmSetRecords#owners}
+   * @param owners supplies {@link WarmSetRecords#owners}
    */
   public GateChecks(WarmupCluster cluster, Supplier<String> owners) {
     this(cluster, owners, WarmupClock.SYSTEM, task -> Thread.ofVirtual().name("gate").start(task));
@@ -85,7 +85,7 @@ public final class GateChecks implements AutoCloseable {
       Duration age = Duration.ofNanos(now - result.beganNanos());
       if (age.compareTo(maxAge) <= 0) {
         if (age.multipliedBy(2).compareTo(maxAge) > 0) {
-          beginIfAllowed(set, gate, now); // Ahead of need, so that regular callers never wait.
+          beginIfAllowed(set, gate, now); // It begins early, so that regular callers never wait.
         }
         return result.end();
       }

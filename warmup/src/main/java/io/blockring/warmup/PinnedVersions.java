@@ -8,23 +8,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * What the runs of one warm set have pinned, so that a later run can unpin versions that are not
- * current any more. Known to the process that ran them, and of the first 10,000 objects. Safe for
- * many threads, for one run at a time.
+ * The versions that the runs of one warm set have pinned, so that a later run can unpin those that
+ * are no longer current. Only this process knows them, and only the first 10,000. Safe for the many
+ * threads of one run.
  */
 final class PinnedVersions {
-  private static final int MOST = 10_000;
+  private static final int MAX_VERSIONS = 10_000;
 
   private final Map<Version, String> paths = new ConcurrentHashMap<>();
   private final Set<Version> current = ConcurrentHashMap.newKeySet();
 
-  /** A pass begins: nothing is known to be current. */
+  /** Forgets which versions are current, because the next pass finds that out again. */
   void beginPass() {
     current.clear();
   }
 
   void add(Version version, String path) {
-    if (paths.size() < MOST || paths.containsKey(version)) {
+    if (paths.size() < MAX_VERSIONS || paths.containsKey(version)) {
       paths.put(version, path);
       current.add(version);
     }
@@ -35,9 +35,9 @@ final class PinnedVersions {
   }
 
   /**
-   * Pinned versions that the last pass has not pinned.
+   * Returns the pinned versions that the last pass did not pin again.
    *
-   * @param isKept of which paths nothing is unpinned
+   * @param isKept accepts the paths whose versions stay pinned
    */
   List<Version> outdated(Predicate<String> isKept) {
     return paths.entrySet().stream()

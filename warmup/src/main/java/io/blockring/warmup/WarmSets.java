@@ -1,14 +1,14 @@
 package io.blockring.warmup;
 
 import io.blockring.wire.v1.WarmSet;
-import io.blockring.wire.v1.WarmSetRecord;
+import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a warm set may say, and what it means. */
+/** Validates warm sets, and interprets the messages that describe a set and its runs. */
 public final class WarmSets {
   public static final int MAX_PATHS = 1_000;
   private static final int MAX_PATTERNS = 100;
@@ -16,12 +16,12 @@ public final class WarmSets {
   private static final int MAX_ORIGIN_REQUESTS = 10_000;
   private static final long MAX_TTL_SECONDS = Duration.ofDays(3650).toSeconds();
 
-  /** A record of the cluster state takes little more. */
+  /** A set must fit into one record of the cluster state. */
   private static final int MAX_BYTES = 60_000;
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,100}");
 
-  /** The first ones run first. */
+  /** The priorities, in the order in which sets run. */
   private static final List<String> PRIORITIES = List.of("high", "normal", "low");
 
   private WarmSets() {}
@@ -73,8 +73,8 @@ public final class WarmSets {
     return set.build();
   }
 
-  private static void requireAtMost(String field, long value, long most) {
-    require(value >= 0 && value <= most, field, Long.toString(value), "at most " + most);
+  private static void requireAtMost(String field, long value, long max) {
+    require(value >= 0 && value <= max, field, Long.toString(value), "at most " + max);
   }
 
   private static void require(boolean isRight, String field, String value, String limit) {
@@ -93,19 +93,25 @@ public final class WarmSets {
     return set.getPin() && !set.getDryRun() && !set.getVerify();
   }
 
-  /** Whether a set is to be forgotten: somebody removed it, or its time is over. */
-  public static boolean isOver(WarmSetRecord record, long nowEpochMillis) {
-    long ttlMillis = record.getSet().getTtlSeconds() * 1_000;
-    return record.getGoal() == WarmSetRecord.Goal.REMOVE
-        || (ttlMillis > 0 && nowEpochMillis - record.getAskedEpochMillis() >= ttlMillis);
+  /** Whether a run in this state has ended. A run whose node died never gets such a state. */
+  public static boolean isEnd(Warmup.State state) {
+    return switch (state) {
+      case WAITING, PAUSED, LISTING, FETCHING, CHECKING, UNRECOGNIZED -> false;
+      case COMPLETE, FITS, INCOMPLETE, DOES_NOT_FIT, CANCELLED -> true;
+      case VERIFIED, DIFFERENT, NO_CHECKSUM, PARTIAL, NOT_FOUND -> true;
+    };
   }
 
-  /** 0 for the sets that run first. */
+  static long endedEpochMillis(Warmup run) {
+    return run.getStartedEpochMillis() + run.getElapsedMillis();
+  }
+
+  /** Returns the place of a set's priority: 0 for the sets that run first. */
   static int rank(WarmSet set) {
     return PRIORITIES.indexOf(set.getPriority());
   }
 
-  /** Takes the paths that an include pattern matches, if there is any, and no exclude pattern. */
+  /** Accepts a path that matches an include pattern (if the set has any) and no exclude pattern. */
   static Predicate<String> filter(WarmSet set) {
     List<Glob> include = set.getIncludeList().stream().map(Glob::new).toList();
     List<Glob> exclude = set.getExcludeList().stream().map(Glob::new).toList();
@@ -116,7 +122,7 @@ public final class WarmSets {
     return patterns.stream().anyMatch(pattern -> pattern.matches(path));
   }
 
-  /** Which paths belong to a set. */
+  /** Returns a test for the paths that belong to a set. */
   static Predicate<String> taken(WarmSet set) {
     Predicate<String> filter = filter(set);
     return path ->
@@ -124,7 +130,7 @@ public final class WarmSets {
             && filter.test(path);
   }
 
-  /** The paths without those below others, so that each object counts once. */
+  /** Returns the paths that lie below no other path of the set, so that each object counts once. */
   static List<String> outermostPaths(WarmSet set) {
     List<String> paths = set.getPathsList();
     return paths.stream()

@@ -2,7 +2,7 @@ package io.blockring.warmup;
 
 import java.util.concurrent.TimeUnit;
 
-/** Time, so that tests need not wait for it. */
+/** The time of a warm-up. Tests replace it, so that they need not wait. */
 interface WarmupClock {
 
   WarmupClock SYSTEM =

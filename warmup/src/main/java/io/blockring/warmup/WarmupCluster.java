@@ -13,119 +13,96 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a warm-up needs of a cluster. Calls block, come from many virtual threads at once, keep to
- * the scope's deadline and may be interrupted. Paths are names like {@code /models/sd/unet}; a
- * warm-up only passes them on.
+ * The cluster, as a warm-up uses it. The node implements this over the control port, and tests
+ * implement it in memory. Paths are names like {@code /models/sd/unet}.
+ *
+ * <p>A method with a scope asks the bucket or other members: it blocks until the scope's deadline
+ * at most, and may be interrupted. The other methods ask nobody. All are safe for many threads.
  */
 public interface WarmupCluster {
 
-  /**
-   * The same cluster, in which at least this many members keep each block: the next candidates copy
-   * it from its owner. Every method is then about all of them.
-   */
-  default WarmupCluster withReplicas(int replicas) {
-    return this;
-  }
+  /** Returns a view in which each block has at least this many owners. */
+  WarmupCluster withReplicas(int replicas);
 
   /**
-   * One page of paths that begin with a prefix, in UTF-8 byte order, without folding.
+   * Returns one page of the paths that begin with a prefix, in UTF-8 byte order.
    *
-   * @param startAfter paths after this one only; empty for the first page
+   * @param startAfter the page begins after this path; empty for the first page
    */
   ListPage list(String prefix, String startAfter, ReadScope scope) throws ReadException;
 
   /**
-   * Which version of a path is current; a null version cannot be stored. Brings nothing in.
+   * Finds the current version of a path, and fetches no bytes. An object without a version cannot
+   * be stored.
    *
-   * @param listedEtag as the bucket has just listed it: the answer is not older than that
-   * @throws ReadException of kind NOT_FOUND when it is gone
+   * @param listedEtag the ETag that the bucket has just listed; the answer is not older than that
+   * @throws ReadException of kind NOT_FOUND when the object is gone
    */
   OpenObject stat(String path, String listedEtag, ReadScope scope) throws ReadException;
 
   /**
-   * Reads an object as any reader gets it, and compares its bytes with the checksum that the bucket
-   * keeps of the whole object. Takes as long as it takes, whatever the scope's deadline.
+   * Reads an object as any reader does, and compares its bytes with the bucket's checksum of the
+   * whole object. This alone ignores the scope's deadline.
    */
-  Comparison compare(String path, ReadScope scope) throws ReadException;
+  WarmupResult compare(String path, ReadScope scope) throws ReadException;
 
-  /**
-   * How a comparison ended.
-   *
-   * @param hasChecksum whether the bucket has one
-   * @param difference both checksums, for people; empty when they are the same
-   */
-  record Comparison(boolean hasChecksum, String difference) {}
-
-  /** The member that owns this block now. Cheap: asks nobody. */
+  /** Returns the first owner of a block. */
   String owner(Version version, int block);
 
+  /** Returns the blocks of a version that all of their owners have now. */
+  BitSet residency(Version version, ReadScope scope) throws ReadException;
+
   /**
-   * Has a member bring in blocks that it owns. They become the last that it evicts, as with {@link
-   * #fillObjects}, also when they were there.
+   * Has the first owner fetch blocks, and the other owners copy them. The blocks become the last to
+   * be evicted, even if they were resident already.
    *
-   * @return a result for each block that came to an end; the others count as failed
+   * @return a result for each block whose fill ended; the others count as failed
    * @throws ReadException when the member cannot be asked at all
    */
   List<FillResult> fill(String member, Version version, List<Integer> blocks, ReadScope scope)
       throws ReadException;
 
-  /** The blocks of a version that their present owners have now. Never fills. */
-  BitSet residency(Version version, ReadScope scope) throws ReadException;
+  /** Has the owners of a version's blocks keep them. The outcome is NO_SPACE if one refuses. */
+  WarmupResult pin(Version version, ReadScope scope) throws ReadException;
 
   /**
-   * Has the owners of a version's blocks keep them, whatever is read.
+   * Lets all members evict a version's blocks again.
    *
-   * @return why some are not pinned, for people; empty when all are
+   * @return the members that are away, and so may still have pins
+   * @throws ReadException when a member did not answer; all others have released their pins
    */
-  String pin(Version version, ReadScope scope) throws ReadException;
+  List<String> unpin(Version version, ReadScope scope) throws ReadException;
 
-  /**
-   * Lets everybody evict a version's blocks again.
-   *
-   * @return who was away and may still have some pinned, for people; empty when nobody was
-   * @throws ReadException when somebody did not answer; all others have let go
-   */
-  String unpin(Version version, ReadScope scope) throws ReadException;
-
-  /** The room on disk that a version takes, by owner. Cheap: asks nobody. */
+  /** Returns the room on disk that a version takes, by owner. */
   Map<String, Long> needs(Version version);
 
-  /** The same without the blocks that their owners have pinned already. */
+  /** Returns {@link #needs} without the blocks that their owners have pinned already. */
   Map<String, Long> needsToPin(Version version, ReadScope scope) throws ReadException;
 
   /**
-   * The room on disk that a member has for a set. What can be evicted counts as room.
+   * Returns the room on disk that a member has for a set. What can be evicted counts as room.
    *
-   * @param reservedBytes of other sets in the whole cluster; the member's share of them is no room
+   * @param reservedBytes what other sets need in the whole cluster; the member's share is deducted
    */
   long room(String member, WarmSet set, long reservedBytes, ReadScope scope) throws ReadException;
 
   /**
-   * The version that a listing names, by its ETag. A bucket that names versions otherwise says so
-   * when the object is brought in.
+   * Returns the version of a small object as its listing names it. Small objects go to {@link
+   * #held} and {@link #fillObjects} in batches, and need no {@link #stat}.
    *
-   * @return null when the object is not to be brought in by {@link #fillObjects}: it is empty,
-   *     larger than a block, or the listing has no strong ETag
+   * @return null when the object is empty or larger than a block, or the listing names no version
    */
-  default @Nullable Version listed(ListPage.Entry entry) {
-    return null;
-  }
+  @Nullable Version listed(ListPage.Entry entry);
+
+  /** Returns the positions in the list of those small objects that all of their owners have now. */
+  BitSet held(String member, List<Version> versions, ReadScope scope) throws ReadException;
 
   /**
-   * Has a member bring in objects whose only block it owns.
+   * Does what {@link #fill} does, for small objects with the same first owner.
    *
-   * @param listed see {@link #listed}
-   * @return one for each, in their order; without a version when the object must be opened to learn
-   *     what it is
+   * @return one result for each object, in order; it has no version if the object needs a stat
    * @throws ReadException when the member cannot be asked at all
    */
-  default List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
-      throws ReadException {
-    throw new UnsupportedOperationException("nothing was listed");
-  }
-
-  /** The places in the list of those versions, of one block each, that a member has. */
-  default BitSet held(String member, List<Version> versions, ReadScope scope) throws ReadException {
-    throw new UnsupportedOperationException("nothing was listed");
-  }
+  List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
+      throws ReadException;
 }

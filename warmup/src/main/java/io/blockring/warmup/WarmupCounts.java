@@ -1,6 +1,7 @@
 package io.blockring.warmup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.warmup.WarmupResult.Outcome;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WarmupAmount;
 import io.blockring.wire.v1.WarmupFailure;
@@ -15,31 +16,13 @@ import java.util.Set;
  */
 final class WarmupCounts {
   private static final int MAX_FAILURES = 10;
-  private static final int REASON_CHARACTERS = 300;
+  private static final int MAX_REASON_CHARACTERS = 300;
 
-  /** What became of an object, or of some of its blocks; the worst is last. */
-  enum Outcome {
-    /** With their owners, and were there before. */
-    RESIDENT,
-    FETCHED,
-    /** Not asked for yet. */
-    MISSING,
-    /** The next pass may have more luck. */
-    FAILED,
-    /** It will not get better. */
-    REFUSED,
-    NO_SPACE,
-    /** There, and the bucket has nothing to compare it with. */
-    NO_CHECKSUM,
-    /** There, and not what the bucket has. */
-    DIFFERENT
-  }
-
-  /** Of objects or bytes. */
+  /** A count of objects or of bytes. */
   private static final class Count {
-    private long totalBefore; // by the pass before
+    private long totalBefore; // This and the next are those of the previous pass.
     private long residentBefore;
-    private long fetchedBefore; // by all passes before
+    private long fetchedBefore; // This is the sum of all earlier passes.
     private long total;
     private long resident;
     private long fetched;
@@ -96,7 +79,7 @@ final class WarmupCounts {
   @GuardedBy("this")
   private boolean isPassOver;
 
-  /** Everything is about to be found again. */
+  /** Resets the counts, because the next pass counts everything again. */
   synchronized void beginPass() {
     objects.beginPass();
     bytes.beginPass();
@@ -110,36 +93,36 @@ final class WarmupCounts {
     isPassOver = true;
   }
 
-  /** Something was listed, or turned out to be more or less than listed. */
+  /** Adds listed objects to the totals, or corrects the totals for an object that has changed. */
   synchronized void found(int moreObjects, long moreBytes) {
     objects.total += moreObjects;
     bytes.total += moreBytes;
   }
 
-  synchronized void add(Outcome outcome, int ofObjects, long ofBytes) {
-    objects.add(outcome, ofObjects);
-    bytes.add(outcome, ofBytes);
+  synchronized void add(Outcome outcome, int objectCount, long byteCount) {
+    objects.add(outcome, objectCount);
+    bytes.add(outcome, byteCount);
     seen.add(outcome);
   }
 
-  /** Says why something is not as it should be. */
+  /** Records why an object or a path has failed. */
   synchronized void failure(String path, String reason) {
     failures++;
     if (firstFailures.size() < MAX_FAILURES) {
       String brief =
-          reason.length() <= REASON_CHARACTERS
+          reason.length() <= MAX_REASON_CHARACTERS
               ? reason
-              : reason.substring(0, REASON_CHARACTERS) + "…";
+              : reason.substring(0, MAX_REASON_CHARACTERS) + "…";
       firstFailures.add(WarmupFailure.newBuilder().setPath(path).setReason(brief).build());
     }
   }
 
-  /** Whether this pass has seen an object that was so. */
+  /** Whether any object had this outcome in this pass. */
   synchronized boolean has(Outcome outcome) {
     return seen.contains(outcome);
   }
 
-  /** Whether another pass may find more. */
+  /** Whether another pass is needed to show that everything is resident. */
   synchronized boolean isUnfinished() {
     return seen.contains(Outcome.FETCHED)
         || seen.contains(Outcome.MISSING)

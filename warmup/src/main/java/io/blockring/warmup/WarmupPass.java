@@ -4,7 +4,7 @@ import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadException;
-import io.blockring.warmup.WarmupCounts.Outcome;
+import io.blockring.warmup.WarmupResult.Outcome;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import java.util.ArrayList;
@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,36 +25,45 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over all objects of a warm set: page by page, each object with its owners. Remembers no
- * object: a set may have any number of them.
+ * One pass over all objects of a warm set. It lists them page by page, and gives each to the {@link
+ * Step} of its kind. It remembers no object, so a set may have any number of them.
  */
 final class WarmupPass {
-  /** Large objects, and calls for small ones. */
+  /** The most large objects, or batches of small ones, that are handled at the same time. */
   private static final int MAX_CONCURRENT = 32;
 
-  /** Objects to compare: each is read from its beginning to its end. */
-  private static final int CONCURRENT_COMPARISONS = 4;
+  /** This is lower because each comparison reads a whole object. */
+  private static final int MAX_CONCURRENT_COMPARISONS = 4;
 
   private static final int OBJECTS_IN_CALL = 64;
   private static final int BLOCKS_IN_CALL = 8;
 
-  /** What is done with each object. */
   enum Kind {
-    /** Its owners are asked whether they have it. */
     LOOK,
-    /** What its owners have of it becomes the last that they evict. */
     RENEW,
-    /** Its owners fetch what they lack of it. */
     FETCH,
-    /** What they have is compared with the bucket's checksums. */
     VERIFY,
     UNPIN
+  }
+
+  /** What one kind of pass does with each object. */
+  private interface Step {
+    void object(ListPage.Entry listed, Version version) throws ReadException, InterruptedException;
+  }
+
+  /** A step that takes small objects in batches: a call for each would cost more than its bytes. */
+  private interface BatchStep extends Step {
+    void batch(String owner, List<Small> objects) throws ReadException, InterruptedException;
   }
 
   /** An object of one block, whose version the listing names. */
   private record Small(ListPage.Entry listed, Version version) {}
 
+  /** The objects or blocks that one owner is asked for in one call. */
+  private record Batch<T>(String owner, List<T> items) {}
+
   private final Kind kind;
+  private final Step step;
   private final WarmupCluster cluster;
   private final WarmSet set;
   private final Predicate<String> filter;
@@ -64,14 +74,14 @@ final class WarmupPass {
 
   private final Map<String, Long> needs = new ConcurrentHashMap<>();
 
-  /** By owner: the first version that this pass found there. */
+  /** The first version that this pass found at each owner. */
   private final Map<String, Version> firstFound = new ConcurrentHashMap<>();
 
   private long listingHash;
 
   /**
-   * @param pins of the runs before
-   * @param isKeptBeside which paths other sets pin or, for a set without pins, have room for
+   * @param pins what earlier runs have pinned
+   * @param isKeptBeside accepts the paths that other sets pin, or have reserved room for
    */
   WarmupPass(
       Kind kind,
@@ -89,14 +99,22 @@ final class WarmupPass {
     this.progress = progress;
     this.pins = pins;
     this.isKeptBeside = isKeptBeside;
+    this.step =
+        switch (kind) {
+          case LOOK -> new Look();
+          case RENEW -> new Renew();
+          case FETCH -> new Fetch();
+          case VERIFY -> this::verify;
+          case UNPIN -> this::unpin;
+        };
   }
 
-  /** The room on disk that the set takes, by owner; known after a pass that looks. */
+  /** Returns the room on disk that the set takes, by owner. Only a LOOK pass adds it up. */
   Map<String, Long> needs() {
     return needs;
   }
 
-  /** Equal for two passes between which no object was written. */
+  /** Returns a hash that is equal for two passes if no object was written between them. */
   long listingHash() {
     return listingHash;
   }
@@ -107,7 +125,7 @@ final class WarmupPass {
     progress.beginPass();
     pins.beginPass();
     try (BoundedThreads threads =
-        new BoundedThreads(kind == Kind.VERIFY ? CONCURRENT_COMPARISONS : MAX_CONCURRENT)) {
+        new BoundedThreads(kind == Kind.VERIFY ? MAX_CONCURRENT_COMPARISONS : MAX_CONCURRENT)) {
       for (String root : WarmSets.outermostPaths(set)) {
         try {
           if (!list(root, threads)) {
@@ -120,7 +138,7 @@ final class WarmupPass {
         } catch (ReadException e) {
           // A volume that is gone has nothing more to unpin.
           isWhole &= kind == Kind.UNPIN && e.kind() == ReadException.Kind.NOT_FOUND;
-          progress.add(outcome(e), 0, 0);
+          progress.add(WarmupResult.of(e).outcome(), 0, 0);
           progress.failure(root, "could not be listed: " + e.getMessage());
         }
       }
@@ -140,8 +158,7 @@ final class WarmupPass {
   private void confirm(Version version) throws InterruptedException {
     String reason = "an owner lost it during the check";
     try {
-      if (calls.ask(0, scope -> cluster.residency(version, scope)).cardinality()
-          == version.blockCount()) {
+      if (residency(version).cardinality() == version.blockCount()) {
         return;
       }
     } catch (ReadException | RuntimeException e) {
@@ -151,18 +168,7 @@ final class WarmupPass {
     progress.failure(version.name().key(), reason);
   }
 
-  /** Resident blocks need room as well: the rest of the set could evict them. */
-  private void addNeeds(ListPage.Entry listed, Version version) {
-    if (kind == Kind.LOOK && !isKeptBeside.test(listed.name())) {
-      addNeeds(cluster.needs(version));
-    }
-  }
-
-  private void addNeeds(Map<String, Long> more) {
-    more.forEach((owner, bytes) -> needs.merge(owner, bytes, Long::sum));
-  }
-
-  /** Returns whether there is an object at or below a path. */
+  /** Takes all objects at or below a path. Returns whether there is any. */
   private boolean list(String root, BoundedThreads threads)
       throws ReadException, InterruptedException {
     boolean isFound = false;
@@ -206,41 +212,35 @@ final class WarmupPass {
       progress.found(1, entry.size());
       listingHash = 31 * listingHash + entry.hashCode();
 
-      // An object to pin is pinned before it is looked for, by itself.
-      boolean isAlone = set.getPin() || kind == Kind.VERIFY;
-      Version version = isAlone ? null : cluster.listed(entry);
+      // Objects are pinned one by one, so a set with pins has no batches.
+      Version version = step instanceof BatchStep && !set.getPin() ? cluster.listed(entry) : null;
       if (entry.size() == 0) {
         progress.add(Outcome.RESIDENT, 1, 0);
       } else if (version == null) {
-        threads.submit(() -> attempt(List.of(entry), () -> object(entry)));
+        threads.submit(() -> object(entry));
       } else {
-        addNeeds(entry, version);
         small.add(new Small(entry, version));
       }
     }
     for (Batch<Small> batch :
         batches(small, one -> cluster.owner(one.version(), 0), calls.most(OBJECTS_IN_CALL))) {
-      List<ListPage.Entry> objects = batch.items().stream().map(Small::listed).toList();
-      threads.submit(() -> attempt(objects, () -> small(batch)));
+      threads.submit(() -> batch(batch));
     }
     return isFound;
   }
 
-  /** What one owner is asked for in one call. */
-  private record Batch<T>(String owner, List<T> items) {}
-
   /**
-   * Divides things among their owners, and alternates between the owners, so that all of them work.
+   * Divides things among their owners. The batches alternate between owners, so that all are busy.
    */
   private static <T> List<Batch<T>> batches(
-      Collection<T> things, Function<T, String> owner, int most) {
+      Collection<T> things, Function<T, String> owner, int size) {
     Map<String, List<T>> byOwner = things.stream().collect(Collectors.groupingBy(owner));
     List<Batch<T>> batches = new ArrayList<>();
-    for (int from = 0; from < things.size(); from += most) {
+    for (int from = 0; from < things.size(); from += size) {
       for (Map.Entry<String, List<T>> one : byOwner.entrySet()) {
         List<T> all = one.getValue();
         if (from < all.size()) {
-          int to = Math.min(from + most, all.size());
+          int to = Math.min(from + size, all.size());
           batches.add(new Batch<>(one.getKey(), all.subList(from, to)));
         }
       }
@@ -248,292 +248,281 @@ final class WarmupPass {
     return batches;
   }
 
-  private interface Attempt {
-    void run() throws ReadException, InterruptedException;
-  }
-
-  /** Does something to objects. When it breaks, all of them have failed. */
-  private void attempt(List<ListPage.Entry> objects, Attempt attempt) throws InterruptedException {
+  private void batch(Batch<Small> batch) throws InterruptedException {
     try {
-      attempt.run();
+      ((BatchStep) step).batch(batch.owner(), batch.items());
     } catch (ReadException | RuntimeException e) {
-      for (ListPage.Entry one : objects) {
-        end(one, one.size(), End.of(e));
-      }
+      batch.items().forEach(one -> count(one.listed(), one.listed().size(), WarmupResult.of(e)));
     }
   }
 
-  private static Outcome outcome(Exception e) {
-    return e instanceof ReadException read
-            && (read.kind() == ReadException.Kind.DENIED
-                || read.kind() == ReadException.Kind.ARCHIVED)
-        ? Outcome.REFUSED
-        : Outcome.FAILED;
-  }
-
-  /**
-   * What became of an object, or of some of its blocks.
-   *
-   * @param reason empty when all is well
-   */
-  private record End(Outcome outcome, String reason) {
-    private static final End RESIDENT = new End(Outcome.RESIDENT, "");
-
-    static End of(Exception e) {
-      return new End(WarmupPass.outcome(e), String.valueOf(e.getMessage()));
-    }
-
-    static End of(String owner, FillResult block) {
-      return switch (block.getOutcome()) {
-        case RESIDENT_BEFORE -> RESIDENT;
-        case FETCHED -> new End(Outcome.FETCHED, "");
-        case CHANGED, FAILED, UNRECOGNIZED ->
-            new End(Outcome.FAILED, owner + ": " + block.getReason());
-        case NO_SPACE ->
-            new End(Outcome.NO_SPACE, owner + " has no space for it: " + block.getReason());
-      };
-    }
-
-    End orWorse(End other) {
-      return outcome.compareTo(other.outcome) >= 0 ? this : other;
-    }
-  }
-
-  private void end(ListPage.Entry object, long bytes, End end) {
-    progress.add(end.outcome(), 1, bytes);
-    if (!end.reason().isEmpty()) {
-      progress.failure(object.name(), end.reason());
-    }
-  }
-
-  /** Objects of one block, many in one call: a call for each would cost more than their bytes. */
-  private void small(Batch<Small> batch) throws ReadException, InterruptedException {
-    String owner = batch.owner();
-    List<Small> objects = batch.items();
-    List<Version> versions = objects.stream().map(Small::version).toList();
-    if (kind == Kind.LOOK) {
-      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
-      if (held.get(0)) {
-        firstFound.putIfAbsent(owner, versions.getFirst());
-      }
-      look(objects, held);
-      return;
-    }
-    if (kind == Kind.RENEW) {
-      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
-      calls.ask(
-          0,
-          scope ->
-              cluster.fillObjects(owner, held.stream().mapToObj(versions::get).toList(), scope));
-      return;
-    }
-    long bytes = versions.stream().mapToLong(Version::size).sum();
-    List<FillResult> fills =
-        calls.fetch(
-            owner, versions.size(), bytes, scope -> cluster.fillObjects(owner, versions, scope));
-    for (int i = 0; i < objects.size(); i++) {
-      ListPage.Entry listed = objects.get(i).listed();
-      FillResult fill = fills.get(i);
-      if (!fill.hasVersion()) {
-        // What it is now has to be asked for.
-        attempt(List.of(listed), () -> object(listed));
-      } else {
-        if (ControlWire.isResident(fill)) {
-          firstFound.computeIfAbsent(owner, _ -> ControlWire.version(fill.getVersion()));
-        }
-        long size = fill.getVersion().getSize();
-        progress.found(0, size - listed.size());
-        end(listed, size, entered(End.of(owner, fill), size));
-      }
-    }
-  }
-
-  private void look(List<Small> objects, BitSet held) throws InterruptedException {
-    int first = held.nextClearBit(0);
-    // A run that fetches finds out by itself.
-    boolean isEachAsked =
-        set.getDryRun() && first < objects.size() && isNamedOtherwise(objects.get(first));
-    for (int i = 0; i < objects.size(); i++) {
-      ListPage.Entry listed = objects.get(i).listed();
-      if (isEachAsked) {
-        attempt(List.of(listed), () -> object(listed));
-      } else {
-        progress.add(held.get(i) ? Outcome.RESIDENT : Outcome.MISSING, 1, listed.size());
-      }
-    }
-  }
-
-  /**
-   * Whether the bucket names versions otherwise than its listing: then owners know none of them.
-   */
-  private boolean isNamedOtherwise(Small small) throws InterruptedException {
+  /** Finds the current version of an object, and gives it to the step. */
+  private void object(ListPage.Entry listed) throws InterruptedException {
+    Version version = null;
     try {
-      Version current = stat(small.listed());
-      return current != null && current.identity().kind() != small.version().identity().kind();
-    } catch (ReadException e) {
-      return false; // It was deleted, or the next pass reports why.
+      version = stat(listed);
+      if (version == null) {
+        String reason = "has no identity: it is read through and never stored";
+        count(listed, listed.size(), new WarmupResult(Outcome.REFUSED, reason));
+      } else {
+        progress.found(0, version.size() - listed.size());
+        step.object(listed, version);
+      }
+    } catch (ReadException | RuntimeException e) {
+      if (version != null) {
+        count(listed, version.size(), WarmupResult.of(e));
+      } else if (e instanceof ReadException read && read.kind() == ReadException.Kind.NOT_FOUND) {
+        progress.found(-1, -listed.size()); // It was deleted after it was listed.
+      } else {
+        count(listed, listed.size(), WarmupResult.of(e));
+      }
+    }
+  }
+
+  /** Counts an object, and those of its bytes that are not counted yet. */
+  private void count(ListPage.Entry object, long bytes, WarmupResult result) {
+    progress.add(result.outcome(), 1, bytes);
+    if (!result.reason().isEmpty()) {
+      progress.failure(object.name(), result.reason());
     }
   }
 
   private @Nullable Version stat(ListPage.Entry listed) throws ReadException, InterruptedException {
-    String etag = listed.etag();
-    return calls.ask(1, scope -> cluster.stat(listed.name(), etag, scope)).version();
+    return calls.ask(1, scope -> cluster.stat(listed.name(), listed.etag(), scope)).version();
   }
 
-  private End entered(End end, long bytes) {
-    if (end.outcome() == Outcome.RESIDENT) {
-      calls.notFetched(bytes);
-    }
-    return end;
+  private BitSet residency(Version version) throws ReadException, InterruptedException {
+    return calls.ask(0, scope -> cluster.residency(version, scope));
   }
 
-  private void object(ListPage.Entry listed) throws ReadException, InterruptedException {
-    String path = listed.name();
-    Version version;
-    try {
-      version = stat(listed);
-    } catch (ReadException e) {
-      if (e.kind() != ReadException.Kind.NOT_FOUND) {
-        throw e;
-      }
-      progress.found(-1, -listed.size()); // It was deleted since it was listed.
-      return;
-    }
-    if (version == null) {
-      String reason = "has no identity: it is read through and never stored";
-      end(listed, listed.size(), new End(Outcome.REFUSED, reason));
-    } else if (kind == Kind.UNPIN) {
-      String trouble = isKeptBeside.test(path) ? "" : unpin(version);
-      if (!trouble.isEmpty()) {
-        progress.failure(path, "is still pinned: " + trouble);
-      }
-    } else {
-      progress.found(0, version.size() - listed.size());
-      try {
-        blocks(listed, version);
-      } catch (ReadException | RuntimeException e) {
-        // The total now has this size, which may differ from the listed one.
-        end(listed, version.size(), End.of(e));
-      }
-    }
-  }
-
-  private void blocks(ListPage.Entry listed, Version version)
-      throws ReadException, InterruptedException {
-    if (kind == Kind.FETCH && set.getPin()) {
-      pins.add(version, listed.name()); // Some owners may pin theirs before another refuses.
-      // First, so that nothing found afterwards can be evicted again.
-      String refusal = calls.ask(0, scope -> cluster.pin(version, scope));
-      if (!refusal.isEmpty()) {
-        end(listed, version.size(), new End(Outcome.NO_SPACE, "is not pinned: " + refusal));
-        return;
-      }
-    }
-    if (kind == Kind.LOOK && set.getPin()) {
-      addNeeds(calls.ask(0, scope -> cluster.needsToPin(version, scope)));
-    } else if (cluster.listed(listed) == null) {
-      addNeeds(listed, version); // Small objects were counted when they were listed.
-    }
-    BitSet resident = calls.ask(0, scope -> cluster.residency(version, scope));
-    if (kind == Kind.RENEW) {
-      renew(version, resident.stream().boxed().toList());
-      return;
-    }
+  /** Counts the resident bytes of a version, and returns the blocks that are missing. */
+  private List<Integer> missing(Version version) throws ReadException, InterruptedException {
+    BitSet resident = residency(version);
     List<Integer> missing =
         IntStream.range(0, version.blockCount())
             .filter(block -> !resident.get(block))
             .boxed()
             .toList();
-    long bytes = bytes(version, missing);
-    progress.add(Outcome.RESIDENT, 0, version.size() - bytes);
+    progress.add(Outcome.RESIDENT, 0, version.size() - bytes(version, missing));
     if (missing.isEmpty()) {
       resident.stream()
           .forEach(block -> firstFound.putIfAbsent(cluster.owner(version, block), version));
-      end(listed, 0, kind == Kind.VERIFY ? compare(listed.name()) : End.RESIDENT);
-    } else if (kind == Kind.FETCH) {
-      end(listed, 0, fill(version, missing));
-    } else {
-      end(listed, 0, new End(Outcome.MISSING, ""));
     }
-  }
-
-  private void renew(Version version, List<Integer> resident)
-      throws ReadException, InterruptedException {
-    for (Batch<Integer> batch :
-        batches(resident, block -> cluster.owner(version, block), OBJECTS_IN_CALL)) {
-      calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.items(), scope));
-    }
-  }
-
-  private End compare(String path) throws ReadException, InterruptedException {
-    WarmupCluster.Comparison end = calls.ask(0, scope -> cluster.compare(path, scope));
-    if (!end.hasChecksum()) {
-      return new End(Outcome.NO_CHECKSUM, "the bucket has no full-object checksum of this version");
-    }
-    return end.difference().isEmpty() ? End.RESIDENT : new End(Outcome.DIFFERENT, end.difference());
+    return missing;
   }
 
   private static long bytes(Version version, Collection<Integer> blocks) {
     return blocks.stream().mapToLong(version::blockLength).sum();
   }
 
-  /** Has owners fetch blocks. Returns the worst that became of one of them. */
-  private End fill(Version version, List<Integer> missing) throws InterruptedException {
-    Queue<End> ends = new ConcurrentLinkedQueue<>();
-    try (BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT)) {
-      for (Batch<Integer> batch :
-          batches(missing, block -> cluster.owner(version, block), calls.most(BLOCKS_IN_CALL))) {
-        threads.submit(() -> ends.add(fill(version, batch)));
-      }
-      threads.join();
-    }
-    return ends.stream().reduce(End.RESIDENT, End::orWorse);
+  private static List<Version> versions(List<Small> objects) {
+    return objects.stream().map(Small::version).toList();
   }
 
-  private End fill(Version version, Batch<Integer> batch) throws InterruptedException {
-    String owner = batch.owner();
-    Set<Integer> unanswered = new HashSet<>(batch.items());
-    End worst = End.RESIDENT;
-    String silence = owner + " did not say how it ended";
-    try {
-      List<FillResult> filled =
-          calls.fetch(
-              owner,
-              batch.items().size(),
-              bytes(version, batch.items()),
-              scope -> cluster.fill(owner, version, batch.items(), scope));
-      for (FillResult block : filled) {
-        if (unanswered.remove(block.getBlock())) {
-          long length = version.blockLength(block.getBlock());
-          End end = entered(End.of(owner, block), length);
-          progress.add(end.outcome(), 0, length);
-          worst = worst.orWorse(end);
+  /** Asks the owners what they have, and adds up the room that the set needs. */
+  private final class Look implements BatchStep {
+    @Override
+    public void object(ListPage.Entry listed, Version version)
+        throws ReadException, InterruptedException {
+      if (set.getPin()) {
+        addNeeds(calls.ask(0, scope -> cluster.needsToPin(version, scope)));
+      } else if (cluster.listed(listed) == null) {
+        addNeeds(listed, version); // A small object was added with its batch.
+      }
+      count(listed, 0, missing(version).isEmpty() ? WarmupResult.OK : WarmupResult.MISSING);
+    }
+
+    @Override
+    public void batch(String owner, List<Small> objects)
+        throws ReadException, InterruptedException {
+      objects.forEach(one -> addNeeds(one.listed(), one.version()));
+      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions(objects), scope));
+      if (held.get(0)) {
+        firstFound.putIfAbsent(owner, objects.getFirst().version());
+      }
+      int first = held.nextClearBit(0);
+      // Only a dry run needs this: a fetch learns the true versions anyway.
+      boolean needsStats =
+          set.getDryRun() && first < objects.size() && isNamedOtherwise(objects.get(first));
+      for (int i = 0; i < objects.size(); i++) {
+        ListPage.Entry listed = objects.get(i).listed();
+        if (needsStats) {
+          WarmupPass.this.object(listed);
+        } else {
+          count(listed, listed.size(), held.get(i) ? WarmupResult.OK : WarmupResult.MISSING);
         }
       }
-    } catch (ReadException | RuntimeException e) {
-      silence = owner + ": " + e.getMessage();
     }
-    if (unanswered.isEmpty()) {
-      return worst;
-    }
-    progress.add(Outcome.FAILED, 0, bytes(version, unanswered));
-    return worst.orWorse(new End(Outcome.FAILED, silence));
-  }
 
-  /** Returns why a version may still be pinned somewhere; empty when it is not. */
-  private String unpin(Version version) throws InterruptedException {
-    try {
-      String trouble = calls.ask(0, scope -> cluster.unpin(version, scope));
-      if (trouble.isEmpty()) {
-        pins.remove(version);
+    /** Whether the bucket's versions have another kind of identity than its listing shows. */
+    private boolean isNamedOtherwise(Small small) throws InterruptedException {
+      try {
+        Version current = stat(small.listed());
+        return current != null && current.identity().kind() != small.version().identity().kind();
+      } catch (ReadException e) {
+        return false; // It was deleted, or the next pass reports the failure.
       }
-      return trouble;
-    } catch (ReadException e) {
-      return String.valueOf(e.getMessage());
+    }
+
+    /** Resident blocks need room as well: the rest of the set could evict them. */
+    private void addNeeds(ListPage.Entry listed, Version version) {
+      if (!isKeptBeside.test(listed.name())) {
+        addNeeds(cluster.needs(version));
+      }
+    }
+
+    private void addNeeds(Map<String, Long> more) {
+      more.forEach((owner, bytes) -> needs.merge(owner, bytes, Long::sum));
     }
   }
 
-  /** Unpins what earlier runs have pinned and this pass, which is over, has not seen. */
+  /** Fills the resident blocks again, which makes them the last that their owners evict. */
+  private final class Renew implements BatchStep {
+    @Override
+    public void object(ListPage.Entry listed, Version version)
+        throws ReadException, InterruptedException {
+      List<Integer> resident = residency(version).stream().boxed().toList();
+      for (Batch<Integer> batch :
+          batches(resident, block -> cluster.owner(version, block), OBJECTS_IN_CALL)) {
+        calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.items(), scope));
+      }
+    }
+
+    @Override
+    public void batch(String owner, List<Small> objects)
+        throws ReadException, InterruptedException {
+      List<Version> versions = versions(objects);
+      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
+      List<Version> resident = held.stream().mapToObj(versions::get).toList();
+      calls.ask(0, scope -> cluster.fillObjects(owner, resident, scope));
+    }
+  }
+
+  /** Has the owners fetch what they lack. */
+  private final class Fetch implements BatchStep {
+    @Override
+    public void object(ListPage.Entry listed, Version version)
+        throws ReadException, InterruptedException {
+      // Pinning comes first, so that no block that is found afterwards can be evicted again.
+      if (set.getPin()) {
+        pins.add(version, listed.name()); // Some owners may pin theirs before another refuses.
+        WarmupResult pinned = calls.ask(0, scope -> cluster.pin(version, scope));
+        if (!pinned.equals(WarmupResult.OK)) {
+          count(listed, version.size(), pinned);
+          return;
+        }
+      }
+      List<Integer> missing = missing(version);
+      Queue<WarmupResult> results = new ConcurrentLinkedQueue<>();
+      try (BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT)) {
+        for (Batch<Integer> batch :
+            batches(missing, block -> cluster.owner(version, block), calls.most(BLOCKS_IN_CALL))) {
+          threads.submit(() -> results.add(fill(batch.owner(), version, batch.items())));
+        }
+        threads.join();
+      }
+      count(listed, 0, results.stream().reduce(WarmupResult.OK, WarmupResult::orWorse));
+    }
+
+    /** Has an owner fetch blocks, and counts their bytes. Returns the worst result. */
+    private WarmupResult fill(String owner, Version version, List<Integer> blocks)
+        throws InterruptedException {
+      Set<Integer> unanswered = new HashSet<>(blocks);
+      WarmupResult worst = WarmupResult.OK;
+      String silence = owner + " did not say how it ended";
+      try {
+        List<FillResult> filled =
+            calls.fetch(
+                owner,
+                blocks.size(),
+                bytes(version, blocks),
+                scope -> cluster.fill(owner, version, blocks, scope));
+        for (FillResult block : filled) {
+          if (unanswered.remove(block.getBlock())) {
+            long length = version.blockLength(block.getBlock());
+            WarmupResult result = settle(owner, block, length);
+            progress.add(result.outcome(), 0, length);
+            worst = worst.orWorse(result);
+          }
+        }
+      } catch (ReadException | RuntimeException e) {
+        silence = owner + ": " + e.getMessage();
+      }
+      if (unanswered.isEmpty()) {
+        return worst;
+      }
+      progress.add(Outcome.FAILED, 0, bytes(version, unanswered));
+      return worst.orWorse(new WarmupResult(Outcome.FAILED, silence));
+    }
+
+    @Override
+    public void batch(String owner, List<Small> objects)
+        throws ReadException, InterruptedException {
+      List<Version> versions = versions(objects);
+      long bytes = versions.stream().mapToLong(Version::size).sum();
+      List<FillResult> fills =
+          calls.fetch(
+              owner, versions.size(), bytes, scope -> cluster.fillObjects(owner, versions, scope));
+      for (int i = 0; i < objects.size(); i++) {
+        ListPage.Entry listed = objects.get(i).listed();
+        FillResult fill = fills.get(i);
+        if (!fill.hasVersion()) {
+          WarmupPass.this.object(listed);
+          continue;
+        }
+        if (ControlWire.isResident(fill)) {
+          firstFound.computeIfAbsent(owner, _ -> ControlWire.version(fill.getVersion()));
+        }
+        long size = fill.getVersion().getSize();
+        progress.found(0, size - listed.size());
+        count(listed, size, settle(owner, fill, size));
+      }
+    }
+
+    /**
+     * Returns the result of a fill. Bytes that were resident do not count against the set's rate.
+     */
+    private WarmupResult settle(String owner, FillResult fill, long bytes) {
+      WarmupResult result = WarmupResult.of(owner, fill);
+      if (result.outcome() == Outcome.RESIDENT) {
+        calls.notFetched(bytes);
+      }
+      return result;
+    }
+  }
+
+  /** Compares an object with the bucket's checksum, if all of its blocks are resident. */
+  private void verify(ListPage.Entry listed, Version version)
+      throws ReadException, InterruptedException {
+    if (missing(version).isEmpty()) {
+      count(listed, 0, calls.ask(0, scope -> cluster.compare(listed.name(), scope)));
+    } else {
+      count(listed, 0, WarmupResult.MISSING);
+    }
+  }
+
+  /** Unpins an object, unless another set keeps it. */
+  private void unpin(ListPage.Entry listed, Version version) throws InterruptedException {
+    if (!isKeptBeside.test(listed.name())) {
+      unpin(version).ifPresent(why -> progress.failure(listed.name(), "is still pinned: " + why));
+    }
+  }
+
+  /** Returns the reason if the version may still be pinned somewhere. */
+  private Optional<String> unpin(Version version) throws InterruptedException {
+    try {
+      List<String> away = calls.ask(0, scope -> cluster.unpin(version, scope));
+      if (!away.isEmpty()) {
+        return Optional.of(String.join(", ", away) + " away");
+      }
+      pins.remove(version);
+      return Optional.empty();
+    } catch (ReadException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** After this pass has ended, unpins what earlier runs pinned and this pass has not seen. */
   void unpinOutdated(Predicate<String> isPinnedBeside) throws InterruptedException {
     // Other versions of the set's own objects are of no use to anybody.
     Predicate<String> isOwn = WarmSets.taken(set);

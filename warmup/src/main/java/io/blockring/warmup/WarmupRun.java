@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
-import io.blockring.warmup.WarmupCounts.Outcome;
 import io.blockring.warmup.WarmupPass.Kind;
+import io.blockring.warmup.WarmupResult.Outcome;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class WarmupRun {
   private static final Logger LOG = LoggerFactory.getLogger(WarmupRun.class);
 
-  /** Blocks may be evicted for others, or be written anew, again and again. */
+  /** A run gives up if objects are evicted or overwritten after each of this many passes. */
   private static final int MAX_PASSES = 3;
 
   private static final int MAX_FAILED_PASSES = 6;
@@ -58,8 +58,8 @@ final class WarmupRun {
   private boolean isCancelled;
 
   /**
-   * @param pins of the runs before
-   * @param isPinnedBeside which paths other sets pin too
+   * @param pins what earlier runs have pinned
+   * @param isPinnedBeside accepts the paths that other sets pin
    * @param keptAhead the kept sets whose room comes first; shared objects count as theirs
    */
   WarmupRun(
@@ -86,26 +86,26 @@ final class WarmupRun {
     this.startNanos = clock.nanoTime();
   }
 
-  /** Does all the work and returns how it ended. Blocks; once per run. */
+  /** Does all the work, and returns how it ended. A run can be run only once. */
   Warmup run() {
     return run(this::warm);
   }
 
   /**
-   * Unpins what runs of this set have pinned, instead of {@link #run}. It is not listed at the end
-   * when the bucket did not answer, and another attempt may find more.
+   * Unpins what runs of this set have pinned; call it instead of {@link #run}. If the result is not
+   * {@code isListed}, the bucket did not answer, and another attempt may find more.
    */
   Warmup unpin() {
     return run(
         () -> {
           WarmupPass pass = pass(Kind.UNPIN);
           isListed = pass.run() || progress.has(Outcome.REFUSED);
-          pass.unpinOutdated(isPinnedBeside); // What is not listed any more, too.
+          pass.unpinOutdated(isPinnedBeside); // These versions are no longer listed.
           return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
         });
   }
 
-  /** All the work; says how it ended. */
+  /** The work of a run. It returns the final state. */
   private interface Work {
     State run() throws InterruptedException;
   }
@@ -117,7 +117,7 @@ final class WarmupRun {
         end = work.run();
       }
     } catch (InterruptedException e) {
-      end = State.CANCELLED; // By cancel(): nobody else interrupts the thread of a run.
+      end = State.CANCELLED; // Only cancel() interrupts the thread of a run.
     } catch (RuntimeException e) {
       LOG.error("a run of warm set {} broke", set.getName(), e);
       progress.failure(set.getName(), "the warm-up broke: " + e);
@@ -139,7 +139,7 @@ final class WarmupRun {
     state = end;
   }
 
-  /** Ends the run soon; what was fetched stays. Harmless at any time. */
+  /** Ends the run soon. What was fetched stays. This may be called at any time. */
   synchronized void cancel() {
     isCancelled = true;
     if (runner != null) {
@@ -147,10 +147,10 @@ final class WarmupRun {
     }
   }
 
-  /** How far the run is. Any thread, any time. */
+  /** Returns the progress of the run. Any thread may call this at any time. */
   Warmup now() {
     State seen = state;
-    long elapsedNanos = (WarmSetRecords.isEnd(seen) ? endNanos : clock.nanoTime()) - startNanos;
+    long elapsedNanos = (WarmSets.isEnd(seen) ? endNanos : clock.nanoTime()) - startNanos;
     Warmup.Builder now =
         Warmup.newBuilder()
             .setSet(set)
@@ -175,7 +175,7 @@ final class WarmupRun {
     return isListed && state != State.CANCELLED && !progress.has(Outcome.FAILED);
   }
 
-  /** The requests that this run may have caused at the bucket. */
+  /** Returns how many requests this run may have caused at the bucket. */
   long requests() {
     return calls.requests();
   }
@@ -186,7 +186,7 @@ final class WarmupRun {
 
   /** Ends a run after a pass that found nothing to fetch. */
   private State end(WarmupPass pass) throws InterruptedException {
-    if (!progress.has(Outcome.REFUSED)) { // Else it may not have seen all that is current.
+    if (!progress.has(Outcome.REFUSED)) { // A refusal may hide current versions.
       pass.unpinOutdated(isPinnedBeside);
     }
     return endOr(State.COMPLETE);
@@ -294,7 +294,9 @@ final class WarmupRun {
     }
   }
 
-  /** Counts what has stayed: the last pass took every block that it fetched for resident. */
+  /**
+   * Counts again before giving up, because the last pass counted all fetched blocks as resident.
+   */
   private State giveUp(boolean isEvicted) throws InterruptedException {
     pass(Kind.LOOK).run();
     if (!progress.isUnfinished() && !set.getPin()) {

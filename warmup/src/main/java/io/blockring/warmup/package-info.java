@@ -1,7 +1,11 @@
 /**
- * Brings paths into the cluster before anybody reads them, and proves that they are there. What is
- * fetched is decided here, who fetches it by the ring; the cluster is behind {@link
- * io.blockring.warmup.WarmupCluster}. No sockets, no settings files, no metrics in here.
+ * Brings paths into the cluster before anybody reads them, and checks that they stay. {@code
+ * WarmSetRunner} starts a {@code WarmupRun} when {@code WarmSetSchedule} says so. A run makes
+ * {@code WarmupPass}es over the listing, which look, fetch and look again.
+ *
+ * <p>The node is behind two interfaces: {@link io.blockring.warmup.WarmupCluster} for the blocks,
+ * and {@link io.blockring.warmup.WarmSetRecords} for the sets. Sockets, settings and metrics do not
+ * belong here.
  */
 @NullMarked
 package io.blockring.warmup;

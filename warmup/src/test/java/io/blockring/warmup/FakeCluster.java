@@ -58,8 +58,8 @@ class FakeCluster implements WarmupCluster {
 
   String refusedPins = "";
 
-  /** Who has pins and does not let go of them. */
-  String away = "";
+  /** The members that are away and keep their pins. */
+  List<String> away = List.of();
 
   final Set<Version> pinned = new HashSet<>();
 
@@ -186,9 +186,18 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public synchronized Comparison compare(String path, ReadScope scope) {
-    return new Comparison(
-        !withoutChecksum.contains(path), different.contains(path) ? "a, not b" : "");
+  public WarmupCluster withReplicas(int replicas) {
+    return this;
+  }
+
+  @Override
+  public synchronized WarmupResult compare(String path, ReadScope scope) {
+    if (withoutChecksum.contains(path)) {
+      return WarmupResult.NO_CHECKSUM;
+    }
+    return different.contains(path)
+        ? new WarmupResult(WarmupResult.Outcome.DIFFERENT, "a, not b")
+        : WarmupResult.OK;
   }
 
   @Override
@@ -243,13 +252,15 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public synchronized String pin(Version version, ReadScope scope) {
+  public synchronized WarmupResult pin(Version version, ReadScope scope) {
     pinned.add(version);
-    return refusedPins;
+    return refusedPins.isEmpty()
+        ? WarmupResult.OK
+        : new WarmupResult(WarmupResult.Outcome.NO_SPACE, refusedPins);
   }
 
   @Override
-  public synchronized String unpin(Version version, ReadScope scope) {
+  public synchronized List<String> unpin(Version version, ReadScope scope) {
     if (away.isEmpty()) {
       pinned.remove(version);
     }

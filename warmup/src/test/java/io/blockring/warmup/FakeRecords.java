@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * ends with it.
  */
 final class FakeRecords {
-  private final Map<String, WarmSetRecords.Entry> entries = new LinkedHashMap<>();
+  private final Map<String, WarmSetEntry> entries = new LinkedHashMap<>();
   final List<Warmup> ends = new ArrayList<>(); // Guarded by this, as all here.
   private int runner;
   private String owners = "";
@@ -33,11 +33,11 @@ final class FakeRecords {
   }
 
   private void enter(String id, WarmSetRecord record, WarmSetState state) {
-    entries.put(id, new WarmSetRecords.Entry(id, record, state));
+    entries.put(id, new WarmSetEntry(id, record, state));
   }
 
   synchronized void remove(String name) {
-    WarmSetRecords.Entry entry = Objects.requireNonNull(entries.get(name));
+    WarmSetEntry entry = Objects.requireNonNull(entries.get(name));
     enter(name, entry.record().toBuilder().setGoal(Goal.REMOVE).build(), entry.state());
   }
 
@@ -51,7 +51,7 @@ final class FakeRecords {
 
   /** The newest run of a set and who owned what when it began. */
   synchronized WarmSetState state(String name) {
-    WarmSetRecords.@Nullable Entry entry = entries.get(name);
+    @Nullable WarmSetEntry entry = entries.get(name);
     return entry == null ? WarmSetState.getDefaultInstance() : entry.state();
   }
 
@@ -74,7 +74,7 @@ final class FakeRecords {
     }
 
     @Override
-    public List<Entry> all() {
+    public List<WarmSetEntry> all() {
       synchronized (FakeRecords.this) {
         return List.copyOf(entries.values());
       }
@@ -107,7 +107,7 @@ final class FakeRecords {
     }
 
     @Override
-    public void edit(Entry entry, UnaryOperator<WarmSetState> change) {
+    public void edit(WarmSetEntry entry, UnaryOperator<WarmSetState> change) {
       synchronized (FakeRecords.this) {
         if (number == runner) {
           enter(entry.id(), entry.record(), change.apply(state(entry.id())));
@@ -116,17 +116,17 @@ final class FakeRecords {
     }
 
     @Override
-    public void report(Entry entry, String ownersThen, Warmup run) {
+    public void report(WarmSetEntry entry, String ownersThen, Warmup run) {
       synchronized (FakeRecords.this) {
         WarmSetRecords.super.report(entry, ownersThen, run);
-        if (number == runner && WarmSetRecords.isEnd(run.getState())) {
+        if (number == runner && WarmSets.isEnd(run.getState())) {
           ends.add(run);
         }
       }
     }
 
     @Override
-    public void forget(Entry entry) {
+    public void forget(WarmSetEntry entry) {
       synchronized (FakeRecords.this) {
         entries.remove(entry.id());
       }

@@ -9,6 +9,7 @@ import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -401,14 +402,14 @@ class WarmSetRunnerTest {
   void pins_of_a_member_that_is_away_are_let_go_when_it_is_back() {
     records.put(pinned("all", "/models"));
     runner.tick();
-    cluster.away = "node-1 away";
+    cluster.away = List.of("node-1");
     records.somebodyIsAway(true);
 
     records.remove("all");
     runner.tick();
     assertThat(records.view().all()).as("sets that still have pins").hasSize(1);
 
-    cluster.away = "";
+    cluster.away = List.of();
     records.somebodyIsAway(false);
     endsAfter(60);
     assertThat(cluster.pinned).isEmpty();

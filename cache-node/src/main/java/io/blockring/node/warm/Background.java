@@ -13,24 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Virtual threads for what nobody waits for, on few carriers of their own that are nice: where
- * processors are scarce the kernel lets the threads of readers go first, and other processes of the
- * host. Threads that one of them starts run there too, calls to the bucket included.
+ * Makes virtual threads for work that nobody waits for. They run on a few carriers with a raised
+ * nice value, so the kernel prefers readers and other processes when processors are scarce. Threads
+ * that they start run on the same carriers, calls to the bucket included.
  *
- * <p>The JDK has no public way to choose a scheduler. Where it refuses ours, for want of {@code
- * --add-opens java.base/java.lang=ALL-UNNAMED} or of that entry in the manifest of the node's jar,
- * these are virtual threads like all others.
+ * <p>The JDK has no public way to choose a scheduler. Ours needs {@code --add-opens
+ * java.base/java.lang=ALL-UNNAMED}, or that entry in the manifest of the node's jar. Without it,
+ * these are ordinary virtual threads.
  */
 public final class Background {
   private static final Logger LOG = LoggerFactory.getLogger(Background.class);
 
-  /** A tenth of the weight of a thread that is not nice. */
+  /** This gives a thread a tenth of the usual weight. */
   private static final int NICE = 10;
 
   private final ThreadFactory threads;
 
   /**
-   * @param carriers how many run at once, at most
+   * @param carriers the most threads that run at the same time
    */
   public Background(int carriers) {
     this.threads = builder(carriers).name("background-", 0).factory();
@@ -57,7 +57,7 @@ public final class Background {
     }
   }
 
-  /** On Linux a nice value is a thread's, and 0 is the thread that asks. */
+  /** On Linux each thread has its own nice value, and the id 0 means the calling thread. */
   private static void runNicely(Runnable run) {
     try {
       Linker linker = Linker.nativeLinker();

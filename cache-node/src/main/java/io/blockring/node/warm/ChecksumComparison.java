@@ -12,37 +12,27 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
-import io.blockring.warmup.WarmupCluster.Comparison;
+import io.blockring.warmup.WarmupResult;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Compares objects, as readers get them, with the checksums that their buckets keep of them. */
-public final class ChecksumComparison {
-  private static final Comparison IMPOSSIBLE = new Comparison(false, "");
-
-  /** Of one read: each has a deadline of its own, so that a large object needs none. */
+public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
+  /** The size of one read. Each read has its own deadline, so an object may have any size. */
   private static final int READ_BYTES = 64 << 20;
 
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
 
-  private final Namespace namespace;
-  private final VolumeTable volumes;
-
-  public ChecksumComparison(Namespace namespace, VolumeTable volumes) {
-    this.namespace = namespace;
-    this.volumes = volumes;
-  }
-
-  Comparison of(String path, String traceId) throws ReadException {
-    VolumePath mounted = VolumePath.of(namespace, path);
+  WarmupResult of(String path, String traceId) throws ReadException {
+    VolumePath at = VolumePath.of(namespace, path);
     OpenObject object =
-        namespace.open(mounted.volume(), mounted.key(), Namespace.Intent.STAT, scope(traceId));
+        namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, scope(traceId));
     Version version = object.version();
     ObjectChecksum expected = version == null ? null : checksum(version);
     if (expected == null) {
-      return IMPOSSIBLE;
+      return WarmupResult.NO_CHECKSUM;
     }
     Summing sink = new Summing(expected.algorithm().begin());
     for (long offset = 0; offset < object.size(); offset += READ_BYTES) {
@@ -57,7 +47,9 @@ public final class ChecksumComparison {
     String difference =
         "%s of the cached bytes is %s, the bucket has %s"
             .formatted(expected.algorithm(), found, expected.value());
-    return new Comparison(true, found.equals(expected.value()) ? "" : difference);
+    return found.equals(expected.value())
+        ? WarmupResult.OK
+        : new WarmupResult(WarmupResult.Outcome.DIFFERENT, difference);
   }
 
   private static ReadScope scope(String traceId) {
@@ -78,7 +70,7 @@ public final class ChecksumComparison {
     }
   }
 
-  /** Adds up what it is given. */
+  /** Feeds the bytes that it receives into a checksum. */
   private static final class Summing implements ByteSink {
     private final ObjectChecksum.Sum sum;
     private final ByteBuffer buffer = ByteBuffer.allocate(256 << 10);

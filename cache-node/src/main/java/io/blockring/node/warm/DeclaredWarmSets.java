@@ -6,7 +6,7 @@ import io.blockring.client.units.Durations;
 import io.blockring.node.cluster.state.Declarable;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.volumes.OperationException;
-import io.blockring.warmup.WarmSetRecords.Entry;
+import io.blockring.warmup.WarmSetEntry;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.DeclaredObject.Difference;
 import io.blockring.wire.v1.WarmSet;
@@ -21,14 +21,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The warm sets that stand under a name, as documents declare them: the fields of {@link WarmSet}
- * as texts. Times and sizes are written with their units, and so {@code ttlSeconds} is {@code ttl}.
+ * Shows and changes the named warm sets as documents declare them: with the fields of {@link
+ * WarmSet} as texts. Times and sizes are written with their units, and so {@code ttlSeconds} is
+ * {@code ttl}.
  */
 public final class DeclaredWarmSets implements Declarable {
   private static final WarmSet DEFAULTS =
       WarmSet.newBuilder().setReplicas(1).setPriority("normal").setKeep(true).build();
 
-  /** By the key in a document. */
+  /** The fields that a document may set, by their keys there. */
   private static final Map<String, FieldDescriptor> FIELDS = new LinkedHashMap<>();
 
   static {
@@ -40,19 +41,19 @@ public final class DeclaredWarmSets implements Declarable {
     FIELDS.remove("verify");
   }
 
-  private final StoredWarmSets clusterState;
+  private final StoredWarmSets sets;
 
-  public DeclaredWarmSets(StoredWarmSets clusterState) {
-    this.clusterState = clusterState;
+  public DeclaredWarmSets(StoredWarmSets sets) {
+    this.sets = sets;
   }
 
   @Override
   public SortedMap<String, Map<String, String>> all() {
     SortedMap<String, Map<String, String>> all = new TreeMap<>();
-    for (Entry entry : clusterState.all()) {
-      WarmSet set = entry.record().getSet();
-      // One that was cancelled is not what anybody declared, and only declaring it again helps.
-      boolean isWanted = entry.record().getGoal().compareTo(Goal.CANCEL) < 0;
+    for (WarmSetEntry entry : sets.all()) {
+      WarmSet set = entry.set();
+      // A cancelled set counts as absent, so that applying the document again restarts it.
+      boolean isWanted = entry.goal().compareTo(Goal.CANCEL) < 0;
       if (entry.id().equals(set.getName()) && isWanted) {
         all.put(set.getName(), settings(set));
       }
@@ -60,7 +61,7 @@ public final class DeclaredWarmSets implements Declarable {
     return all;
   }
 
-  /** What is not as it is without a word. */
+  /** Returns the settings that differ from their defaults. */
   private static Map<String, String> settings(WarmSet set) {
     Map<String, String> settings = new LinkedHashMap<>();
     FIELDS.forEach(
@@ -143,8 +144,8 @@ public final class DeclaredWarmSets implements Declarable {
   @Override
   public List<Difference> differences(
       String name, @Nullable Map<String, String> before, Map<String, String> after) {
-    Map<String, String> then = before == null ? Map.of() : plain(name, before);
-    Map<String, String> now = plain(name, after);
+    Map<String, String> then = before == null ? Map.of() : normalized(name, before);
+    Map<String, String> now = normalized(name, after);
     return FIELDS.keySet().stream()
         .map(
             key ->
@@ -153,19 +154,19 @@ public final class DeclaredWarmSets implements Declarable {
         .toList();
   }
 
-  /** As {@link #all} says the same. */
-  private static Map<String, String> plain(String name, Map<String, String> given) {
+  /** Spells the given settings as {@link #all} does, so that they can be compared. */
+  private static Map<String, String> normalized(String name, Map<String, String> given) {
     try {
       return settings(set(name, given));
     } catch (SettingsException e) {
-      return given; // Of a version that knows other keys.
+      return given; // They come from a release that knows other keys.
     }
   }
 
   @Override
   public void put(String name, Map<String, String> settings) {
     try {
-      clusterState.put(set(name, settings), true);
+      sets.put(set(name, settings), true);
     } catch (SettingsException | OperationException e) {
       throw new IllegalStateException("warm set " + name + " was checked before", e);
     }
@@ -173,6 +174,6 @@ public final class DeclaredWarmSets implements Declarable {
 
   @Override
   public void remove(String name) {
-    clusterState.setGoal(name, Goal.REMOVE);
+    sets.setGoal(name, Goal.REMOVE);
   }
 }

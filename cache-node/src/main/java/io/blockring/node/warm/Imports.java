@@ -1,5 +1,6 @@
 package io.blockring.node.warm;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
@@ -18,32 +19,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Imports of volumes: one at a time for each volume, on the node that took the order. The cluster
- * state has the last one of each volume, so every node can show and cancel it, and an import whose
- * node was killed is started again. Safe for many threads.
+ * Runs the imports of volumes: one at a time for each volume, on the node that took the order. The
+ * cluster state has the last one of each volume, so every node can show and cancel it, and an
+ * import whose node was killed is started again. Safe for many threads.
  */
 public final class Imports implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
   private static final int MAX_RUNNING = 4;
-  private static final Duration LOOKS_APART = Duration.ofSeconds(2);
-  private static final Duration UNTIL_OTHERS_KNOW = Duration.ofMillis(200);
+  private static final Duration TICK = Duration.ofSeconds(2);
+  private static final Duration GOSSIP_TIME = Duration.ofMillis(200);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final ListingIndexes indexes;
@@ -51,14 +47,12 @@ public final class Imports implements AutoCloseable {
   private final Cluster cluster;
   private final Function<String, @Nullable VolumeSettings> settingsOf;
   private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
-  private final Map<Import.State, LongAdder> ended = new ConcurrentHashMap<>();
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("imports").daemon().factory());
+  private final Map<Import.State, Long> ended = new ConcurrentHashMap<>();
+  private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::tick);
   private volatile boolean isClosed;
 
   /**
-   * @param settingsOf a volume, for its schedule; null when it has none
+   * @param settingsOf returns a volume's settings by its name, or null if it has none
    */
   public Imports(
       ListingIndexes indexes,
@@ -126,7 +120,7 @@ public final class Imports implements AutoCloseable {
       }
       report(end);
       running.remove(volume);
-      ended.computeIfAbsent(end.getState(), _ -> new LongAdder()).increment();
+      ended.merge(end.getState(), 1L, Long::sum);
     }
 
     private Import list() throws IOException, InterruptedException {
@@ -156,7 +150,7 @@ public final class Imports implements AutoCloseable {
       indexes.use(volume, indexes.record(volume));
     }
 
-    /** Says how far the import is; stops it when it was cancelled, or another node runs it. */
+    /** Records the progress, or stops the import if it was cancelled or another node runs it. */
     private void reportOrStop() {
       IndexRecord record = indexes.record(volume);
       if (!isIn(record) || record.getLastImport().getState() == Import.State.CANCELLED) {
@@ -178,21 +172,21 @@ public final class Imports implements AutoCloseable {
 
   /** Begins to follow the cluster state: copies indexes, and starts imports that are due. */
   public void start() {
-    thread.scheduleWithFixedDelay(
-        () -> {
-          try {
-            indexes.copyMissing();
-            look(System.currentTimeMillis());
-          } catch (IOException | RuntimeException e) {
-            log.warn("listing indexes could not be looked after: {}", e.toString());
-          }
-        },
-        LOOKS_APART.toSeconds(),
-        LOOKS_APART.toSeconds(),
-        TimeUnit.SECONDS);
+    ticks.start();
   }
 
-  /** Starts what is due or was broken off, and reports how far the others are. */
+  private void tick() {
+    try {
+      indexes.copyMissing();
+      look(System.currentTimeMillis());
+    } catch (IOException e) {
+      log.warn("listing indexes could not be looked after: {}", e.toString());
+    }
+  }
+
+  /**
+   * Starts the imports that are due or were broken off, and records the progress of running ones.
+   */
   synchronized void look(long nowEpochMillis) {
     for (VolumeTable.Bound bound : volumes.all()) {
       VolumeId volume = bound.volume().id();
@@ -222,12 +216,12 @@ public final class Imports implements AutoCloseable {
     return cluster.view().member(node).filter(Member::isAlive).isPresent();
   }
 
-  /** One node looks after the imports that nobody has asked for. */
+  /** Whether this node starts the volume's scheduled imports, and resumes those of dead nodes. */
   private boolean isMine(VolumeId volume) {
     return cluster.view().isOwner(Digest.of("import", volume.toString()).high());
   }
 
-  /** What was missed is made up for at once; what failed is tried again at the next time. */
+  /** A missed import starts at once. A failed one waits for the next scheduled time. */
   private boolean isDue(VolumeInfo volume, Import last, long nowEpochMillis) {
     VolumeSettings settings = settingsOf.apply(volume.name());
     if (settings == null
@@ -236,9 +230,8 @@ public final class Imports implements AutoCloseable {
         || !isMine(volume.id())) {
       return false;
     }
-    Instant started = Instant.ofEpochMilli(last.getStartedEpochMillis());
-    CronSchedule schedule = CronSchedule.parse(settings.importSchedule());
-    return schedule.nextAfter(started).toEpochMilli() <= nowEpochMillis;
+    return CronSchedule.parse(settings.importSchedule())
+        .isDue(last.getStartedEpochMillis(), nowEpochMillis);
   }
 
   private static String newId() {
@@ -291,7 +284,7 @@ public final class Imports implements AutoCloseable {
     return job == null ? indexes.record(volume).getLastImport() : job.now(Import.State.LISTING, "");
   }
 
-  /** The last import of each volume, newest first. */
+  /** Returns the last import of each volume, the newest first. */
   public List<Import> all() {
     List<Import> all = new ArrayList<>();
     for (VolumeTable.Bound bound : volumes.all()) {
@@ -335,12 +328,11 @@ public final class Imports implements AutoCloseable {
           });
       Job job = running.get(volume);
       if (job != null) {
-        job.reportOrStop(); // So that the next order does not get this import.
+        job.reportOrStop(); // Otherwise the next start would return this import.
       }
       try {
-        // Of two changes at the same moment one is lost, and the import's node reports how far it
-        // is.
-        Thread.sleep(UNTIL_OTHERS_KNOW);
+        // A progress report of the same moment may overwrite the cancellation, so we look again.
+        Thread.sleep(GOSSIP_TIME);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new OperationException(
@@ -351,17 +343,16 @@ public final class Imports implements AutoCloseable {
     return now;
   }
 
-  /** Imports that ended so here since the process started. */
+  /** Returns how many imports have ended here in this state since the process started. */
   public long ended(Import.State state) {
-    LongAdder count = ended.get(state);
-    return count == null ? 0 : count.sum();
+    return ended.getOrDefault(state, 0L);
   }
 
-  /** Breaks off what runs; it is started again with the node. */
+  /** Breaks off the running imports. They start again with the node. */
   @Override
   public void close() {
     isClosed = true;
-    thread.shutdownNow();
+    ticks.close();
     running.values().forEach(job -> job.thread.interrupt());
     try {
       for (Job job : running.values()) {

@@ -20,6 +20,7 @@ import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.store.StoreStatistics;
 import io.blockring.warmup.WarmupCluster;
+import io.blockring.warmup.WarmupResult;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
@@ -36,37 +37,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
-/** The cluster as a warm-up needs it: owners are asked over their control ports, this node too. */
-public final class OwnerClient implements WarmupCluster {
+/**
+ * The cluster, as a warm-up uses it. Owners are asked over their control ports, this node too.
+ *
+ * @param replicas the least number of owners of each block; its volume may want more
+ */
+public record OwnerClient(
+    Cluster cluster,
+    ControlClient control,
+    Namespace namespace,
+    ChecksumComparison comparison,
+    int replicas)
+    implements WarmupCluster {
   private static final int PAGE = 1_000;
 
-  /** Owns what has no owner: asking it fails, so a warm-up tries again and then says so. */
+  /** The owner of a block that has none. Asking it fails, so a warm-up retries and then reports. */
   private static final String NOBODY = "nobody";
-
-  private final Cluster cluster;
-  private final ControlClient control;
-  private final Namespace namespace;
-  private final ChecksumComparison comparison;
-
-  /** The least number of copies of each block; its volume may want more. */
-  private final int replicas;
 
   public OwnerClient(
       Cluster cluster, ControlClient control, Namespace namespace, ChecksumComparison comparison) {
     this(cluster, control, namespace, comparison, 1);
-  }
-
-  private OwnerClient(
-      Cluster cluster,
-      ControlClient control,
-      Namespace namespace,
-      ChecksumComparison comparison,
-      int replicas) {
-    this.cluster = cluster;
-    this.control = control;
-    this.namespace = namespace;
-    this.comparison = comparison;
-    this.replicas = replicas;
   }
 
   @Override
@@ -74,7 +64,7 @@ public final class OwnerClient implements WarmupCluster {
     return new OwnerClient(cluster, control, namespace, comparison, wanted);
   }
 
-  /** The same cluster, with the names of another namespace. */
+  /** Returns a client that lists and opens through another namespace. */
   public OwnerClient with(Namespace other) {
     return new OwnerClient(cluster, control, other, comparison, replicas);
   }
@@ -126,7 +116,7 @@ public final class OwnerClient implements WarmupCluster {
   }
 
   @Override
-  public Comparison compare(String path, ReadScope scope) throws ReadException {
+  public WarmupResult compare(String path, ReadScope scope) throws ReadException {
     return comparison.of(path, scope.traceId());
   }
 
@@ -136,8 +126,8 @@ public final class OwnerClient implements WarmupCluster {
   }
 
   /**
-   * The members that should have a block: its owner, and the next candidates when the warm-up or
-   * the volume wants replicas.
+   * Returns the members that should have a block: its owner, and the next candidates when the
+   * warm-up or the volume wants replicas.
    */
   public List<String> owners(Version version, int block) {
     int own = replicasOfVolume(version);
@@ -200,7 +190,7 @@ public final class OwnerClient implements WarmupCluster {
       if (results.isEmpty()) {
         throw unavailable(member, e);
       }
-      // What ended before the call broke did end; the warm-up asks for the others again.
+      // The results so far stand. The warm-up asks for the other blocks again.
     }
     return results;
   }
@@ -217,21 +207,22 @@ public final class OwnerClient implements WarmupCluster {
   }
 
   @Override
-  public String pin(Version version, ReadScope scope) throws ReadException {
+  public WarmupResult pin(Version version, ReadScope scope) throws ReadException {
     for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
       KeepBlocksReply kept = keep(one.getKey(), version, one.getValue(), Action.PIN, scope);
       if (kept.getRefused() > 0) {
-        return "%s has no room for %d pins: %s"
-            .formatted(one.getKey(), kept.getRefused(), kept.getReason());
+        return new WarmupResult(
+            WarmupResult.Outcome.NO_SPACE,
+            "is not pinned: %s has no room for %d pins: %s"
+                .formatted(one.getKey(), kept.getRefused(), kept.getReason()));
       }
     }
-    return "";
+    return WarmupResult.OK;
   }
 
   @Override
-  public String unpin(Version version, ReadScope scope) throws ReadException {
-    RoaringBitmap all = new RoaringBitmap();
-    all.add(0L, version.blockCount());
+  public List<String> unpin(Version version, ReadScope scope) throws ReadException {
+    RoaringBitmap all = RoaringBitmap.bitmapOfRange(0, version.blockCount());
     List<String> away = new ArrayList<>();
     ReadException failure = null;
     for (Member member : cluster.view().members()) {
@@ -242,13 +233,13 @@ public final class OwnerClient implements WarmupCluster {
       try {
         keep(member.id(), version, all, Action.UNPIN, scope);
       } catch (ReadException e) {
-        failure = e; // Those that come after it let go of theirs all the same.
+        failure = e; // The other members still release their pins.
       }
     }
     if (failure != null) {
       throw failure;
     }
-    return away.isEmpty() ? "" : String.join(", ", away) + " away";
+    return away;
   }
 
   private Map<String, RoaringBitmap> blocksByOwner(Version version) {
@@ -354,11 +345,12 @@ public final class OwnerClient implements WarmupCluster {
     for (int index : ask(member, address -> control.heldObjects(address, versions, scope))) {
       held.set(index);
     }
-    held.clear(versions.size(), Math.max(versions.size(), held.length())); // It may send more.
+    held.clear(
+        versions.size(), Math.max(versions.size(), held.length())); // A member may name too many.
     return held;
   }
 
-  /** What a member is asked over the control port. */
+  /** A call to a member's control port. */
   private interface Question<T> {
     T ask(ControlAddress address) throws ControlException;
   }
@@ -391,16 +383,13 @@ public final class OwnerClient implements WarmupCluster {
   }
 
   private ControlAddress address(String id) throws ControlException {
-    Member member =
-        cluster
-            .view()
-            .member(id)
-            .orElseThrow(
-                () ->
-                    new ControlException(
-                        ControlException.Kind.UNAVAILABLE,
-                        "member " + id + " left",
-                        new IllegalStateException("no record")));
+    Member member = cluster.view().member(id).orElse(null);
+    if (member == null) {
+      throw new ControlException(
+          ControlException.Kind.UNAVAILABLE,
+          "member " + id + " left",
+          new IllegalStateException("no record"));
+    }
     return member.control();
   }
 }

@@ -11,6 +11,7 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.warmup.WarmSetEntry;
 import io.blockring.warmup.WarmSetRecords;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.WarmSet;
@@ -31,16 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warm sets and what became of them, as records of the cluster state: on every node, also after a
- * restart.
+ * Keeps the warm sets and their runs as records of the cluster state, so that every node knows
+ * them, also after a restart.
  */
 public final class StoredWarmSets implements WarmSetRecords {
   private static final Logger LOG = LoggerFactory.getLogger(StoredWarmSets.class);
   private static final String SET = "warm-up";
   private static final String STATE = "warm-up-state";
 
-  /** Warm-ups that run once, of each node that takes them. */
-  private static final int MAX_SINGLE = 20;
+  /**
+   * Each node has this many record ids for unnamed one-time sets, and uses them again and again.
+   */
+  private static final int MAX_ONE_TIME_SETS = 20;
 
   private final Cluster cluster;
   private final ClusterState clusterState;
@@ -61,13 +64,13 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   @Override
-  public List<Entry> all() {
-    List<Entry> all = new ArrayList<>();
+  public List<WarmSetEntry> all() {
+    List<WarmSetEntry> all = new ArrayList<>();
     for (StateRecord record : clusterState.living(SET)) {
       String id = record.key().id();
       WarmSetRecord set = set(record);
       if (set.getSet().getPathsCount() > 0) {
-        all.add(new Entry(id, set, state(clusterState.get(new RecordKey(STATE, id)))));
+        all.add(new WarmSetEntry(id, set, state(clusterState.get(new RecordKey(STATE, id)))));
       }
     }
     return all;
@@ -116,7 +119,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   @Override
-  public void edit(Entry entry, UnaryOperator<WarmSetState> change) {
+  public void edit(WarmSetEntry entry, UnaryOperator<WarmSetState> change) {
     long asked = entry.record().getAskedEpochMillis();
     clusterState.edit(
         new RecordKey(STATE, entry.id()),
@@ -130,7 +133,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   @Override
-  public void forget(Entry entry) {
+  public void forget(WarmSetEntry entry) {
     ClusterState.Content away = new ClusterState.Content(true, ByteString.EMPTY);
     if (clusterState.edit(
         new RecordKey(SET, entry.id()),
@@ -140,18 +143,18 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   /**
-   * Writes down a set, which is run soon: one that lasts, be it by its pins, under its name, in
-   * place of the one that had it; one that runs once in place of one that this node took and that
-   * is over.
+   * Stores a set, which is run soon. A set that is named, pinned, kept or scheduled replaces the
+   * set of the same name. Any other set replaces this node's oldest one-time set that has ended.
    *
-   * @param isNamed whether a set that runs once stands under its name, too
-   * @throws OperationException of kind BUSY when too many are not over
+   * @param isNamed whether the caller chose the name
+   * @throws OperationException of kind BUSY when all one-time sets of this node are unfinished
    */
   synchronized void put(WarmSet set, boolean isNamed) throws OperationException {
     String id = set.getName();
     if (!isNamed && !WarmSets.hasPins(set) && !WarmSets.isLasting(set)) {
       id = freeId();
-      clusterState.put(new RecordKey(STATE, id), ByteString.EMPTY); // It is of another set.
+      clusterState.put(
+          new RecordKey(STATE, id), ByteString.EMPTY); // The old state belongs to another set.
     }
     if (!clusterState.edit(
         new RecordKey(SET, id), before -> asked(set(before).toBuilder().setSet(set)))) {
@@ -166,11 +169,11 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   private String freeId() throws OperationException {
     String node = cluster.view().selfId();
-    Map<String, Entry> taken =
-        all().stream().collect(Collectors.toMap(Entry::id, Function.identity()));
-    return IntStream.range(0, MAX_SINGLE)
+    Map<String, WarmSetEntry> taken =
+        all().stream().collect(Collectors.toMap(WarmSetEntry::id, Function.identity()));
+    return IntStream.range(0, MAX_ONE_TIME_SETS)
         .mapToObj(number -> node + "/" + number)
-        .filter(id -> !taken.containsKey(id) || isOver(taken.get(id)))
+        .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id)))
         .min(
             Comparator.comparing(
                 id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
@@ -178,16 +181,18 @@ public final class StoredWarmSets implements WarmSetRecords {
             () ->
                 new OperationException(
                     OperationException.Kind.BUSY,
-                    MAX_SINGLE + " warm-ups that " + node + " took are not over: the limit"));
+                    MAX_ONE_TIME_SETS
+                        + " warm-ups that "
+                        + node
+                        + " took are not over: the limit"));
   }
 
-  private static boolean isOver(Entry entry) {
+  private static boolean hasEnded(WarmSetEntry entry) {
     Warmup last = entry.last();
-    return entry.record().getGoal() == Goal.CANCEL
-        || (last != null && WarmSetRecords.isEnd(last.getState()));
+    return entry.goal() == Goal.CANCEL || (last != null && WarmSets.isEnd(last.getState()));
   }
 
-  /** Runs that began before do not count any more. */
+  /** Marks a record as asked for now, so that runs that began earlier no longer count. */
   private static ClusterState.Content asked(WarmSetRecord.Builder record) {
     long now = Math.max(System.currentTimeMillis(), record.getAskedEpochMillis() + 1);
     record.setAskedEpochMillis(now).setGoal(Goal.RUN);

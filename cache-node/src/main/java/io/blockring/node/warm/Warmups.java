@@ -2,22 +2,14 @@ package io.blockring.node.warm;
 
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.read.Namespace;
-import io.blockring.client.read.ReadScope;
+import io.blockring.client.names.Digest;
 import io.blockring.client.units.ByteSize;
-import io.blockring.node.admin.api.GateHandler;
-import io.blockring.node.admin.http.AdminLimits;
-import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.Reply;
-import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.volumes.OperationException;
-import io.blockring.node.volumes.VolumePath;
 import io.blockring.warmup.GateChecks;
-import io.blockring.warmup.WarmSetRecords;
-import io.blockring.warmup.WarmSetRecords.Entry;
+import io.blockring.warmup.WarmSetEntry;
 import io.blockring.warmup.WarmSetRunner;
 import io.blockring.warmup.WarmSets;
 import io.blockring.warmup.WarmupCluster;
@@ -32,26 +24,24 @@ import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster's warm sets, as people see and change them at this node, and the runner of those that
- * are this node's.
+ * Shows and changes the warm sets of the cluster, runs those that fall to this node, and answers
+ * gates. Safe for many threads.
  */
 public final class Warmups implements AutoCloseable {
-  /** How long the member that runs a set may take to say how far it is. */
+  /** How long another member may take to report the progress of a run, or to answer a gate. */
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  /** A kept set that cannot be listed is taken to be as it was found, for this long. */
+  /** While a kept set cannot be listed, its last result stands for this long. */
   private static final Duration TRUSTED_FOR = Duration.ofHours(1);
 
   private final Cluster cluster;
@@ -59,13 +49,13 @@ public final class Warmups implements AutoCloseable {
   private final StoredWarmSets sets;
   private final WarmSetRunner runner;
   private final GateChecks gates;
-  private final Map<State, LongAdder> ended = new EnumMap<>(State.class);
+  private final Map<State, Long> ended = new ConcurrentHashMap<>();
 
-  /** By record id: what the member that runs a set has reported last. */
+  /** The last progress that the runner of each set reported, by the id of the record. */
   private final Map<String, Warmup> lastHeard = new ConcurrentHashMap<>();
 
   /**
-   * @param forGates lists during an outage too: pods can start as long as they can read
+   * @param forGates also lists during an outage, so that pods can start as long as they can read
    */
   public Warmups(
       Cluster cluster,
@@ -76,118 +66,88 @@ public final class Warmups implements AutoCloseable {
     this.cluster = cluster;
     this.control = control;
     this.sets = sets;
-    for (State state : State.values()) {
-      ended.put(state, new LongAdder());
-    }
-    this.runner = new WarmSetRunner(sets, owners, run -> adder(run.getState()).increment());
+    this.runner =
+        new WarmSetRunner(sets, owners, run -> ended.merge(run.getState(), 1L, Long::sum));
     this.gates = new GateChecks(forGates, sets::owners);
-    sets.onChange(runner::poke);
+    sets.onChange(runner::wake);
     sets.onChange(lastHeard::clear);
   }
 
-  /**
-   * Begins to run what is this node's.
-   *
-   * @param settling until members have found each other, or two would do the same work
-   * @param threads as for {@link WarmSetRunner#start}
-   */
+  /** Begins to run the sets that fall to this node; see {@link WarmSetRunner#start}. */
   public void start(Duration settling, ThreadFactory threads) {
     runner.start(settling, threads);
   }
 
-  /** A warm set is sent and shown as the message that nodes keep of it. */
-  public List<Route> routes(Namespace namespace) {
-    return List.of(
-        new GateHandler(cluster, control, namespace, gates).route(),
-        Route.of("GET", "warmups", call -> Map.of("warmups", all())),
-        Route.of("POST", "warmups", call -> post(call, namespace)),
-        Route.of("GET", "warmups/{id}", call -> one(call.variable("id"))),
-        Route.of(
-            "GET", "warmups/{id}/history", call -> Map.of("runs", history(call.variable("id")))),
-        Route.of("POST", "warmups/{id}/pause", call -> setGoal(call.variable("id"), Goal.PAUSE)),
-        Route.of("POST", "warmups/{id}/resume", call -> setGoal(call.variable("id"), Goal.RUN)),
-        Route.of("POST", "warmups/{id}/cancel", call -> setGoal(call.variable("id"), Goal.CANCEL)),
-        Route.of("DELETE", "warmups/{id}", call -> setGoal(call.variable("id"), Goal.REMOVE)));
+  /** Asks the one member that checks this path for gates, whichever nodes the pods ask. */
+  public Warmup askGate(WarmSet set, long maxAgeMillis) {
+    Member checker = cluster.view().owner(Digest.of("gate", set.getPaths(0)).high()).orElse(null);
+    if (checker != null && !checker.isSelf()) {
+      try {
+        GateRequest request =
+            GateRequest.newBuilder().setSet(set).setMaxAgeMillis(maxAgeMillis).build();
+        return control.checkGate(checker.address().control(), request, TIMEOUT);
+      } catch (ControlException e) {
+        // That member is busy, dead or of an older version. This node can check as well.
+      }
+    }
+    return gates.ask(set, Duration.ofMillis(maxAgeMillis));
   }
 
-  private Reply post(Call call, Namespace namespace) throws OperationException {
-    WarmSet.Builder sent = WarmSet.newBuilder();
-    call.read(sent);
-    for (String path : sent.getPathsList()) {
-      VolumePath.of(namespace, call.asker(), "paths", path);
-    }
-    if (sent.getDryRun() || sent.getVerify()) {
-      // It looks once, and must not take the place of a set that is kept under this name.
-      sent.clearName().clearKeep().clearSchedule().clearTtlSeconds();
-    }
-    boolean isNamed = !sent.getName().isEmpty();
-    if (!isNamed) {
-      sent.setName("w-" + ReadScope.newTraceId());
-    }
-    return new Reply.Json(201, put(checked(sent), isNamed), List.of());
-  }
-
-  public static WarmSet checked(WarmSet.Builder sent) throws OperationException {
-    try {
-      return WarmSets.checked(sent.build());
-    } catch (IllegalArgumentException e) {
-      throw new OperationException(OperationException.Kind.INVALID, String.valueOf(e.getMessage()));
-    }
-  }
-
-  /** Answers a member that a gate has asked. Never blocks. */
+  /** Answers another member's {@link #askGate}. Never blocks. */
   public Warmup checkGate(GateRequest request) {
     return gates.ask(
         WarmSets.checked(request.getSet()), Duration.ofMillis(request.getMaxAgeMillis()));
   }
 
-  Warmup put(WarmSet set, boolean isNamed) throws OperationException {
+  /** Stores a set, which is run soon, and returns its state. */
+  public Warmup put(WarmSet set, boolean isNamed) throws OperationException {
     sets.put(set, isNamed);
     return one(set.getName());
   }
 
-  /** How every set is, newest first. */
-  List<Warmup> all() {
+  /** Returns the state of every set, the newest first. */
+  public List<Warmup> all() {
     Map<String, List<Warmup>> running = new HashMap<>();
     return known()
         .map(entry -> now(entry, running))
         .sorted(Comparator.comparingLong(Warmup::getStartedEpochMillis).reversed())
-        .limit(AdminLimits.MAX_WARMUPS_SHOWN)
         .toList();
   }
 
-  Warmup one(String name) throws OperationException {
+  public Warmup one(String name) throws OperationException {
     return now(find(name), new HashMap<>());
   }
 
-  /** How a set is, and how its runs before ended, newest first. */
-  List<Warmup> history(String name) throws OperationException {
-    Entry entry = find(name);
+  /** Returns the state of a set, followed by its earlier runs, the newest first. */
+  public List<Warmup> history(String name) throws OperationException {
+    WarmSetEntry entry = find(name);
     Warmup now = now(entry, new HashMap<>());
     Stream<Warmup> before =
         entry.state().getRunsList().stream()
             .filter(run -> run.getStartedEpochMillis() != now.getStartedEpochMillis())
-            .map(run -> run.toBuilder().setSet(entry.record().getSet()).build());
+            .map(run -> run.toBuilder().setSet(entry.set()).build());
     return Stream.concat(Stream.of(now), before).toList();
   }
 
   /** Changes a set's goal and returns its state. */
-  Warmup setGoal(String name, Goal goal) throws OperationException {
-    Entry entry = find(name);
+  public Warmup setGoal(String name, Goal goal) throws OperationException {
+    WarmSetEntry entry = find(name);
     sets.setGoal(entry.id(), goal);
     return goal == Goal.REMOVE ? now(entry, new HashMap<>()) : one(name);
   }
 
-  /** Kept and scheduled sets that lack something with the owners of now. */
+  /**
+   * Returns a problem for each kept or scheduled set that is not complete at its present owners.
+   */
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     String owners = sets.owners();
-    for (Entry entry : sets.all()) {
-      WarmSet set = entry.record().getSet();
+    for (WarmSetEntry entry : sets.all()) {
+      WarmSet set = entry.set();
       Warmup end = lastEnd(entry);
       if (end != null
           && end.getState() != State.COMPLETE
-          && entry.record().getGoal() == Goal.RUN
+          && entry.goal() == Goal.RUN
           && WarmSets.isLasting(set)
           && (!end.getIsListed() || owners.equals(entry.state().getFoundOwners()))) {
         problems.add(problem(set.getName(), end));
@@ -196,12 +156,12 @@ public final class Warmups implements AutoCloseable {
     return problems;
   }
 
-  /** What was found last; a newer run that could not list the set counts once that is too old. */
-  private static @Nullable Warmup lastEnd(Entry entry) {
+  /** Returns the last result, or a newer run that could not list the set once that is too old. */
+  private static @Nullable Warmup lastEnd(WarmSetEntry entry) {
     Warmup found = entry.found();
     Warmup run =
         entry.state().getRunsList().stream()
-            .filter(one -> entry.last() != null && WarmSetRecords.isEnd(one.getState()))
+            .filter(one -> entry.last() != null && WarmSets.isEnd(one.getState()))
             .findFirst()
             .orElse(null);
     if (found == null || run == null) {
@@ -227,13 +187,13 @@ public final class Warmups implements AutoCloseable {
         first + more + "; checked " + seconds + " s ago");
   }
 
-  private Stream<Entry> known() {
-    return sets.all().stream().filter(entry -> entry.record().getGoal() != Goal.REMOVE);
+  private Stream<WarmSetEntry> known() {
+    return sets.all().stream().filter(entry -> entry.goal() != Goal.REMOVE);
   }
 
-  private Entry find(String name) throws OperationException {
+  private WarmSetEntry find(String name) throws OperationException {
     return known()
-        .filter(entry -> entry.record().getSet().getName().equals(name))
+        .filter(entry -> entry.set().getName().equals(name))
         .max(Comparator.comparingLong(entry -> entry.record().getAskedEpochMillis()))
         .orElseThrow(
             () ->
@@ -242,12 +202,12 @@ public final class Warmups implements AutoCloseable {
   }
 
   /**
-   * How a set is at this moment.
+   * Returns the state of a set at this moment.
    *
-   * @param running what members were heard to run, by member; more is noted
+   * @param running caches the runs of each member, so that no member is asked twice
    */
-  private Warmup now(Entry entry, Map<String, List<Warmup>> running) {
-    WarmSet set = entry.record().getSet();
+  private Warmup now(WarmSetEntry entry, Map<String, List<Warmup>> running) {
+    WarmSet set = entry.set();
     Warmup last = entry.last();
     if (last == null) {
       last =
@@ -256,7 +216,7 @@ public final class Warmups implements AutoCloseable {
               .setObjects(WarmupAmount.getDefaultInstance())
               .setBytes(WarmupAmount.getDefaultInstance())
               .build();
-    } else if (!WarmSetRecords.isEnd(last.getState())) {
+    } else if (!WarmSets.isEnd(last.getState())) {
       last = progress(entry, last, running.computeIfAbsent(last.getNode(), this::running));
     } else {
       lastHeard.remove(entry.id());
@@ -266,16 +226,16 @@ public final class Warmups implements AutoCloseable {
   }
 
   /**
-   * How far a run is. A runner that is alive and does not answer in time is shown as it answered
-   * last. A run whose runner is away waits for the next.
+   * Returns the progress of a run. If its runner is alive but does not answer in time, its last
+   * answer is shown. If its runner is away, the run waits for another.
    */
-  private Warmup progress(Entry entry, Warmup begun, List<Warmup> running) {
+  private Warmup progress(WarmSetEntry entry, Warmup begun, List<Warmup> running) {
     if (cluster.view().member(begun.getNode()).filter(Member::isAlive).isEmpty()) {
       return begun.toBuilder().setState(State.WAITING).build();
     }
     Warmup now =
         Stream.concat(running.stream(), Stream.ofNullable(lastHeard.get(entry.id())))
-            .filter(run -> run.getSet().equals(entry.record().getSet()))
+            .filter(run -> run.getSet().equals(entry.set()))
             .filter(run -> run.getStartedEpochMillis() == begun.getStartedEpochMillis())
             .findFirst()
             .orElse(begun);
@@ -283,20 +243,17 @@ public final class Warmups implements AutoCloseable {
     return now;
   }
 
-  /** What is true of a set, which is not always what was written down last. */
-  private State state(Entry entry, State last) {
+  /** Corrects the recorded state by the set's goal and by the owners that it has now. */
+  private State state(WarmSetEntry entry, State last) {
     boolean isOutdated = entry.isOutdated(sets.owners(), System.currentTimeMillis());
     boolean isUnchecked =
-        WarmSetRecords.isEnd(last)
+        WarmSets.isEnd(last)
             && entry.isChecked()
             && !sets.owners().equals(entry.state().getFoundOwners());
-    if (WarmSetRecords.isEnd(last)
-        && !isOutdated
-        && !isUnchecked
-        && !WarmSets.isLasting(entry.record().getSet())) {
+    if (WarmSets.isEnd(last) && !isOutdated && !isUnchecked && !WarmSets.isLasting(entry.set())) {
       return last;
     }
-    return switch (entry.record().getGoal()) {
+    return switch (entry.goal()) {
       case PAUSE -> State.PAUSED;
       case CANCEL, REMOVE -> State.CANCELLED;
       default -> {
@@ -308,7 +265,7 @@ public final class Warmups implements AutoCloseable {
     };
   }
 
-  /** What a member runs now; nothing when it does not say. */
+  /** Returns the runs of a member; an empty list if it does not answer. */
   private List<Warmup> running(String node) {
     Member member = cluster.view().member(node).orElse(null);
     if (member == null || !member.isAlive()) {
@@ -326,22 +283,18 @@ public final class Warmups implements AutoCloseable {
     }
   }
 
-  /** Warm-ups under way here. */
+  /** Returns the runs that are under way at this node. */
   public List<Warmup> runningHere() {
     String node = cluster.view().selfId();
     return runner.running().stream().map(run -> run.toBuilder().setNode(node).build()).toList();
   }
 
-  /** Warm-ups that ended so here since the process started. */
+  /** Returns how many runs have ended here in this state since the process started. */
   public long ended(State state) {
-    return adder(state).sum();
+    return ended.getOrDefault(state, 0L);
   }
 
-  private LongAdder adder(State state) {
-    return Objects.requireNonNull(ended.get(state));
-  }
-
-  /** Stops what runs here, for the node does; another one goes on. */
+  /** Stops the runs of this node. Other members take them over. */
   @Override
   public void close() {
     runner.close();

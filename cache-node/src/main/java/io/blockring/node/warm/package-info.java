@@ -1,7 +1,8 @@
 /**
- * Listing indexes in the cluster: which file is the index of which volume, imports that write them,
- * copies on every node, who answers a listing, and what events of buckets change. The files
- * themselves are {@code io.blockring.warmup.listing}'s.
+ * The node's side of the module {@code warmup}. {@link io.blockring.node.warm.Warmups} shows and
+ * runs the warm sets, which lie in the cluster state; {@link io.blockring.node.warm.OwnerClient}
+ * asks the owners of blocks; {@link io.blockring.node.warm.Imports} lists volumes into listing
+ * indexes. HTTP does not belong here, and neither do the rules of a run.
  */
 @NullMarked
 package io.blockring.node.warm;

@@ -16,7 +16,7 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.Origin;
-import io.blockring.warmup.WarmupCluster.Comparison;
+import io.blockring.warmup.WarmupResult;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ class ChecksumComparisonTest {
   private static final VolumeInfo MODELS =
       new VolumeInfo("models", VolumeId.of("file:///fake", "", BLOCK, "auto"), BLOCK);
 
-  private static Comparison compare(@Nullable ObjectChecksum ofBucket) throws Exception {
+  private static WarmupResult compare(@Nullable ObjectChecksum ofBucket) throws Exception {
     Origin origin =
         (Origin)
             Proxy.newProxyInstance(
@@ -51,7 +51,7 @@ class ChecksumComparisonTest {
                 new Class<?>[] {Namespace.class},
                 (_, method, given) ->
                     switch (method.getName()) {
-                      case "mount" -> MODELS;
+                      case "volume" -> MODELS;
                       case "open" -> object();
                       case "read" -> read((long) given[1], (long) given[2], (ByteSink) given[3]);
                       default -> throw new AssertionError(method);
@@ -93,10 +93,10 @@ class ChecksumComparisonTest {
     sum.add(ByteBuffer.wrap(all));
     String right = sum.value();
 
-    assertThat(compare(new ObjectChecksum(Algorithm.CRC64NVME, right)))
-        .isEqualTo(new Comparison(true, ""));
-    assertThat(compare(new ObjectChecksum(Algorithm.CRC64NVME, "AAAAAAAAAAA=")).difference())
-        .contains("CRC64NVME", right, "AAAAAAAAAAA=");
-    assertThat(compare(null).hasChecksum()).isFalse();
+    assertThat(compare(new ObjectChecksum(Algorithm.CRC64NVME, right))).isEqualTo(WarmupResult.OK);
+    WarmupResult different = compare(new ObjectChecksum(Algorithm.CRC64NVME, "AAAAAAAAAAA="));
+    assertThat(different.outcome()).isEqualTo(WarmupResult.Outcome.DIFFERENT);
+    assertThat(different.reason()).contains("CRC64NVME", right, "AAAAAAAAAAA=");
+    assertThat(compare(null)).isEqualTo(WarmupResult.NO_CHECKSUM);
   }
 }

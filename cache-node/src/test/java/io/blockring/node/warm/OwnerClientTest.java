@@ -47,7 +47,7 @@ class OwnerClientTest {
           method ->
               switch (method) {
                 case "volumes" -> List.of(MODELS);
-                case "mount" -> MODELS;
+                case "volume" -> MODELS;
                 case "open" -> object("\"1\"");
                 case "openAnew" -> object("\"2\"");
                 default -> throw new AssertionError(method);

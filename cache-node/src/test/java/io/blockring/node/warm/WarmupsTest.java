@@ -13,7 +13,7 @@ import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.volumes.OperationException;
-import io.blockring.warmup.WarmSetRecords.Entry;
+import io.blockring.warmup.WarmSetEntry;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.WarmSet;
@@ -93,9 +93,9 @@ class WarmupsTest {
 
   /** A run of a set has ended. */
   private void end(String name, State state, WarmupFailure... failures) {
-    Entry entry =
+    WarmSetEntry entry =
         sets.all().stream()
-            .filter(one -> one.record().getSet().getName().equals(name))
+            .filter(one -> one.set().getName().equals(name))
             .findFirst()
             .orElseThrow();
     Warmup run =
@@ -163,7 +163,7 @@ class WarmupsTest {
   @Test
   void a_set_that_was_complete_with_other_owners_is_not_shown_as_complete() throws Exception {
     warmups.put(once("sd"), true);
-    Entry entry = sets.all().getFirst();
+    WarmSetEntry entry = sets.all().getFirst();
     Warmup.Builder run = Warmup.newBuilder().setState(State.COMPLETE).setIsListed(true);
     sets.report(entry, "other owners", run.build());
     assertThat(warmups.one("sd").getState()).isEqualTo(State.CHECKING);
@@ -178,7 +178,7 @@ class WarmupsTest {
   void a_kept_set_that_cannot_be_listed_is_a_problem_after_an_hour() throws Exception {
     warmups.put(kept("sd"), true);
     end("sd", State.COMPLETE);
-    Entry entry = sets.all().getFirst();
+    WarmSetEntry entry = sets.all().getFirst();
     Warmup.Builder unlisted = Warmup.newBuilder().setState(State.INCOMPLETE);
     sets.report(entry, sets.owners(), unlisted.setCheckedEpochMillis(3_599_000).build());
     assertThat(warmups.problems()).isEmpty();
@@ -258,11 +258,11 @@ class WarmupsTest {
   void only_the_set_that_was_over_is_forgotten_and_nothing_is_told_of_it_afterwards()
       throws Exception {
     sets.put(once("sd"), true);
-    Entry old = sets.all().getFirst();
+    WarmSetEntry old = sets.all().getFirst();
     sets.put(set("sd", "/data"), true);
     sets.forget(old);
-    Entry next = sets.all().getFirst();
-    assertThat(next.record().getSet()).isEqualTo(set("sd", "/data"));
+    WarmSetEntry next = sets.all().getFirst();
+    assertThat(next.set()).isEqualTo(set("sd", "/data"));
 
     sets.forget(next);
     sets.report(next, "", Warmup.getDefaultInstance());

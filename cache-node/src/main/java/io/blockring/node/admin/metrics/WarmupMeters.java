@@ -4,7 +4,7 @@ import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.Warmups;
-import io.blockring.warmup.WarmSetRecords;
+import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WarmupAmount;
@@ -19,7 +19,7 @@ public final class WarmupMeters {
     metrics.gauge(NodeMeter.WARMUPS_RUNNING, () -> warmups.runningHere().size());
     metrics.gauge(NodeMeter.WARM_SETS_INCOMPLETE, () -> warmups.problems().size());
     for (Warmup.State state : Warmup.State.values()) {
-      if (WarmSetRecords.isEnd(state) && state != Warmup.State.PARTIAL) {
+      if (WarmSets.isEnd(state) && state != Warmup.State.PARTIAL) {
         metrics.counter(NodeMeter.WARMUPS, () -> warmups.ended(state), ReadMeters.label(state));
       }
     }

@@ -5,6 +5,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.warmup.WarmupCluster;
+import io.blockring.warmup.WarmupResult;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import java.util.BitSet;
@@ -13,6 +14,11 @@ import java.util.Map;
 
 /** A cluster in whose bucket there is nothing to warm up. */
 public class EmptyCluster implements WarmupCluster {
+  @Override
+  public WarmupCluster withReplicas(int replicas) {
+    return this;
+  }
+
   @Override
   public ListPage list(String prefix, String startAfter, ReadScope scope) {
     return new ListPage(List.of(), "");
@@ -24,7 +30,7 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public Comparison compare(String path, ReadScope scope) {
+  public WarmupResult compare(String path, ReadScope scope) {
     throw new AssertionError("nothing was listed");
   }
 
@@ -45,12 +51,12 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public String pin(Version version, ReadScope scope) {
+  public WarmupResult pin(Version version, ReadScope scope) {
     throw new AssertionError("nothing was listed");
   }
 
   @Override
-  public String unpin(Version version, ReadScope scope) {
+  public List<String> unpin(Version version, ReadScope scope) {
     throw new AssertionError("nothing was listed");
   }
 
@@ -66,6 +72,21 @@ public class EmptyCluster implements WarmupCluster {
 
   @Override
   public long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public Version listed(ListPage.Entry entry) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public BitSet held(String member, List<Version> versions, ReadScope scope) {
+    throw new AssertionError("nothing was listed");
+  }
+
+  @Override
+  public List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope) {
     throw new AssertionError("nothing was listed");
   }
 }

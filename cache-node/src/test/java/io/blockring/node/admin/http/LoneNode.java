@@ -8,6 +8,7 @@ import io.blockring.node.admin.api.NodesHandler;
 import io.blockring.node.admin.api.RingHandler;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.api.VolumesHandler;
+import io.blockring.node.admin.api.WarmupsHandler;
 import io.blockring.node.admin.doctor.DoctorHandler;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.why.ReadsHandler;
@@ -139,7 +140,7 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new BlocksHandler(cluster, namespace, control, owners, listings).routes(),
                 new ListingHandler(listings, namespace).routes(),
-                warmups.routes(namespace))
+                new WarmupsHandler(warmups, namespace).routes())
             .flatMap(List::stream)
             .toList();
   }

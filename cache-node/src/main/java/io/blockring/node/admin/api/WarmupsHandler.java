@@ -1,0 +1,70 @@
+package io.blockring.node.admin.api;
+
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.Reply;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.VolumePath;
+import io.blockring.node.warm.Warmups;
+import io.blockring.warmup.WarmSets;
+import io.blockring.wire.v1.WarmSet;
+import io.blockring.wire.v1.WarmSetRecord.Goal;
+import io.blockring.wire.v1.Warmup;
+import java.util.List;
+import java.util.Map;
+
+/** The endpoints for warm sets. A set is sent and shown as the message that the nodes store. */
+public record WarmupsHandler(Warmups warmups, Namespace namespace) {
+  public List<Route> routes() {
+    return List.of(
+        new GateHandler(warmups, namespace).route(),
+        Route.of("GET", "warmups", _ -> Map.of("warmups", newest())),
+        Route.of("POST", "warmups", this::post),
+        Route.of("GET", "warmups/{id}", call -> warmups.one(call.variable("id"))),
+        Route.of("GET", "warmups/{id}/history", this::history),
+        Route.of("POST", "warmups/{id}/pause", call -> setGoal(call, Goal.PAUSE)),
+        Route.of("POST", "warmups/{id}/resume", call -> setGoal(call, Goal.RUN)),
+        Route.of("POST", "warmups/{id}/cancel", call -> setGoal(call, Goal.CANCEL)),
+        Route.of("DELETE", "warmups/{id}", call -> setGoal(call, Goal.REMOVE)));
+  }
+
+  private List<Warmup> newest() {
+    return warmups.all().stream().limit(AdminLimits.MAX_WARMUPS_SHOWN).toList();
+  }
+
+  private Map<String, List<Warmup>> history(Call call) throws OperationException {
+    return Map.of("runs", warmups.history(call.variable("id")));
+  }
+
+  private Warmup setGoal(Call call, Goal goal) throws OperationException {
+    return warmups.setGoal(call.variable("id"), goal);
+  }
+
+  private Reply post(Call call) throws OperationException {
+    WarmSet.Builder sent = WarmSet.newBuilder();
+    call.read(sent);
+    for (String path : sent.getPathsList()) {
+      VolumePath.of(namespace, call.asker(), "paths", path);
+    }
+    if (sent.getDryRun() || sent.getVerify()) {
+      // It looks once, and must not take the place of a set that is kept under this name.
+      sent.clearName().clearKeep().clearSchedule().clearTtlSeconds();
+    }
+    boolean isNamed = !sent.getName().isEmpty();
+    if (!isNamed) {
+      sent.setName("w-" + ReadScope.newTraceId());
+    }
+    return new Reply.Json(201, warmups.put(checked(sent), isNamed), List.of());
+  }
+
+  static WarmSet checked(WarmSet.Builder sent) throws OperationException {
+    try {
+      return WarmSets.checked(sent.build());
+    } catch (IllegalArgumentException e) {
+      throw new OperationException(OperationException.Kind.INVALID, String.valueOf(e.getMessage()));
+    }
+  }
+}
