@@ -269,7 +269,7 @@ class PortAttacksTest {
   void guesses_of_the_events_secret_are_limited_and_logged_once_a_minute() throws Exception {
     Socket socket = connect(ATTACKER, admin);
     List<String> statuses = new ArrayList<>();
-    for (int i = 0; i < 3 * FailedLogins.MAX_CONCURRENT; i++) {
+    for (int i = 0; i < 3 * FailedLogins.MAX_BURST; i++) {
       statuses.add(
           ask(socket, "POST /api/v1/events?token=" + i, "localhost", "{}").substring(9, 12));
     }

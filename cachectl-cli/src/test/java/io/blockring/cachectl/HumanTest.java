@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.cachectl.screen.Human;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class HumanTest {
@@ -47,21 +46,6 @@ class HumanTest {
           .as(wrong)
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("'" + wrong + "' is not ");
-    }
-  }
-
-  @Test
-  void times_are_read_with_their_unit() {
-    assertThat(Human.duration("500ms")).isEqualTo(Duration.ofMillis(500));
-    assertThat(Human.duration("90s")).isEqualTo(Duration.ofSeconds(90));
-    assertThat(Human.duration("30m")).isEqualTo(Duration.ofMinutes(30));
-    assertThat(Human.duration("2h")).isEqualTo(Duration.ofHours(2));
-    assertThat(Human.duration("7d")).isEqualTo(Duration.ofDays(7));
-    for (String wrong : new String[] {"", "5", "s", "-5s", "1.5h", "1w", "9999999999s", "٣s"}) {
-      assertThatThrownBy(() -> Human.duration(wrong))
-          .as(wrong)
-          .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageStartingWith("'" + wrong + "' is not a time");
     }
   }
 }

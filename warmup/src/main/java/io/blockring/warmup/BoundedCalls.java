@@ -1,8 +1,8 @@
 package io.blockring.warmup;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -35,19 +35,15 @@ final class BoundedCalls {
   private final Semaphore requests;
   private final LongAdder sent = new LongAdder();
   private final Map<String, Semaphore> bytesByOwner = new ConcurrentHashMap<>();
-  private final long bytesPerSecond;
-
-  // When the next byte may be fetched.
-  @GuardedBy("this")
-  private long freeAtNanos;
+  private final TokenBucket rate;
 
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;
     this.bytesAtOwner = set.getPriority().equals("low") ? BYTES_AT_OWNER / 4 : BYTES_AT_OWNER;
     this.maxRequests = set.getMaxOriginRequests() == 0 ? REQUESTS : set.getMaxOriginRequests();
     this.requests = new Semaphore(maxRequests, true);
-    this.bytesPerSecond = set.getBytesPerSecond();
-    this.freeAtNanos = clock.nanoTime();
+    long bytesPerSecond = set.getBytesPerSecond() == 0 ? Long.MAX_VALUE : set.getBytesPerSecond();
+    this.rate = new TokenBucket(bytesPerSecond, 0, clock::nanoTime);
   }
 
   /** A call to the cluster. */
@@ -116,28 +112,16 @@ final class BoundedCalls {
     int taken = (int) Math.min(bytes, bytesAtOwner);
     free.acquire(taken);
     try {
-      clock.sleepNanos(reserve(bytes));
+      clock.sleepNanos(rate.reserve(bytes));
       return ask(wanted, call, false);
     } finally {
       free.release(taken);
     }
   }
 
-  /** Returns how long to wait before these bytes may be fetched. */
-  private synchronized long reserve(long bytes) {
-    long now = clock.nanoTime();
-    long begin = Math.max(now, freeAtNanos);
-    freeAtNanos = begin + nanos(bytes);
-    return begin - now;
-  }
-
   /** Gives back what {@link #fetch} reserved for bytes that were there already. */
-  synchronized void notFetched(long bytes) {
-    freeAtNanos -= nanos(bytes);
-  }
-
-  private long nanos(long bytes) {
-    return bytesPerSecond == 0 ? 0 : (long) (bytes * 1e9 / bytesPerSecond);
+  void notFetched(long bytes) {
+    rate.giveBack(bytes);
   }
 
   /** Waits before another pass, longer after each one that failed. */

@@ -2,14 +2,13 @@ package io.blockring.client.credentials;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockring.client.flow.OncePerMinute;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,7 @@ public final class TokenGate {
 
   private final Supplier<List<PeerToken>> tokens;
   private final Set<String> names;
-  private final AtomicLong loggedAtMinute = new AtomicLong(Long.MIN_VALUE);
+  private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
   TokenGate(Supplier<List<PeerToken>> tokens, List<String> names) {
     this.tokens = tokens;
@@ -112,8 +111,7 @@ public final class TokenGate {
     }
 
     private IOException refusal(String reason) {
-      long minute = TimeUnit.NANOSECONDS.toMinutes(System.nanoTime());
-      if (loggedAtMinute.getAndSet(minute) != minute) {
+      if (warnings.isDue()) {
         LOG.warn("refused a connection from {} to port {}: {}", caller, local.getPort(), reason);
       }
       return new IOException(reason);

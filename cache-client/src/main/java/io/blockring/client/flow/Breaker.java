@@ -2,26 +2,24 @@ package io.blockring.client.flow;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /**
- * Leaves a bucket alone that has just failed, so that one failure is waited for and not one for
- * each reader. Opens with the first failure; while it is open, one question after each pause goes
- * through, and its answer decides. Each probe that fails doubles the pause. Safe for many threads.
+ * A circuit breaker: it leaves a failing server alone, so that not every caller waits for the same
+ * failure. It opens after some failures in a row. While it is open, one probe goes through after
+ * each pause. A success closes it, and each failed probe doubles the pause. Safe for many threads.
  */
 public final class Breaker {
-  private final long firstPauseNanos;
-  private final long longestPauseNanos;
+  private final int failuresToOpen;
+  private final Backoff pauses;
   private final LongSupplier nanoTime;
 
   @GuardedBy("this")
-  private boolean isOpen;
+  private int failures;
 
   @GuardedBy("this")
   private boolean isProbing;
-
-  @GuardedBy("this")
-  private long pauseNanos;
 
   @GuardedBy("this")
   private long nextProbeNanos;
@@ -29,60 +27,104 @@ public final class Breaker {
   @GuardedBy("this")
   private String reason = "";
 
+  /** Creates a breaker that opens at the first failure. */
+  public Breaker(Duration firstPause, Duration longestPause, LongSupplier nanoTime) {
+    this(1, firstPause, longestPause, nanoTime);
+  }
+
   /**
-   * @param firstPause between the first failure and the first probe
+   * Creates a closed breaker.
+   *
+   * @param firstPause the time from its opening to the first probe
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
-  public Breaker(Duration firstPause, Duration longestPause, LongSupplier nanoTime) {
-    this.firstPauseNanos = firstPause.toNanos();
-    this.longestPauseNanos = longestPause.toNanos();
+  public Breaker(
+      int failuresToOpen, Duration firstPause, Duration longestPause, LongSupplier nanoTime) {
+    this.failuresToOpen = failuresToOpen;
+    this.pauses = Backoff.exact(firstPause, longestPause);
     this.nanoTime = nanoTime;
   }
 
   /**
-   * Whether the caller may ask the bucket now. While it is open that makes the caller the probe: if
-   * the caller reports no outcome, the next probe waits for another pause.
+   * Returns whether the caller may ask now. While the breaker is open, that makes the caller the
+   * probe. If the probe reports no outcome, the next one goes through after another pause.
    */
   public synchronized boolean mayAsk() {
-    if (!isOpen) {
-      return true;
-    }
-    long now = nanoTime.getAsLong();
-    if (now - nextProbeNanos < 0) {
+    if (isPaused()) {
       return false;
     }
-    isProbing = true;
-    nextProbeNanos = now + pauseNanos;
+    if (isOpen()) {
+      pause(pauseNanos());
+      isProbing = true;
+    }
     return true;
   }
 
-  /** The bucket answered, even if with a refusal. */
+  /** Closes the breaker: the server has answered, even if with a refusal. */
   public synchronized void succeeded() {
-    isOpen = false;
+    failures = 0;
     isProbing = false;
   }
 
-  /** The bucket did not answer as a bucket does. */
+  /** Counts a failure, unless the breaker {@link #ignoresFailures}. */
   public synchronized void failed(String why) {
-    long now = nanoTime.getAsLong();
     reason = why;
-    if (!isOpen) {
-      isOpen = true;
-      pauseNanos = firstPauseNanos;
-      nextProbeNanos = now + pauseNanos;
-    } else if (isProbing) {
-      isProbing = false;
-      pauseNanos = Math.min(2 * pauseNanos, longestPauseNanos);
-      nextProbeNanos = now + pauseNanos;
+    if (!ignoresFailures()) {
+      failures++;
+      pause(pauseNanos());
     }
   }
 
-  /** Whether it leaves the bucket alone, but for a probe now and then. */
-  public synchronized boolean isOpen() {
-    return isOpen;
+  /** Opens the breaker however few failures there were, with a pause of at least this length. */
+  public synchronized void open(String why, Duration minPause) {
+    reason = why;
+    failures = Math.max(failures, failuresToOpen);
+    pause(Math.max(minPause.toNanos(), pauseNanos()));
   }
 
-  /** The last failure; empty when there was none yet. */
+  /** Ends the probe without a verdict. The next one goes through after this many nanoseconds. */
+  public synchronized void pause(long nanos) {
+    isProbing = false;
+    nextProbeNanos = nanoTime.getAsLong() + nanos;
+  }
+
+  @GuardedBy("this")
+  private long pauseNanos() {
+    return pauses.pauseNanos(
+        Math.max(1, failures - failuresToOpen + 1), ThreadLocalRandom.current());
+  }
+
+  /** Returns whether only probes go through. */
+  public synchronized boolean isOpen() {
+    return failures >= failuresToOpen;
+  }
+
+  /** Returns whether not even a probe goes through now. */
+  public synchronized boolean isPaused() {
+    return isOpen() && nextProbeNanos - nanoTime.getAsLong() > 0;
+  }
+
+  /** Returns whether a probe has gone through and its outcome is not known yet. */
+  public synchronized boolean isProbing() {
+    return isProbing;
+  }
+
+  /** Returns whether a failure now can only be that of a request from before the pause. */
+  public synchronized boolean ignoresFailures() {
+    return !isProbing && isPaused();
+  }
+
+  /** Returns when the pause of an open breaker ends or has ended. */
+  public synchronized long nextProbeNanos() {
+    return nextProbeNanos;
+  }
+
+  /** Returns the number of failures since the last success. */
+  public synchronized int failures() {
+    return failures;
+  }
+
+  /** Returns the text of the last failure, which is empty if there was none. */
   public synchronized String reason() {
     return reason;
   }

@@ -19,6 +19,12 @@ public final class OncePerMinute {
     this.nanoClock = nanoClock;
   }
 
+  /** Returns whether to log now, for a caller that does not tell sources apart. */
+  public boolean isDue() {
+    return isDue("");
+  }
+
+  /** Returns whether to log about this source now. If so, its next minute begins. */
   public synchronized boolean isDue(String source) {
     long now = nanoClock.getAsLong();
     loggedAtNanos.values().removeIf(at -> now - at >= TimeUnit.MINUTES.toNanos(1));

@@ -3,43 +3,46 @@ package io.blockring.client.flow;
 import java.util.function.LongSupplier;
 
 /**
- * How much of what failed may be asked again: one question in ten, and ten a second, so that a few
- * failures of a quiet origin are mended. What is not used is saved for ten seconds. Beyond it an
- * error is passed on at once: an origin in trouble is not asked more because it is. Safe for many
- * threads.
+ * Keeps retries and hedged requests to a small part of all requests, so that a server in trouble
+ * does not get more load because of its trouble. Safe for many threads.
  */
 public final class RetryBudget {
-  private static final double PER_QUESTION = 0.1;
-  private static final double PER_SECOND = 10;
-  private static final double MAX_SAVED = 100;
+  private final int requestsPerRetry;
 
-  private final LongSupplier nanoTime;
-  // Both: only under this object's monitor.
-  private double saved = MAX_SAVED;
-  private long savedNanos;
+  /** Each request adds one token, and each retry costs {@link #requestsPerRetry}. */
+  private final TokenBucket tokens;
+
+  /** Creates an origin's budget: one retry for ten requests, ten more a second, 100 saved. */
+  public RetryBudget(LongSupplier nanoTime) {
+    this(10, 10, 100, nanoTime);
+  }
 
   /**
+   * Creates a full budget.
+   *
+   * @param perSecond the retries that time alone allows, for a server that gets few requests
+   * @param maxSaved how many unused retries are kept
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
-  public RetryBudget(LongSupplier nanoTime) {
-    this.nanoTime = nanoTime;
-    this.savedNanos = nanoTime.getAsLong();
+  public RetryBudget(int requestsPerRetry, int perSecond, int maxSaved, LongSupplier nanoTime) {
+    this.requestsPerRetry = requestsPerRetry;
+    this.tokens =
+        new TokenBucket(
+            (double) perSecond * requestsPerRetry, (long) maxSaved * requestsPerRetry, nanoTime);
   }
 
-  /** A question is asked for the first time. */
-  public synchronized void asked() {
-    saved = Math.min(MAX_SAVED, saved + PER_QUESTION);
+  /** Counts a request that is sent for the first time. */
+  public void asked() {
+    tokens.giveBack(1);
   }
 
-  /** Whether a question may be asked once more; it is to be asked then. */
-  public synchronized boolean mayRetry() {
-    long now = nanoTime.getAsLong();
-    saved = Math.min(MAX_SAVED, saved + (now - savedNanos) / 1e9 * PER_SECOND);
-    savedNanos = now;
-    if (saved < 1) {
-      return false;
-    }
-    saved--;
-    return true;
+  /** Takes one retry from the budget, and returns false if there is none. */
+  public boolean mayRetry() {
+    return tokens.tryTake(requestsPerRetry) == 0;
+  }
+
+  /** Counts an extra request that is sent in any case. Later retries pay for it. */
+  public void charge() {
+    tokens.take(requestsPerRetry);
   }
 }

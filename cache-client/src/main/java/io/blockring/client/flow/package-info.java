@@ -1,4 +1,19 @@
-/** Limits bytes per second. The callers decide which traffic gets them. */
+/**
+ * The mechanisms that control how often and how fast something happens, one of each. Use them, or
+ * extend them, before you write another.
+ *
+ * <ul>
+ *   <li>{@link Retry} asks again after a failure, with the pauses of a {@link Backoff}. A {@link
+ *       RetryBudget} bounds the retries of many callers together.
+ *   <li>{@link TokenBucket} limits a rate.
+ *   <li>{@link Breaker} leaves something alone that fails, and probes it now and then.
+ *   <li>{@link PeriodicTask} repeats work on a thread of its own.
+ *   <li>{@link OncePerMinute} keeps a warning from filling the log.
+ * </ul>
+ *
+ * <p>Nothing here knows of blocks, origins or members, or imports another package of ours. The
+ * callers choose the numbers, and decide what counts as a failure.
+ */
 @NullMarked
 package io.blockring.client.flow;
 

@@ -1,6 +1,6 @@
 package io.blockring.client.peer;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import io.blockring.client.flow.RetryBudget;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
@@ -55,31 +55,10 @@ final class HedgedRequest {
   }
 
   /**
-   * Lets one read in 25 cost a second request, and a few more at once after a quiet time: in a
-   * cluster that is slow all over, hedged requests would only be more load. Safe for many threads.
+   * Returns a budget that lets one read in 25 cost a second request, and eight in a burst. In a
+   * cluster that is slow everywhere, more hedged requests would only add load.
    */
-  static final class Budget {
-    private static final int READS_FOR_ONE = 25;
-    private static final int MAX_CONCURRENT = 8;
-
-    private final AtomicInteger reads = new AtomicInteger(MAX_CONCURRENT * READS_FOR_ONE);
-
-    /** A read began. */
-    void read() {
-      if (reads.get() < MAX_CONCURRENT * READS_FOR_ONE) {
-        reads.incrementAndGet();
-      }
-    }
-
-    /** Takes one if there is one. */
-    boolean allowsOne() {
-      return reads.getAndUpdate(had -> had >= READS_FOR_ONE ? had - READS_FOR_ONE : had)
-          >= READS_FOR_ONE;
-    }
-
-    /** For a request that is made in any case: others have to wait for it. */
-    void takeOne() {
-      reads.addAndGet(-READS_FOR_ONE);
-    }
+  static RetryBudget newBudget() {
+    return new RetryBudget(25, 0, 8, System::nanoTime);
   }
 }

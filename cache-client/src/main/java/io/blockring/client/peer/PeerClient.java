@@ -1,6 +1,7 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -52,7 +53,7 @@ public final class PeerClient implements AutoCloseable {
   private final PeerCounters counters = new PeerCounters();
   private final PeerHealth health;
   private final PeerLatencies latencies;
-  private final HedgedRequest.Budget hedges = new HedgedRequest.Budget();
+  private final RetryBudget hedges = HedgedRequest.newBudget();
   private final PeerNames names = new PeerNames();
   private final Watchdog watchdog;
   private final ConcurrentMap<PeerAddress, PeerConnections> forReaders = new ConcurrentHashMap<>();
@@ -187,7 +188,7 @@ public final class PeerClient implements AutoCloseable {
       return;
     }
     counters.probes.increment();
-    hedges.takeOne();
+    hedges.charge();
     int bytes = Math.min(range.length(), PROBE_BYTES);
     BlockRange part = new BlockRange(range.version(), range.blockIndex(), range.offset(), bytes);
     ReadScope scope =
@@ -297,7 +298,7 @@ public final class PeerClient implements AutoCloseable {
    */
   public Answer read(Question question, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
-    hedges.read();
+    hedges.asked();
     Answer answer = ask(question, range, sink, scope);
     switch (answer) {
       case Answer.Complete complete -> counters.complete.increment();
@@ -547,7 +548,7 @@ public final class PeerClient implements AutoCloseable {
 
     private @Nullable PeerAddress whoElseHasIt() {
       for (PeerAddress other : question.others()) {
-        if (!health.isLeftAlone(other) && hedges.allowsOne()) {
+        if (!health.isLeftAlone(other) && hedges.mayRetry()) {
           counters.hedges.increment();
           if (isThere(other, range, scope)) {
             return other;

@@ -1,93 +1,71 @@
 package io.blockring.client.peer;
 
+import io.blockring.client.flow.Breaker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
- * Which peers to leave alone for a while. After a few consecutive failures, a silence, or when it
- * is much slower than others, a peer is paused; when the pause is over one read tries it, and the
- * others go on skipping it until that one has come back; a slow peer must be quick a few times. A
- * peer without trouble is not remembered, so this holds only the troubled ones. Safe for many
- * threads.
+ * Knows which peers to leave alone for a while. Each peer in trouble has a {@link Breaker}, which
+ * opens after a few failures in a row, after one silence, or when the peer is much slower than the
+ * others. One answer brings a failed peer back; a slow peer must be quick several times. A healthy
+ * peer has no entry. Safe for many threads.
  */
 public final class PeerHealth {
 
   /**
    * A peer that is left alone.
    *
-   * @param because for people: what it did, with values and limits
+   * @param because what the peer did, for people
    * @param sinceNanos how long ago the trouble began
-   * @param lastFaultNanos how long ago the peer was last seen to fail
+   * @param lastFaultNanos how long ago the peer last failed
    */
   public record LeftAlone(PeerAddress peer, String because, long sinceNanos, long lastFaultNanos) {}
 
-  /**
-   * @param pausedUntilNanos without meaning while the failures are below the limit
-   * @param isTried whether one read has been let through since the pause was over
-   * @param isSlow answers, and that alone does not end it
-   * @param quickTries of a slow peer, in a row
-   */
-  private record Faults(
-      int failures,
-      long pausedUntilNanos,
-      boolean isTried,
-      boolean isSlow,
-      int quickTries,
-      String because,
-      long sinceNanos,
-      long lastFaultNanos) {
-    Faults tried(long untilNanos) {
-      return new Faults(
-          failures, untilNanos, true, isSlow, quickTries, because, sinceNanos, lastFaultNanos);
-    }
-  }
+  private static final Duration PAUSE_AFTER_SILENCE = Duration.ofSeconds(1);
 
-  private static final long PAUSE_AFTER_SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  /** A slow peer is taken back after this many quick probes in a row. */
+  private static final int QUICK_PROBES = 3;
 
-  /** A slow peer is taken back after this many quick answers in a row. */
-  private static final int QUICK_TRIES = 3;
-
+  private static final long BETWEEN_QUICK_PROBES_NANOS = Duration.ofMillis(300).toNanos();
   private static final long UNASKED_NANOS = Duration.ofSeconds(30).toNanos();
-  private static final long BETWEEN_QUICK_TRIES_NANOS = Duration.ofMillis(300).toNanos();
 
   /**
-   * A slow peer that only ever says that it does not have the block is taken back this long after
-   * it was slow last; each time that it was slow again doubles it.
+   * A slow peer that only sends refusals, which show no speed, is taken back this long after it was
+   * last slow. The time doubles whenever the peer is slow again.
    */
   private static final long SLOW_FOR_NANOS = Duration.ofSeconds(30).toNanos();
 
   private static final int MAX_DOUBLINGS = 4;
 
-  /** A peer that has not been slow for this long begins anew: twice the longest of the above. */
+  /** The doublings are forgotten after twice the longest of those times. */
   private static final long REMEMBERED_NANOS = SLOW_FOR_NANOS << (MAX_DOUBLINGS + 1);
 
-  /**
-   * When a peer was slow; outlives its trouble, because one that is slow for good would otherwise
-   * be taken back again and again.
-   *
-   * @param times since it began
-   * @param lastNanos the last one
-   */
+  /** How often a peer was slow. It outlives the peer's {@link Faults}, so a relapse is noticed. */
   private record Slowness(int times, long lastNanos) {
     boolean isOver(long now) {
       return now - lastNanos >= SLOW_FOR_NANOS << Math.min(times - 1, MAX_DOUBLINGS);
     }
+  }
 
-    boolean isForgotten(long now) {
-      return now - lastNanos >= REMEMBERED_NANOS;
-    }
+  /** The state of one peer in trouble. Its fields change only under the map's lock for the peer. */
+  private final class Faults {
+    final Breaker breaker = breakers.get();
+    final long sinceNanos = nanoTime.getAsLong();
+    volatile long lastFaultNanos;
+    volatile boolean isSlow;
+    int quickProbes;
   }
 
   private final ConcurrentMap<PeerAddress, Faults> troubled = new ConcurrentHashMap<>();
   private final ConcurrentMap<PeerAddress, Slowness> slownesses = new ConcurrentHashMap<>();
-  private final int failuresBeforePause;
-  private final long firstPauseNanos;
-  private final long longestPauseNanos;
+  private final Supplier<Breaker> breakers;
   private final LongSupplier nanoTime;
 
   public PeerHealth(PeerSettings settings) {
@@ -98,83 +76,63 @@ public final class PeerHealth {
     this(settings.failuresBeforePause(), settings.firstPause(), settings.longestPause(), nanoTime);
   }
 
-  /**
-   * @param failuresBeforePause consecutive ones
-   * @param firstPause each further failure doubles it
-   * @param nanoTime {@link System#nanoTime} outside of tests
-   */
+  /** The parameters are those of each peer's {@link Breaker}. */
   public PeerHealth(
       int failuresBeforePause, Duration firstPause, Duration longestPause, LongSupplier nanoTime) {
-    this.failuresBeforePause = failuresBeforePause;
-    this.firstPauseNanos = firstPause.toNanos();
-    this.longestPauseNanos = longestPause.toNanos();
+    this.breakers = () -> new Breaker(failuresBeforePause, firstPause, longestPause, nanoTime);
     this.nanoTime = nanoTime;
   }
 
-  /**
-   * Whether this peer may be asked now. Of many callers after a pause one gets true, and the rest
-   * get false for as long as the next pause would be.
-   */
+  /** Returns whether the peer may be asked now. After a pause, one caller becomes the probe. */
   public boolean mayAsk(PeerAddress peer) {
-    Faults trouble = troubled.get(peer);
-    if (trouble == null || trouble.failures < failuresBeforePause) {
-      return true;
-    }
-    long now = nanoTime.getAsLong();
-    if (trouble.pausedUntilNanos - now > 0) {
-      return false;
-    }
-    return troubled.replace(peer, trouble, trouble.tried(now + pauseNanos(trouble.failures)));
+    return !has(peer, faults -> !faults.breaker.mayAsk());
   }
 
-  /** Whether others should be asked first, be it that its pause is over. Uses up no try. */
+  /** Returns whether others should be asked first, even if the peer's pause is over. */
   public boolean isLeftAlone(PeerAddress peer) {
-    // Almost always nothing is known of it; do not take the map's lock for that.
-    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
-    return trouble != null && trouble.failures >= failuresBeforePause;
+    return has(peer, faults -> faults.breaker.isOpen());
   }
 
-  /** Whether it is only slow: asked last, and never refused. */
+  /** Returns whether the peer is left alone and no probe is due. */
+  public boolean isPaused(PeerAddress peer) {
+    return has(peer, faults -> faults.breaker.isPaused());
+  }
+
+  /** Returns whether the peer is only slow. Such a peer is asked last, but never skipped. */
   boolean isSlow(PeerAddress peer) {
-    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
-    return trouble != null && trouble.isSlow;
+    return has(peer, faults -> faults.isSlow);
   }
 
-  /** Everyone who is left alone now, but for those whom nobody has wanted to ask for long. */
+  private boolean has(PeerAddress peer, Predicate<Faults> condition) {
+    Faults faults = troubled.get(peer);
+    return faults != null && condition.test(faults);
+  }
+
+  /** Returns the number of the peer's failures since its last success. */
+  public int failures(PeerAddress peer) {
+    Faults faults = troubled.get(peer);
+    return faults == null ? 0 : faults.breaker.failures();
+  }
+
+  /** Returns the peers that are left alone, except those that nobody has wanted for a long time. */
   public List<LeftAlone> leftAlone() {
     long now = nanoTime.getAsLong();
     List<LeftAlone> all = new ArrayList<>();
     troubled.forEach(
-        (peer, trouble) -> {
-          if (trouble.failures >= failuresBeforePause
-              && now - trouble.pausedUntilNanos < UNASKED_NANOS) {
+        (peer, faults) -> {
+          Breaker breaker = faults.breaker;
+          if (breaker.isOpen() && now - breaker.nextProbeNanos() < UNASKED_NANOS) {
             all.add(
                 new LeftAlone(
-                    peer, trouble.because, now - trouble.sinceNanos, now - trouble.lastFaultNanos));
+                    peer, breaker.reason(), now - faults.sinceNanos, now - faults.lastFaultNanos));
           }
         });
     return all;
   }
 
-  /** Whether a router should rather ask another peer. Does not use up the one try. */
-  public boolean isPaused(PeerAddress peer) {
-    Faults trouble = troubled.get(peer);
-    return trouble != null && isPaused(trouble, nanoTime.getAsLong());
-  }
-
-  /** Failures of this peer since its last success. */
-  public int failures(PeerAddress peer) {
-    Faults trouble = troubled.get(peer);
-    return trouble == null ? 0 : trouble.failures;
-  }
-
-  /** The peer answered, with bytes or with a refusal. */
+  /** Notes that the peer has answered, with bytes or with a refusal. */
   public void answered(PeerAddress peer) {
-    // Almost always nothing is known of it; do not take the map's lock for that.
-    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
-    if (trouble != null && !(trouble.isSlow && isStillSlow(peer))) {
-      troubled.remove(peer, trouble);
-    }
+    forgetIf(peer, faults -> !faults.isSlow || !isStillSlow(peer));
   }
 
   private boolean isStillSlow(PeerAddress peer) {
@@ -182,106 +140,73 @@ public final class PeerHealth {
     return slowness != null && !slowness.isOver(nanoTime.getAsLong());
   }
 
-  /** It gave bytes that it had without keeping anybody waiting. */
+  /** Notes that the peer has sent stored bytes in time. Only the answer to a probe counts. */
   void wasQuick(PeerAddress peer) {
-    Faults trouble = troubled.isEmpty() ? null : troubled.get(peer);
-    if (trouble == null || !trouble.isSlow || !trouble.isTried) {
-      return; // Only a try counts: what was asked for before it may come from anywhere.
-    }
-    long until = nanoTime.getAsLong() + BETWEEN_QUICK_TRIES_NANOS;
-    Faults better =
-        new Faults(
-            trouble.failures,
-            until,
-            false,
-            true,
-            trouble.quickTries + 1,
-            trouble.because,
-            trouble.sinceNanos,
-            trouble.lastFaultNanos);
-    if (better.quickTries == QUICK_TRIES) {
-      troubled.remove(peer, trouble);
-    } else {
-      troubled.replace(peer, trouble, better);
+    forgetIf(
+        peer,
+        faults -> {
+          if (!faults.isSlow || !faults.breaker.isProbing()) {
+            return false;
+          }
+          faults.breaker.pause(BETWEEN_QUICK_PROBES_NANOS);
+          return ++faults.quickProbes == QUICK_PROBES;
+        });
+  }
+
+  private void forgetIf(PeerAddress peer, Predicate<Faults> isWell) {
+    if (troubled.containsKey(peer)) { // Reads from healthy peers take no lock.
+      troubled.computeIfPresent(peer, (same, faults) -> isWell.test(faults) ? null : faults);
     }
   }
 
-  /** It did not answer as a peer should. */
+  /** Counts a failure of the peer without a description. */
   public void failed(PeerAddress peer) {
     failed(peer, "it failed");
   }
 
-  /**
-   * It did not answer as a peer should.
-   *
-   * @param what it did, for people
-   */
+  /** Counts a failure of the peer, and keeps what happened for people. */
   public void failed(PeerAddress peer, String what) {
-    troubled(peer, 1, 0, false, what);
+    note(peer, false, breaker -> breaker.failed(what));
   }
 
-  /**
-   * It gave no keep-alive.
-   *
-   * @param what was waited for, for people
-   */
+  /** Leaves a peer alone at once because it sent no keep-alive. */
   void silent(PeerAddress peer, String what) {
-    troubled(peer, 1, failuresBeforePause, false, what);
+    note(peer, false, breaker -> failAndOpen(breaker, what));
   }
 
-  /** Another of its ports gave no keep-alive: this one is not waited for on top of that. */
+  /** Leaves this port alone because another port of the same node sent no keep-alive. */
   public void silentElsewhere(PeerAddress peer) {
-    troubled(peer, 0, failuresBeforePause, false, "no keep-alive from another of its ports");
+    String what = "no keep-alive from another of its ports";
+    note(peer, false, breaker -> breaker.open(what, PAUSE_AFTER_SILENCE));
   }
 
-  /**
-   * It keeps readers waiting for bytes that it has, much longer than others do.
-   *
-   * @param what it does, for people
-   */
+  /** Leaves a peer alone at once because it sends stored bytes much more slowly than others. */
   void slow(PeerAddress peer, String what) {
     long now = nanoTime.getAsLong();
-    slownesses.values().removeIf(slowness -> slowness.isForgotten(now));
-    int more = isSameFault(troubled.get(peer), now) ? 0 : 1;
+    slownesses.values().removeIf(slowness -> now - slowness.lastNanos >= REMEMBERED_NANOS);
+    int more = has(peer, faults -> faults.breaker.ignoresFailures()) ? 0 : 1;
     slownesses.merge(
         peer, new Slowness(1, now), (before, first) -> new Slowness(before.times + more, now));
-    troubled(peer, 1, failuresBeforePause, true, what);
+    note(peer, true, breaker -> failAndOpen(breaker, what));
   }
 
-  /**
-   * @param more failures
-   * @param atLeast how many failures it counts for; with the limit it is paused for a second at
-   *     least
-   */
-  private void troubled(PeerAddress peer, int more, int atLeast, boolean isSlow, String what) {
-    long now = nanoTime.getAsLong();
+  private static void failAndOpen(Breaker breaker, String what) {
+    breaker.failed(what);
+    breaker.open(what, PAUSE_AFTER_SILENCE);
+  }
+
+  private void note(PeerAddress peer, boolean isSlow, Consumer<Breaker> fault) {
     troubled.compute(
         peer,
-        (address, before) -> {
-          if (before != null && isSameFault(before, now)) {
-            return before;
+        (same, known) -> {
+          Faults faults = known != null ? known : new Faults();
+          if (!faults.breaker.ignoresFailures()) {
+            faults.isSlow = isSlow;
+            faults.quickProbes = 0;
+            faults.lastFaultNanos = nanoTime.getAsLong();
+            fault.accept(faults.breaker);
           }
-          int failures = Math.max(atLeast, before == null ? 1 : before.failures + more);
-          long least = atLeast == 0 ? 0 : PAUSE_AFTER_SILENCE_NANOS;
-          long pause = Math.max(least, pauseNanos(failures));
-          long since = before == null ? now : before.sinceNanos;
-          return new Faults(failures, now + pause, false, isSlow, 0, what, since, now);
+          return faults;
         });
-  }
-
-  /** Whether what came to light now was sent before the pause began. */
-  private boolean isSameFault(@Nullable Faults known, long now) {
-    return known != null && !known.isTried && isPaused(known, now);
-  }
-
-  private boolean isPaused(Faults trouble, long now) {
-    return trouble.failures >= failuresBeforePause && trouble.pausedUntilNanos - now > 0;
-  }
-
-  private long pauseNanos(int failures) {
-    int doublings = Math.max(0, failures - failuresBeforePause);
-    return doublings > 20
-        ? longestPauseNanos
-        : Math.min(longestPauseNanos, firstPauseNanos << doublings);
   }
 }

@@ -63,6 +63,43 @@ class BreakerTest {
     assertThat(breaker.mayAsk()).isTrue();
   }
 
+  @Test
+  void stays_closed_until_enough_failures_come_in_a_row() {
+    Breaker tolerant = new Breaker(2, Duration.ofSeconds(2), Duration.ofSeconds(5), clock::get);
+    tolerant.failed("reset");
+    tolerant.succeeded();
+    tolerant.failed("reset");
+    assertThat(tolerant.mayAsk()).isTrue();
+    assertThat(tolerant.isProbing()).isFalse();
+    tolerant.failed("reset");
+    pass(1999);
+    assertThat(tolerant.mayAsk()).isFalse();
+    pass(1);
+    assertThat(tolerant.mayAsk()).isTrue();
+    assertThat(tolerant.isProbing()).isTrue();
+  }
+
+  @Test
+  void can_be_opened_without_a_failure_and_for_longer() {
+    breaker.open("silent", Duration.ofSeconds(7));
+    pass(6999);
+    assertThat(breaker.mayAsk()).isFalse();
+    pass(1);
+    assertThat(breaker.mayAsk()).isTrue();
+  }
+
+  @Test
+  void a_probe_without_a_verdict_leaves_it_open_until_the_next() {
+    breaker.failed("refused");
+    pass(2000);
+    assertThat(breaker.mayAsk()).isTrue();
+    breaker.pause(Duration.ofMillis(300).toNanos());
+    assertThat(breaker.mayAsk()).isFalse();
+    pass(300);
+    assertThat(breaker.mayAsk()).isTrue();
+    assertThat(breaker.isOpen()).isTrue();
+  }
+
   private void pass(long millis) {
     clock.addAndGet(Duration.ofMillis(millis).toNanos());
   }

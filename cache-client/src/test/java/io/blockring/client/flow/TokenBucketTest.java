@@ -36,6 +36,26 @@ class TokenBucketTest {
   }
 
   @Test
+  void a_caller_who_will_not_wait_takes_nothing_and_learns_when_to_come_back() {
+    TokenBucket bucket = new TokenBucket(2, 3, nanos::get);
+    assertThat(bucket.tryTake(3)).isZero();
+    assertThat(bucket.tryTake(1)).isEqualTo(SECOND / 2);
+    nanos.addAndGet(SECOND / 2);
+    assertThat(bucket.tryTake(1)).isZero();
+  }
+
+  @Test
+  void without_a_rate_only_what_is_given_back_can_be_taken_up_to_the_capacity() {
+    TokenBucket bucket = new TokenBucket(0, 2, nanos::get);
+    bucket.take(2);
+    nanos.addAndGet(60 * SECOND);
+    assertThat(bucket.tryTake(1)).isEqualTo(Long.MAX_VALUE);
+    bucket.giveBack(5);
+    assertThat(bucket.tryTake(3)).isPositive();
+    assertThat(bucket.tryTake(2)).isZero();
+  }
+
+  @Test
   void a_reserve_is_left_to_those_who_may_have_all() {
     TokenBucket bucket = bucket(1_000, Duration.ofSeconds(1));
     bucket.take(750);

@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.flow.RetryBudget;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -142,17 +143,17 @@ class PeerLatenciesTest {
 
   @Test
   void one_read_in_25_may_cost_a_second_request() {
-    HedgedRequest.Budget budget = new HedgedRequest.Budget();
+    RetryBudget budget = HedgedRequest.newBudget();
     int atFirst = 0;
-    while (budget.allowsOne()) {
+    while (budget.mayRetry()) {
       atFirst++;
     }
     assertThat(atFirst).isEqualTo(8);
-    budget.takeOne();
+    budget.charge();
     int later = 0;
     for (int reads = 0; reads < 2_500; reads++) {
-      budget.read();
-      later += budget.allowsOne() ? 1 : 0;
+      budget.asked();
+      later += budget.mayRetry() ? 1 : 0;
     }
     assertThat(later).isEqualTo(99);
   }

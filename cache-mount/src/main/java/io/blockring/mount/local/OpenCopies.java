@@ -1,5 +1,6 @@
 package io.blockring.mount.local;
 
+import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
@@ -8,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,7 +21,6 @@ import org.slf4j.LoggerFactory;
 final class OpenCopies {
   private static final Logger log = LoggerFactory.getLogger(OpenCopies.class);
   private static final long MIN_READ_BYTES = 256 * 1024;
-  private static final long WARNING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final class Use {
     /** Changed only inside the map's compute methods. */
@@ -36,7 +35,7 @@ final class OpenCopies {
   private final LocalDirectory directory;
   private final ToIntBiFunction<Version, Integer> ownerOf;
   private final Map<Digest, Use> uses = new ConcurrentHashMap<>();
-  private volatile long nextWarningNanos = System.nanoTime();
+  private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
   OpenCopies(LocalDirectory directory, ToIntBiFunction<Version, Integer> ownerOf) {
     this.directory = directory;
@@ -133,8 +132,7 @@ final class OpenCopies {
   }
 
   private void warn(Version version, IOException cause) {
-    if (System.nanoTime() - nextWarningNanos >= 0) {
-      nextWarningNanos = System.nanoTime() + WARNING_PAUSE_NANOS;
+    if (warnings.isDue()) {
       log.warn("{} has no local copy and is read from the cluster: {}", version, cause.toString());
     }
   }

@@ -3,8 +3,8 @@ package io.blockring.cachectl.command;
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.ExitCode;
-import io.blockring.cachectl.screen.Human;
 import io.blockring.client.credentials.ContextException;
+import io.blockring.client.units.Durations;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -141,7 +141,7 @@ public final class Cachectl {
       node.addSubcommand(new DrainCommand(root.invocation));
     }
     headExamples(line);
-    return line.registerConverter(Duration.class, Human::duration)
+    return line.registerConverter(Duration.class, Durations::parse)
         .setUsageHelpWidth(100)
         .setAllowSubcommandsAsOptionParameters(true)
         .setOut(new PrintWriter(environment.out(), true, StandardCharsets.UTF_8))

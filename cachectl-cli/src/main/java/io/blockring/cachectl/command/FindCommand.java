@@ -3,7 +3,7 @@ package io.blockring.cachectl.command;
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Request;
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.ByteSize;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +79,7 @@ final class FindCommand implements Callable<Integer> {
 
   private long size() throws CommandFailure {
     try {
-      return Human.size(larger);
+      return ByteSize.parse(larger).bytes();
     } catch (IllegalArgumentException e) {
       throw new CommandFailure(ExitCode.USAGE, "--larger: " + e.getMessage());
     }

@@ -1,17 +1,13 @@
 package io.blockring.cachectl.screen;
 
-import java.time.Duration;
+import io.blockring.client.units.ByteSize;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Sizes and times in words and back. */
 public final class Human {
-  private static final Pattern SIZE = Pattern.compile("(\\d{1,19})\\s*(?:([KMGTP])(i?))?B?");
-  private static final Pattern TIME = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 
   private Human() {}
@@ -89,60 +85,10 @@ public final class Human {
    * @throws IllegalArgumentException names the text and the form
    */
   public static long rate(String text) {
-    long bytes = size(text.replaceFirst("/s$", ""));
+    long bytes = ByteSize.parse(text.replaceFirst("/s$", "")).bytes();
     if (bytes == 0) {
       throw new IllegalArgumentException("'" + text + "' is not above 0");
     }
     return bytes;
-  }
-
-  /**
-   * Reads {@code 500}, {@code 64KiB}, {@code 10MB}, as the settings of a node do: its parser would
-   * bring the libraries of a node, and with them half a second to every command.
-   *
-   * @return bytes
-   * @throws IllegalArgumentException names the text and the form
-   */
-  public static long size(String text) {
-    Matcher matcher = SIZE.matcher(text.strip());
-    if (!matcher.matches()) {
-      throw new IllegalArgumentException(
-          "'"
-              + text
-              + "' is not a size: write a whole number, with KB, MB, GB, TB or KiB, MiB, GiB, TiB");
-    }
-    try {
-      long bytes = Long.parseLong(matcher.group(1));
-      if (matcher.group(2) != null) {
-        long thousand = matcher.group(3).isEmpty() ? 1000 : 1024;
-        for (int power = "KMGTP".indexOf(matcher.group(2)); power >= 0; power--) {
-          bytes = Math.multiplyExact(bytes, thousand);
-        }
-      }
-      return bytes;
-    } catch (ArithmeticException | NumberFormatException e) {
-      throw new IllegalArgumentException("'" + text + "' is more than 2^63 bytes", e);
-    }
-  }
-
-  /**
-   * Reads {@code 90s}, {@code 30m}, {@code 2h}, {@code 7d}, {@code 500ms}.
-   *
-   * @throws IllegalArgumentException names the text and the form
-   */
-  public static Duration duration(String text) {
-    Matcher matcher = TIME.matcher(text.strip());
-    if (!matcher.matches()) {
-      throw new IllegalArgumentException(
-          "'" + text + "' is not a time: a whole number of at most 9 digits and ms, s, m, h or d");
-    }
-    long number = Long.parseLong(matcher.group(1));
-    return switch (matcher.group(2)) {
-      case "ms" -> Duration.ofMillis(number);
-      case "s" -> Duration.ofSeconds(number);
-      case "m" -> Duration.ofMinutes(number);
-      case "h" -> Duration.ofHours(number);
-      default -> Duration.ofDays(number);
-    };
   }
 }

@@ -2,6 +2,7 @@ package io.blockring.node.cluster.state;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.names.Digest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,8 +45,6 @@ public final class ClusterState implements AutoCloseable {
    */
   private static final int MEMBER_RESERVE_BYTES = 2 << 20;
 
-  private static final long WARNINGS_APART_NANOS = Duration.ofMinutes(1).toNanos();
-
   /**
    * Whose version is the time at which tombstones were let go last. Of two cluster states the one
    * in which it is later stands: see {@link #merge(Collection, Collection)}.
@@ -72,7 +71,7 @@ public final class ClusterState implements AutoCloseable {
   @GuardedBy("writeLock")
   private boolean isClosed;
 
-  private volatile long nextWarningNanos;
+  private final OncePerMinute warnings;
   private volatile Contents contents;
 
   /** Everything at one moment. */
@@ -95,7 +94,7 @@ public final class ClusterState implements AutoCloseable {
   private ClusterState(
       StateFile file, String author, Collection<StateRecord> records, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.nextWarningNanos = nanoTime.getAsLong();
+    this.warnings = new OncePerMinute(nanoTime);
     this.file = file;
     this.author = author;
     TreeMap<RecordKey, StateRecord> map = new TreeMap<>();
@@ -421,9 +420,7 @@ public final class ClusterState implements AutoCloseable {
 
   void refuse(String reason) {
     refusedRecords.increment();
-    long now = nanoTime.getAsLong();
-    if (now - nextWarningNanos >= 0) {
-      nextWarningNanos = now + WARNINGS_APART_NANOS;
+    if (warnings.isDue()) {
       LOG.warn("a record is refused ({} so far; one line a minute): {}", refusedRecords(), reason);
     }
   }

@@ -2,6 +2,7 @@ package io.blockring.node.serve.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.OncePerMinute;
+import io.blockring.client.flow.TokenBucket;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.function.LongSupplier;
@@ -14,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * length of secrets keeps guessing hopeless. Safe for many threads.
  */
 public final class FailedLogins {
-  public static final int MAX_CONCURRENT = 20;
+  public static final int MAX_BURST = 20;
   public static final Duration ONE_PER = Duration.ofSeconds(6);
   private static final int MAX_ADDRESSES = 10_000;
   private static final Logger LOG = LoggerFactory.getLogger(FailedLogins.class);
@@ -23,9 +24,9 @@ public final class FailedLogins {
   private final LongSupplier nanoClock;
   private final OncePerMinute warnings;
 
-  /** When each address will have made up for its failures, in order of use. */
+  /** The allowance of each address, in the order of last use. */
   @GuardedBy("this")
-  private final LinkedHashMap<String, Long> clearAtNanos = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<String, TokenBucket> allowed = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
    * @param port its name in the log
@@ -38,20 +39,16 @@ public final class FailedLogins {
 
   /** Counts a failed login. Returns how long the address should wait; zero within its limit. */
   public synchronized Duration add(String address) {
-    long now = nanoClock.getAsLong();
-    long debt = Math.max(0, clearAtNanos.getOrDefault(address, now) - now);
-    long excess = debt - (MAX_CONCURRENT - 1) * ONE_PER.toNanos();
-    if (excess > 0) {
-      if (warnings.isDue(address)) {
-        LOG.warn(
-            "more than {} failed logins at the {} port from {}", MAX_CONCURRENT, port, address);
-      }
-      return Duration.ofNanos(excess);
+    TokenBucket logins =
+        allowed.computeIfAbsent(
+            address, _ -> new TokenBucket(1.0 / ONE_PER.toSeconds(), MAX_BURST, nanoClock));
+    if (allowed.size() > MAX_ADDRESSES) {
+      allowed.pollFirstEntry();
     }
-    clearAtNanos.put(address, now + debt + ONE_PER.toNanos());
-    if (clearAtNanos.size() > MAX_ADDRESSES) {
-      clearAtNanos.pollFirstEntry();
+    Duration wait = Duration.ofNanos(logins.tryTake(1));
+    if (wait.isPositive() && warnings.isDue(address)) {
+      LOG.warn("more than {} failed logins at the {} port from {}", MAX_BURST, port, address);
     }
-    return Duration.ZERO;
+    return wait;
   }
 }

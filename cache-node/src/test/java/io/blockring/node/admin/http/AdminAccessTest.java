@@ -271,7 +271,7 @@ class AdminAccessTest {
 
   @Test
   void guessing_is_slowed_down() throws Exception {
-    for (int i = 0; i < FailedLogins.MAX_CONCURRENT; i++) {
+    for (int i = 0; i < FailedLogins.MAX_BURST; i++) {
       assertRefused(
           ask("GET", "/api/v1/status", "authorization", "Bearer guess-" + i), 401, "unauthorized");
     }

@@ -12,7 +12,7 @@ class RateLimitsTest {
   @Test
   void one_more_guess_is_free_after_a_while() {
     FailedLogins logins = new FailedLogins("admin", () -> now);
-    for (int i = 0; i < FailedLogins.MAX_CONCURRENT; i++) {
+    for (int i = 0; i < FailedLogins.MAX_BURST; i++) {
       assertThat(logins.add("a")).isZero();
     }
     assertThat(logins.add("a")).isEqualTo(FailedLogins.ONE_PER);
