@@ -1,12 +1,9 @@
 package io.blockring.store.disk;
 
+import io.blockring.client.flow.WorkerPool;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -32,8 +29,8 @@ public final class DiskExecutor {
     }
   }
 
-  private final ThreadPoolExecutor readers;
-  private final ThreadPoolExecutor writers;
+  private final WorkerPool readers;
+  private final WorkerPool writers;
   private final DeviceCalls reads = new DeviceCalls();
   private final DeviceCalls writes = new DeviceCalls();
   private final LongAdder shed = new LongAdder();
@@ -43,8 +40,8 @@ public final class DiskExecutor {
    * @param queueBound tasks that may wait, for reads and for writes each
    */
   public DiskExecutor(String name, int readThreads, int writeThreads, int queueBound) {
-    readers = pool(name + "-read-", readThreads, queueBound);
-    writers = pool(name + "-write-", writeThreads, queueBound);
+    readers = WorkerPool.onPlatformThreads(name + "-read-", readThreads, queueBound);
+    writers = WorkerPool.onPlatformThreads(name + "-write-", writeThreads, queueBound);
   }
 
   /**
@@ -75,7 +72,7 @@ public final class DiskExecutor {
     refuseWaiting(writers);
   }
 
-  private static void refuseWaiting(ThreadPoolExecutor pool) {
+  private static void refuseWaiting(WorkerPool pool) {
     List<Runnable> waiting = new ArrayList<>();
     pool.getQueue().drainTo(waiting);
     for (Runnable task : waiting) {
@@ -117,32 +114,15 @@ public final class DiskExecutor {
     readers.shutdown();
     writers.shutdown();
     long deadline = System.nanoTime() + timeout.toNanos();
-    try {
-      return writers.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS)
-          && readers.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+    return writers.awaitEnd(timeout)
+        && readers.awaitEnd(Duration.ofNanos(deadline - System.nanoTime()));
   }
 
-  private boolean tryRun(ThreadPoolExecutor pool, Runnable task) {
-    try {
-      pool.execute(task);
-      return true;
-    } catch (RejectedExecutionException e) {
+  private boolean tryRun(WorkerPool pool, Runnable task) {
+    boolean isTaken = pool.tryExecute(task);
+    if (!isTaken) {
       shed.increment();
-      return false;
     }
-  }
-
-  private static ThreadPoolExecutor pool(String name, int threads, int queueBound) {
-    return new ThreadPoolExecutor(
-        threads,
-        threads,
-        0,
-        TimeUnit.SECONDS,
-        new ArrayBlockingQueue<>(queueBound),
-        Thread.ofPlatform().daemon().name(name, 0).factory());
+    return isTaken;
   }
 }

@@ -1,15 +1,15 @@
 package io.blockring.client.peer;
 
+import io.blockring.client.flow.WorkerPool;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -22,18 +22,9 @@ final class PeerNames implements AutoCloseable {
   private static final int QUEUE = 256;
 
   private final ConcurrentMap<String, InetAddress> lastKnown = new ConcurrentHashMap<>();
-  private final ThreadPoolExecutor lookups =
-      new ThreadPoolExecutor(
-          THREADS,
-          THREADS,
-          10,
-          TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(QUEUE),
-          Thread.ofPlatform().daemon().name("blockring-peer-names-", 0).factory());
-
-  PeerNames() {
-    lookups.allowCoreThreadTimeOut(true);
-  }
+  private final WorkerPool lookups =
+      WorkerPool.onPlatformThreads("blockring-peer-names-", THREADS, QUEUE)
+          .endingIdleThreadsAfter(Duration.ofSeconds(10));
 
   InetSocketAddress resolve(PeerAddress peer, long timeoutNanos) throws PeerFault {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(peer.host());

@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -30,6 +31,11 @@ public record ReadScope(String traceId, Supplier<TrafficClass> forWhom, long dea
   public static ReadScope forReader(long deadlineMillis) {
     return new ReadScope(
         newTraceId(), TrafficClass.READ, System.nanoTime() + deadlineMillis * 1_000_000);
+  }
+
+  /** Returns a scope with a new trace id, whose deadline is this far from now. */
+  public static ReadScope of(TrafficClass trafficClass, Duration timeout) {
+    return new ReadScope(newTraceId(), trafficClass, System.nanoTime() + timeout.toNanos());
   }
 
   /** 16 random hex digits. */

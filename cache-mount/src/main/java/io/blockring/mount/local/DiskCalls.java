@@ -1,12 +1,12 @@
 package io.blockring.mount.local;
 
+import io.blockring.client.flow.WorkerPool;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +21,9 @@ final class DiskCalls implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DiskCalls.class);
   private static final int WORKERS = 8;
 
-  private final ThreadPoolExecutor workers = Fetcher.workers("copy-disk-", WORKERS);
+  private final WorkerPool workers =
+      WorkerPool.onPlatformThreads("copy-disk-", WORKERS, Fetcher.MAX_QUEUED);
   private final Set<Future<?>> late = ConcurrentHashMap.newKeySet();
-
-  DiskCalls() {
-    workers.setRejectedExecutionHandler(new ThreadPoolExecutor.AbortPolicy());
-  }
 
   /** Whether a call is still running after its deadline. */
   boolean isHanging() {

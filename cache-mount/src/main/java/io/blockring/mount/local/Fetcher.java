@@ -1,6 +1,7 @@
 package io.blockring.mount.local;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
@@ -12,7 +13,6 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +32,7 @@ final class Fetcher implements AutoCloseable {
   private static final int PREFETCH_WORKERS = 8;
   private static final int DEMAND_WORKERS = 16;
   private static final int SYNC_WORKERS = 4;
+  static final int MAX_QUEUED = 1024;
   private static final int MAX_FILLING = 256;
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
@@ -68,18 +69,11 @@ final class Fetcher implements AutoCloseable {
     }
   }
 
-  /**
-   * Platform threads, because they wait for the disk. With a full queue the caller does the work.
-   */
-  static ThreadPoolExecutor workers(String name, int count) {
-    return new ThreadPoolExecutor(
-        count,
-        count,
-        0,
-        TimeUnit.SECONDS,
-        new ArrayBlockingQueue<>(1024),
-        Thread.ofPlatform().name(name, 0).daemon().factory(),
-        new ThreadPoolExecutor.CallerRunsPolicy());
+  /** Returns threads that may wait for the disk. With a full queue the caller does the work. */
+  private static WorkerPool workers(String name, int count) {
+    WorkerPool pool = WorkerPool.onPlatformThreads(name, count, MAX_QUEUED);
+    pool.setRejectedExecutionHandler(new ThreadPoolExecutor.CallerRunsPolicy());
+    return pool;
   }
 
   /** Starts to fetch a block for a waiting program; false when the block is there or on its way. */
@@ -113,8 +107,7 @@ final class Fetcher implements AutoCloseable {
   }
 
   static ReadScope scopeAhead(Duration deadline) {
-    return new ReadScope(
-        ReadScope.newTraceId(), TrafficClass.READ_AHEAD, System.nanoTime() + deadline.toNanos());
+    return ReadScope.of(TrafficClass.READ_AHEAD, deadline);
   }
 
   private synchronized void pause() throws InterruptedException {

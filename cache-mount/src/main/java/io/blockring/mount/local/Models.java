@@ -2,6 +2,7 @@ package io.blockring.mount.local;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
@@ -16,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -43,7 +43,8 @@ final class Models implements AutoCloseable {
   private final Namespace cluster;
   private final Duration deadline;
   private final Consumer<OpenObject> prefetch;
-  private final ThreadPoolExecutor worker = Fetcher.workers("copy-models-", 1);
+  private final WorkerPool worker =
+      WorkerPool.onPlatformThreads("copy-models-", 1, Fetcher.MAX_QUEUED);
 
   /** All ranks open the same files, and one look is enough. */
   private final Cache<Version, Boolean> seen =
@@ -60,8 +61,6 @@ final class Models implements AutoCloseable {
     this.cluster = cluster;
     this.deadline = deadline;
     this.prefetch = prefetch;
-    // An open must never wait for this work.
-    worker.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
   void opened(OpenObject object) {
@@ -73,7 +72,7 @@ final class Models implements AutoCloseable {
     if (version != null
         && (hasModelName || key.endsWith(INDEX) || following.getIfPresent(object.name()) != null)
         && seen.asMap().putIfAbsent(version, true) == null) {
-      worker.execute(() -> lookAt(object));
+      worker.tryExecute(() -> lookAt(object)); // An open must never wait for this work.
     }
   }
 

@@ -1,9 +1,9 @@
 package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteBudget;
@@ -11,16 +11,15 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.handoff.BlockCopier;
+import io.blockring.node.cluster.handoff.BlockCopier.Outcome;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -39,7 +38,7 @@ public final class LocalCopies implements AutoCloseable {
 
   private static final int MAX_CONCURRENT = 4;
   private static final int MAX_WAITING = 4_096;
-  private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** Pauses between attempts double up to this one: 10 s in all. */
   private static final long LAST_PAUSE_MILLIS = 5_120;
@@ -47,28 +46,16 @@ public final class LocalCopies implements AutoCloseable {
   /** An owner that lacks a block this long after the read will not store it. */
   private static final long OWNER_WRITE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private enum Attempt {
-    STORED,
-    BUSY,
-    MISSING
-  }
-
   private final BlockStore store;
-  private final ByteBudget budget;
+  private final BlockCopier copier;
   private final MemoryTier memory;
   private final BlockSource owners;
   private final Predicate<BlockRange> isOwner;
   private final LongSupplier nanoTime;
   private final LongAdder skipped = new LongAdder();
   private final Set<BlockKey> pending = ConcurrentHashMap.newKeySet();
-  private final ThreadPoolExecutor threads =
-      new ThreadPoolExecutor(
-          MAX_CONCURRENT,
-          MAX_CONCURRENT,
-          0,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(MAX_WAITING),
-          Thread.ofVirtual().name("local-copy").factory());
+  private final WorkerPool queue =
+      WorkerPool.onVirtualThreads("local-copy", MAX_CONCURRENT, MAX_WAITING);
   private final ConcurrentMap<BlockKey, RoaringBitmap> readBytes =
       Caffeine.newBuilder()
           .maximumWeight(RANGES_BYTES)
@@ -91,7 +78,7 @@ public final class LocalCopies implements AutoCloseable {
     this.nanoTime = nanoTime;
     this.memory = memory;
     this.store = store;
-    this.budget = budget;
+    this.copier = new BlockCopier(store, budget);
     this.owners = owners;
   }
 
@@ -102,10 +89,9 @@ public final class LocalCopies implements AutoCloseable {
   /** A reader of this node has received a range of a block that other members own. */
   void onRead(BlockRange range) {
     if (completesBlock(range) && pending.add(range.key())) {
-      try {
-        long now = nanoTime.getAsLong();
-        threads.execute(() -> copy(BlockRange.whole(range.version(), range.blockIndex()), now));
-      } catch (RejectedExecutionException e) {
+      long now = nanoTime.getAsLong();
+      if (!queue.tryExecute(
+          () -> copy(BlockRange.whole(range.version(), range.blockIndex()), now))) {
         pending.remove(range.key());
         skipped.increment();
       }
@@ -130,12 +116,13 @@ public final class LocalCopies implements AutoCloseable {
   private void copy(BlockRange block, long readNanos) {
     try {
       for (long pause = 20; !store.contains(block.key()); pause *= 2) {
-        Attempt attempt = tryCopy(block);
-        if (attempt == Attempt.STORED) {
+        Outcome outcome =
+            copier.copyIfQuiet(BlockCopier.Block.of(block), sink -> fetch(block, sink)).outcome();
+        if (outcome == Outcome.STORED) {
           break;
         }
         boolean isLate = nanoTime.getAsLong() - readNanos > OWNER_WRITE_NANOS;
-        if (pause > LAST_PAUSE_MILLIS || (attempt == Attempt.MISSING && isLate)) {
+        if (pause > LAST_PAUSE_MILLIS || (outcome == Outcome.MISSING && isLate)) {
           skipped.increment();
           return;
         }
@@ -153,29 +140,8 @@ public final class LocalCopies implements AutoCloseable {
     }
   }
 
-  private Attempt tryCopy(BlockRange block) {
-    VolumeId volume = block.version().name().volume();
-    try (ByteBudget.Loan loan = budget.borrowIfQuiet();
-        BlockStore.Reservation room =
-            loan == null
-                ? null
-                : store.reserveCopy(block.key(), volume, block.placementHash(), block.length())) {
-      if (loan == null || room == null) {
-        return Attempt.BUSY;
-      }
-      ByteBuffer bytes = loan.buffer().limit(block.length());
-      ReadScope scope =
-          new ReadScope(
-              ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + DEADLINE_NANOS);
-      Answer answer = memory.read(owners, block, new ByteSink.IntoBuffer(bytes), scope);
-      if (!(answer instanceof Answer.Complete)) {
-        return Attempt.MISSING;
-      }
-      // The buffer belongs to the store until the write has ended.
-      return room.commit(bytes.flip()).join() ? Attempt.STORED : Attempt.BUSY;
-    } catch (IOException e) {
-      throw new IllegalStateException("a buffer never refuses bytes", e);
-    }
+  private Answer fetch(BlockRange block, ByteSink sink) throws IOException {
+    return memory.read(owners, block, sink, ReadScope.of(TrafficClass.REPAIR, TIMEOUT));
   }
 
   /** Blocks that wait to be copied or are being copied. */
@@ -190,6 +156,6 @@ public final class LocalCopies implements AutoCloseable {
 
   @Override
   public void close() {
-    threads.shutdownNow();
+    queue.shutdownNow();
   }
 }

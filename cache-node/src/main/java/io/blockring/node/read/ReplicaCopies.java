@@ -2,6 +2,7 @@ package io.blockring.node.read;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
@@ -14,10 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -58,7 +55,7 @@ public final class ReplicaCopies implements AutoCloseable {
   private final Asking asking;
 
   /** By member: one that hangs holds up none but its own. */
-  private final Map<String, Executor> executors = new ConcurrentHashMap<>();
+  private final Map<String, WorkerPool> queues = new ConcurrentHashMap<>();
 
   private final LongAdder asked = new LongAdder();
   private final LongAdder dropped = new LongAdder();
@@ -77,7 +74,10 @@ public final class ReplicaCopies implements AutoCloseable {
       return;
     }
     for (Routes.Member owner : owners.subList(1, owners.size())) {
-      executors.computeIfAbsent(owner.id(), this::executorFor).execute(() -> ask(owner, block));
+      WorkerPool queue = queues.computeIfAbsent(owner.id(), ReplicaCopies::newQueue);
+      if (!queue.tryExecute(() -> ask(owner, block))) {
+        dropped.increment();
+      }
     }
   }
 
@@ -100,19 +100,10 @@ public final class ReplicaCopies implements AutoCloseable {
     return dropped.sum();
   }
 
-  /** Its threads end when nothing is left to copy. */
-  private Executor executorFor(String member) {
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            MAX_CONCURRENT,
-            MAX_CONCURRENT,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(MAX_WAITING),
-            Thread.ofVirtual().name("replicate-" + member).factory(),
-            (_, _) -> dropped.increment());
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
+  /** The pool needs no closing, because its threads end when nothing is left to copy. */
+  private static WorkerPool newQueue(String member) {
+    return WorkerPool.onVirtualThreads("replicate-" + member, MAX_CONCURRENT, MAX_WAITING)
+        .endingIdleThreadsAfter(Duration.ofSeconds(1));
   }
 
   private void ask(Routes.Member owner, BlockRange block) {
@@ -121,9 +112,7 @@ public final class ReplicaCopies implements AutoCloseable {
       dropped.increment();
       return;
     }
-    ReadScope scope =
-        new ReadScope(
-            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + TIMEOUT.toNanos());
+    ReadScope scope = ReadScope.of(TrafficClass.REPAIR, TIMEOUT);
     asked.increment();
     try {
       asking.fill(

@@ -2,6 +2,8 @@ package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
@@ -10,6 +12,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.handoff.BlockCopier;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.store.BlockStore;
@@ -22,10 +25,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
@@ -46,7 +46,6 @@ public final class CacheOnWrite implements AutoCloseable {
   private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
   private static final int CONCURRENT_OBJECTS = 8;
   private static final int MAX_WAITING = 1_000;
-  private static final int PAUSE_MILLIS = 20;
 
   /**
    * A write that the bucket has acknowledged.
@@ -70,17 +69,12 @@ public final class CacheOnWrite implements AutoCloseable {
   private final Namespace namespace;
   private final BlockStore store;
   private final ByteBudget buffers;
+  private final BlockCopier copier;
   private final Supplier<ClusterView> view;
   private final ControlClient control;
   private final LongAdder failures = new LongAdder();
-  private final ExecutorService threads =
-      new ThreadPoolExecutor(
-          CONCURRENT_OBJECTS,
-          CONCURRENT_OBJECTS,
-          0,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(MAX_WAITING),
-          Thread.ofVirtual().name("cache-on-write").factory());
+  private final WorkerPool queue =
+      WorkerPool.onVirtualThreads("cache-on-write", CONCURRENT_OBJECTS, MAX_WAITING);
 
   public CacheOnWrite(
       Namespace namespace,
@@ -91,6 +85,7 @@ public final class CacheOnWrite implements AutoCloseable {
     this.namespace = namespace;
     this.store = store;
     this.buffers = buffers;
+    this.copier = new BlockCopier(store, buffers);
     this.view = view;
     this.control = control;
   }
@@ -98,7 +93,7 @@ public final class CacheOnWrite implements AutoCloseable {
   /** Takes the bodies over. Returns when the object is resident, or after 20 s; never fails. */
   public void keep(Written written) {
     try {
-      threads.submit(() -> run(written)).get(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+      queue.submit(() -> run(written)).get(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       failures.increment();
       written.bodies.forEach(UploadSpool.Body::discard);
@@ -154,17 +149,8 @@ public final class CacheOnWrite implements AutoCloseable {
         spooled.removeFirst().discard();
         spooled.getFirst().read(bytes);
       }
-      while (store.isBehind() && !scope.isExpired()) {
-        Thread.sleep(PAUSE_MILLIS);
-      }
-      try (BlockStore.Reservation room =
-          store.reserve(
-              block.key(),
-              block.version().name().volume(),
-              block.placementHash(),
-              block.length())) {
-        return room != null && room.commit(bytes.flip()).join();
-      }
+      return copier.storeOwned(BlockCopier.Block.of(block), bytes.flip(), scope).outcome()
+          == BlockCopier.Outcome.STORED;
     } catch (IOException e) {
       LOG.warn("{} and the blocks after it come from the bucket: {}", block, e.getMessage());
       spooled.clear();
@@ -176,8 +162,7 @@ public final class CacheOnWrite implements AutoCloseable {
    * @param isNew whether this node has just stored the block
    */
   private void bringToOwners(BlockRange block, int replicas, boolean isNew) throws IOException {
-    List<Member> owners =
-        view.get().candidates(block.placementHash(), replicas).stream().limit(replicas).toList();
+    List<Member> owners = view.get().owners(block.placementHash(), replicas);
     for (Member owner : owners) {
       if (!isNew || !(owner.isSelf() || offer(owner, block))) {
         fill(owner, block);
@@ -194,15 +179,11 @@ public final class CacheOnWrite implements AutoCloseable {
 
   /** Returns whether the owner has the block now. */
   private boolean offer(Member owner, BlockRange block) throws ControlException {
-    Version version = block.version();
     OfferedBlock offered =
-        OfferedBlock.newBuilder()
-            .setVersionHigh(version.digest().high())
-            .setVersionLow(version.digest().low())
-            .setIndex(block.blockIndex())
+        ControlWire.offered(block.key())
             .setLength(block.length())
             .setPlacementHash(block.placementHash())
-            .setVolume(version.name().volume().digest().high())
+            .setVolume(block.version().name().volume().digest().high())
             .build();
     var outcome =
         control
@@ -225,12 +206,11 @@ public final class CacheOnWrite implements AutoCloseable {
   }
 
   private static ReadScope step() {
-    return new ReadScope(
-        ReadScope.newTraceId(), TrafficClass.WARM_UP, System.nanoTime() + STEP_DEADLINE.toNanos());
+    return ReadScope.of(TrafficClass.WARM_UP, STEP_DEADLINE);
   }
 
   @Override
   public void close() {
-    threads.shutdownNow();
+    queue.shutdownNow();
   }
 }

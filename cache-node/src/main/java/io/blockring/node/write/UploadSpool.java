@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.ObjectName;
 import io.blockring.node.config.StartException;
 import java.io.IOException;
@@ -22,10 +23,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,14 +56,7 @@ public final class UploadSpool implements AutoCloseable {
   private final Path folder;
   private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
-  private final ExecutorService disk =
-      new ThreadPoolExecutor(
-          2,
-          2,
-          0,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(2 * MAX_PARTS),
-          Thread.ofPlatform().daemon().name("upload-spool-", 0).factory());
+  private final WorkerPool disk = WorkerPool.onPlatformThreads("upload-spool-", 2, 2 * MAX_PARTS);
   private final Cache<Part, Body> parts =
       Caffeine.newBuilder()
           .maximumSize(MAX_PARTS)
@@ -239,9 +230,7 @@ public final class UploadSpool implements AutoCloseable {
     public void discard() {
       if (!isDiscarded.getAndSet(true)) {
         bytes.addAndGet(-length);
-        try {
-          disk.execute(() -> file.toFile().delete());
-        } catch (RejectedExecutionException e) {
+        if (!disk.tryExecute(() -> file.toFile().delete())) {
           LOG.debug("{} stays until the next start", file);
         }
       }

@@ -1,5 +1,6 @@
 package io.blockring.origin.file;
 
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginLimiter;
@@ -7,12 +8,10 @@ import io.blockring.origin.OriginLimiter.Permit;
 import io.blockring.origin.OriginLimiter.Verdict;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -24,25 +23,17 @@ import org.jspecify.annotations.Nullable;
  * queue. A task that hangs in the kernel keeps its thread and its permit until it comes back.
  */
 final class DirectoryThreads implements AutoCloseable {
-  private static final long IDLE_SECONDS = 30;
-
   private final DirectoryRoot root;
   private final OriginLimiter limiter;
-  private final ThreadPoolExecutor threads;
+  private final WorkerPool threads;
 
   DirectoryThreads(DirectoryRoot root, int count, OriginLimiter limiter) {
     this.root = root;
     this.limiter = limiter;
+    // The limiter is the real queue: it admits only one task for each thread.
     this.threads =
-        new ThreadPoolExecutor(
-            count,
-            count,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            // Never more than one task for each thread: the limiter is the queue.
-            new ArrayBlockingQueue<>(count),
-            Thread.ofPlatform().daemon().name("file-origin-", 0).factory());
-    threads.allowCoreThreadTimeOut(true);
+        WorkerPool.onPlatformThreads("file-origin-", count, count)
+            .endingIdleThreadsAfter(Duration.ofSeconds(30));
   }
 
   /** Something to do on a disk. */

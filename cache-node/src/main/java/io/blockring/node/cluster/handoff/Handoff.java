@@ -1,7 +1,5 @@
 package io.blockring.node.cluster.handoff;
 
-import static io.blockring.client.cluster.ControlWire.key;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.PeriodicTask;
@@ -14,7 +12,6 @@ import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.ring.Ring;
 import io.blockring.store.BlockStore;
-import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockWalk;
 import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.BlockOfferReply;
@@ -92,14 +89,16 @@ public final class Handoff implements AutoCloseable {
     }
   }
 
+  // The walks use these too.
+  final BlockStore store;
+  final Volumes volumes;
+  final Offers offers;
+  final TokenBucket rate;
+  final Counters counters = new Counters();
+
   private final Cluster cluster;
-  private final BlockStore store;
-  private final Volumes volumes;
-  private final Offers offers;
   private final Consumer<ClusterView> versions;
   private final Limits limits;
-  private final Counters counters = new Counters();
-  private final TokenBucket rate;
   private final PeriodicTask task =
       new PeriodicTask(
           Thread.ofPlatform().name("handoff").daemon().factory(), this::pause, this::step);
@@ -170,55 +169,6 @@ public final class Handoff implements AutoCloseable {
     rate.take(bytes);
   }
 
-  /** Gives back what was taken and did not move. */
-  void unmoved(long bytes) {
-    rate.giveBack(bytes);
-  }
-
-  BlockOfferReply offer(Member member, List<OfferedBlock> blocks) throws ControlException {
-    return offers.offer(member, blocks);
-  }
-
-  /** What left the store meanwhile need not be given to anybody. */
-  boolean isHere(OfferedBlock block) {
-    return store.contains(key(block));
-  }
-
-  /** The block is where it belongs; one pin in the cluster is enough. */
-  void given(OfferedBlock block, BlockOfferReply.Outcome outcome) {
-    if (outcome == BlockOfferReply.Outcome.MOVED) {
-      counters.givenBlocks.increment();
-      counters.givenBytes.add(block.getLength());
-    } else {
-      counters.hadBlocks.increment();
-    }
-    VolumeInfo volume = volumes.of(block.getVolume());
-    if (block.getPinned() && volume != null) {
-      store.keep(KeepAction.UNPIN, key(block), volume.id());
-    }
-  }
-
-  /**
-   * All owners of that epoch have confirmed the block. A later ring may have an owner that lacks
-   * it, so the block then stays owned for the next walk.
-   */
-  void keepAsCopy(OfferedBlock block, long epoch) {
-    ClusterView view = view();
-    if (view.epoch() == epoch
-        && !Targets.isOwn(view, block.getPlacementHash(), replicasOf(block.getVolume()))) {
-      store.setCopy(key(block), true);
-    }
-  }
-
-  boolean hasVolume(long volume) {
-    return volumes.of(volume) != null;
-  }
-
-  /** How many members keep a block of a volume. */
-  int replicasOf(long volume) {
-    return volumes.replicasOf(volume);
-  }
-
   /** Whether somebody keeps the slot now who did not when all had what is theirs. */
   boolean hasNewOwner(Ring now, int slot, int replicas) {
     Ring before = settled.ring();
@@ -286,7 +236,7 @@ public final class Handoff implements AutoCloseable {
     for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
       if (block.isCopy()
           && Targets.isOwnByRing(
-              view(), block.home().placementHash(), replicasOf(block.home().volume()))) {
+              view(), block.home().placementHash(), volumes.replicasOf(block.home().volume()))) {
         store.setCopy(block.key(), false);
       }
     }

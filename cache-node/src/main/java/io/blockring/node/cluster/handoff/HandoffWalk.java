@@ -6,8 +6,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.store.BlockStore;
 import io.blockring.store.BlockWalk;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
@@ -153,7 +155,7 @@ final class HandoffWalk {
 
     int slot = view.ring().slotOf(hash);
     long volume = block.home().volume();
-    int replicas = handoff.replicasOf(volume);
+    int replicas = handoff.volumes.replicasOf(volume);
     List<String> owners = Targets.owners(view.ring(), slot, replicas);
     boolean isKept = owners.contains(view.selfId());
     if ((isKept && replicas == 1) || !isDue(view, slot, replicas)) {
@@ -223,7 +225,7 @@ final class HandoffWalk {
                 failing.add(batch.target.id());
                 batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
               } finally {
-                handoff.unmoved(batch.bytes - moved);
+                handoff.rate.giveBack(batch.bytes - moved);
                 permits.release();
               }
             });
@@ -231,7 +233,7 @@ final class HandoffWalk {
 
   /** Returns the bytes that moved. */
   private long settle(Batch batch) throws ControlException {
-    BlockOfferReply answer = handoff.offer(batch.target, batch.blocks);
+    BlockOfferReply answer = handoff.offers.offer(batch.target, batch.blocks);
     long moved = 0;
     boolean isAnySettled = false;
     for (int i = 0; i < batch.blocks.size(); i++) {
@@ -254,26 +256,42 @@ final class HandoffWalk {
 
   /** This node no longer has the block's volume, and the owner does not want the block. */
   private boolean isOfRemovedVolume(OfferedBlock block, Outcome outcome) {
-    return outcome == Outcome.REFUSED && !handoff.hasVolume(block.getVolume());
+    return outcome == Outcome.REFUSED && handoff.volumes.of(block.getVolume()) == null;
   }
 
   private void settle(OfferedBlock block, Outcome outcome, String reason) {
     if (isThere(outcome)) {
-      doneBytes.addAndGet(block.getLength());
-      if (outcome == Outcome.MOVED) {
-        movedBlocks.incrementAndGet();
-        movedBytes.addAndGet(block.getLength());
-      }
-      handoff.given(block, outcome);
-      AtomicInteger owners = unconfirmed.get(key(block));
-      if (owners != null && owners.decrementAndGet() == 0) {
-        unconfirmed.remove(key(block));
-        handoff.keepAsCopy(block, epoch);
-      }
-    } else if (handoff.isHere(block) && !isOfRemovedVolume(block, outcome)) {
+      confirmed(block, outcome);
+    } else if (handoff.store.contains(key(block)) && !isOfRemovedVolume(block, outcome)) {
       left(block, outcome != Outcome.REFUSED, reason);
     } else {
+      unconfirmed.remove(key(block)); // The block has left the store, or nobody wants it.
+    }
+  }
+
+  private void confirmed(OfferedBlock block, Outcome outcome) {
+    doneBytes.addAndGet(block.getLength());
+    if (outcome == Outcome.MOVED) {
+      movedBlocks.incrementAndGet();
+      movedBytes.addAndGet(block.getLength());
+      handoff.counters.givenBlocks.increment();
+      handoff.counters.givenBytes.add(block.getLength());
+    } else {
+      handoff.counters.hadBlocks.increment();
+    }
+    VolumeInfo volume = handoff.volumes.of(block.getVolume());
+    if (block.getPinned() && volume != null) { // The pin has moved with the block.
+      handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
+    }
+    AtomicInteger owners = unconfirmed.get(key(block));
+    if (owners != null && owners.decrementAndGet() == 0) {
       unconfirmed.remove(key(block));
+      // A later ring may have an owner that lacks the block, so it then stays for the next walk.
+      ClusterView view = handoff.view();
+      int replicas = handoff.volumes.replicasOf(block.getVolume());
+      if (view.epoch() == epoch && !Targets.isOwn(view, block.getPlacementHash(), replicas)) {
+        handoff.store.setCopy(key(block), true);
+      }
     }
   }
 
@@ -283,9 +301,9 @@ final class HandoffWalk {
     leftBytes.addAndGet(block.getLength());
     if (isRetriable) {
       retriableBlocks.incrementAndGet();
-      handoff.counters().failedBlocks.increment();
+      handoff.counters.failedBlocks.increment();
     } else {
-      handoff.counters().refusedBlocks.increment();
+      handoff.counters.refusedBlocks.increment();
     }
     synchronized (leftSlots) {
       leftSlots.add(handoff.view().ring().slotOf(block.getPlacementHash()));

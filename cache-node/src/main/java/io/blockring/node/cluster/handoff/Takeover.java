@@ -20,7 +20,6 @@ import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import io.blockring.wire.v1.OfferedBlock;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +28,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Takes blocks over that their previous owners offer: what this node should have and lacks it reads
@@ -48,9 +46,6 @@ public final class Takeover {
 
   private static final long PAUSE_MILLIS = 10;
 
-  /** For one block: writes that a queue refuses are tried again. */
-  private static final int MAX_WRITES = 3;
-
   /** Reads a block from its previous owner. */
   @FunctionalInterface
   public interface HeldReads {
@@ -64,7 +59,7 @@ public final class Takeover {
   private final BlockStore store;
   private final Volumes volumes;
   private final HeldReads previousOwners;
-  private final ByteBudget budget;
+  private final BlockCopier copier;
   private final Handoff.Counters counters;
   private final Duration timeout;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
@@ -88,7 +83,7 @@ public final class Takeover {
     this.store = store;
     this.volumes = new Volumes(volumes);
     this.previousOwners = previousOwners;
-    this.budget = budget;
+    this.copier = new BlockCopier(store, budget);
     this.counters = counters;
     this.timeout = timeout;
   }
@@ -128,9 +123,7 @@ public final class Takeover {
   /** One offer while it is worked on. */
   private final class Offer {
     private final Routes.Member previousOwner;
-    private final ReadScope scope =
-        new ReadScope(
-            ReadScope.newTraceId(), TrafficClass.REPAIR, System.nanoTime() + timeout.toNanos());
+    private final ReadScope scope = ReadScope.of(TrafficClass.REPAIR, timeout);
     private final List<Outcome> outcomes = new ArrayList<>();
     private String reason = "";
 
@@ -201,85 +194,22 @@ public final class Takeover {
     }
 
     private Outcome move(OfferedBlock block, VolumeId volume) throws InterruptedException {
-      try (ByteBudget.Loan loan = budget.borrowSpare(scope.remainingMillis())) {
-        if (loan == null) {
-          return no(Outcome.FAILED, "no buffer was free");
+      BlockCopier.Result copy =
+          copier.copyOwned(
+              new BlockCopier.Block(
+                  key(block), volume, block.getPlacementHash(), block.getLength()),
+              sink ->
+                  previousOwners.read(previousOwner, key(block), block.getLength(), sink, scope),
+              scope);
+      return switch (copy.outcome()) {
+        case STORED -> {
+          counters.takenBytes.add(block.getLength());
+          yield Outcome.MOVED;
         }
-        if (block.getLength() > loan.buffer().capacity()) {
-          return no(Outcome.REFUSED, "block " + key(block) + " is larger than any here");
-        }
-        BlockStore.Reservation room = reserve(block, volume);
-        if (room == null) {
-          return unstored(block);
-        }
-        try (room) {
-          Outcome read = read(block, loan.buffer().clear().limit(block.getLength()));
-          return read == Outcome.MOVED ? keep(block, volume, loan.buffer().flip(), room) : read;
-        }
-      }
-    }
-
-    /** Waits while the disks are only behind; null when the store takes none. */
-    private BlockStore.@Nullable Reservation reserve(OfferedBlock block, VolumeId volume)
-        throws InterruptedException {
-      BlockStore.Reservation room = null;
-      // They may fall behind between the look and the question, but hardly twice.
-      for (int tries = 0; tries < 2 && room == null && !store.contains(key(block)); tries++) {
-        while (store.isBehind() && !scope.isExpired()) {
-          TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-        }
-        room = store.reserve(key(block), volume, block.getPlacementHash(), block.getLength());
-      }
-      return room;
-    }
-
-    /** What it means that the store took none: only a store that is full is not asked again. */
-    private Outcome unstored(OfferedBlock block) {
-      if (store.contains(key(block))) {
-        return Outcome.HAD;
-      }
-      return store.isBehind()
-          ? no(Outcome.FAILED, "block " + key(block) + ": the disks are behind with writing")
-          : no(Outcome.REFUSED, "block " + key(block) + ": the store takes none now");
-    }
-
-    private Outcome read(OfferedBlock block, ByteBuffer buffer) {
-      Answer answer;
-      try {
-        answer =
-            previousOwners.read(
-                previousOwner,
-                key(block),
-                block.getLength(),
-                new ByteSink.IntoBuffer(buffer),
-                scope);
-      } catch (IOException e) {
-        throw new IllegalStateException("a buffer never refuses bytes", e);
-      }
-      return answer instanceof Answer.Complete
-          ? Outcome.MOVED
-          : no(Outcome.FAILED, answer.toString());
-    }
-
-    private Outcome keep(
-        OfferedBlock block, VolumeId volume, ByteBuffer bytes, BlockStore.Reservation first)
-        throws InterruptedException {
-      BlockStore.Reservation room = first;
-      for (int tries = 1; room != null; tries++) {
-        try (BlockStore.Reservation taken = room) {
-          // Waited for without end, as fills do: the buffer is the store's until then.
-          if (taken.commit(bytes.duplicate()).join()) {
-            counters.takenBytes.add(block.getLength());
-            return Outcome.MOVED;
-          }
-        }
-        if (tries == MAX_WRITES) {
-          return no(Outcome.REFUSED, "block " + key(block) + ": the store did not keep it");
-        }
-        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-        room = reserve(block, volume);
-      }
-      return unstored(block);
+        case HAD -> Outcome.HAD;
+        case BUSY, MISSING -> no(Outcome.FAILED, copy.reason());
+        case REFUSED -> no(Outcome.REFUSED, copy.reason());
+      };
     }
 
     private Outcome no(Outcome outcome, String why) {

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ final class Targets {
    */
   static boolean isOwn(ClusterView view, long placementHash, int replicas) {
     return isOwnByRing(view, placementHash, replicas)
-        || asked(view, placementHash, replicas).anyMatch(Member::isSelf);
+        || view.owners(placementHash, replicas).stream().anyMatch(Member::isSelf);
   }
 
   /** Whether the ring names this node as an owner, no matter which members are alive. */
@@ -41,7 +40,7 @@ final class Targets {
   static List<Member> of(ClusterView view, long placementHash, int replicas) {
     List<String> owners = owners(view.ring(), view.ring().slotOf(placementHash), replicas);
     boolean isLeaving = isLeaving(view);
-    return asked(view, placementHash, replicas)
+    return view.owners(placementHash, replicas).stream()
         .filter(member -> !member.isSelf() && (isLeaving || owners.contains(member.id())))
         .toList();
   }
@@ -56,12 +55,6 @@ final class Targets {
   /** Whether this node is drained: what it has may soon be nowhere else. */
   static boolean isLeaving(ClusterView view) {
     return view.member(view.selfId()).map(Member::isDraining).orElse(false);
-  }
-
-  private static Stream<Member> asked(ClusterView view, long placementHash, int replicas) {
-    return replicas == 1
-        ? view.owner(placementHash).stream()
-        : view.candidates(placementHash, replicas).stream().limit(replicas);
   }
 
   /** This node's volumes, as far as blocks on their way know them. */

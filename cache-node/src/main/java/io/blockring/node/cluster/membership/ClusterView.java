@@ -139,6 +139,13 @@ public final class ClusterView {
         : candidates(placementHash).stream().findFirst();
   }
 
+  /** Returns the members that keep a block now: the first {@code replicas} candidates. */
+  public List<Member> owners(long placementHash, int replicas) {
+    return replicas == 1
+        ? owner(placementHash).stream().toList()
+        : candidates(placementHash, replicas).stream().limit(replicas).toList();
+  }
+
   /** Whether this node is the {@link #owner}. */
   public boolean isOwner(long placementHash) {
     return owner(placementHash).map(Member::isSelf).orElse(false);

@@ -2,6 +2,7 @@ package io.blockring.node.serve.blocks;
 
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.read.ReadLog;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.serve.http.ConnectionLimit;
@@ -14,11 +15,9 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -29,7 +28,7 @@ import java.util.function.Supplier;
 public final class BlockPort implements AutoCloseable {
   private final BlockPortSettings settings;
   private final BlockPortCounters counters = new BlockPortCounters();
-  private final ThreadPoolExecutor verifier;
+  private final WorkerPool verifier;
   private final PortContext context;
   private final HttpPort<Connection> http;
 
@@ -64,14 +63,9 @@ public final class BlockPort implements AutoCloseable {
       ByteBufAllocator allocator) {
     this.settings = settings;
     this.verifier =
-        new ThreadPoolExecutor(
-            settings.verifyThreads(),
-            settings.verifyThreads(),
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(settings.verifyQueue()),
-            Thread.ofPlatform().daemon().name("blockport-verify-", 0).factory());
-    verifier.allowCoreThreadTimeOut(true);
+        WorkerPool.onPlatformThreads(
+                "blockport-verify-", settings.verifyThreads(), settings.verifyQueue())
+            .endingIdleThreadsAfter(Duration.ofSeconds(10));
     this.context =
         new PortContext(
             settings,
