@@ -1,35 +1,18 @@
 package io.blockring.store;
 
+import io.blockring.client.read.StoredBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
  * A resident block, held in place. The caller closes it after the last byte has been handed to the
  * kernel, once, from any thread.
  */
-public interface BlockLease extends AutoCloseable {
+public interface BlockLease extends StoredBytes, AutoCloseable {
 
   /** Bytes of the block. */
   int length();
-
-  /**
-   * Whether the block's bytes lie in its file as they are. If not, they are decoded by {@link
-   * #readVerified} and by nothing else.
-   */
-  boolean isPlain();
-
-  /**
-   * For sendfile, of a plain block: the block's bytes are contiguous in this file from {@link
-   * #position}. Belongs to the store: never close it, nor use it on a thread that may be
-   * interrupted, which would close it. Ask again for each use.
-   */
-  FileChannel channel();
-
-  /** Where a plain block's first byte is in {@link #channel}. */
-  long position();
 
   /**
    * Whether these bytes can be sent or read now without waiting for the disk. A hint; touches no
@@ -38,24 +21,10 @@ public interface BlockLease extends AutoCloseable {
   boolean isInPageCache(int offset, int length);
 
   /**
-   * Whether these bytes of a plain block were verified and have stayed in the page cache since, so
-   * that sendfile may send them. Asks the kernel each time. Callable on an event loop.
-   */
-  default boolean isVerified(int offset, int length) {
-    return false;
-  }
-
-  /**
    * Whether these bytes are worth waiting for where they can be had elsewhere: they lie in the page
    * cache, or on a disk that has left nobody waiting for the last seconds.
    */
   boolean isWorthWaitingFor(int offset, int length);
-
-  /**
-   * Brings bytes into the page cache on one of the disk's own threads. Fails when the disk does or
-   * its queue is full.
-   */
-  CompletableFuture<Void> load(int offset, int length);
 
   /** Like {@link #load}, and waits for the result. */
   default void awaitLoad(int offset, int length) throws IOException {
@@ -85,16 +54,6 @@ public interface BlockLease extends AutoCloseable {
    * @throws IOException when a checksum differs; the store has dropped the block
    */
   void readVerified(int offset, ByteBuffer target) throws IOException;
-
-  /**
-   * Fills the target with bytes from {@code offset}, if that needs no disk. Callable on an event
-   * loop.
-   *
-   * @param isVerified whether to verify them as {@link #readVerified} does
-   * @return false when a disk is needed: load first. The target's bytes mean nothing then
-   * @throws IOException when a checksum differs; the store has dropped the block
-   */
-  boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified) throws IOException;
 
   @Override
   void close();

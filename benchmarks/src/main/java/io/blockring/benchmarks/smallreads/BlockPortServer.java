@@ -86,13 +86,8 @@ record BlockPortServer(BlockStore store) implements ServedBlocks {
   }
 
   @Override
-  public @Nullable BlockLease lease(Version version, int blockIndex) {
-    return held(version.block(blockIndex));
-  }
-
-  @Override
-  public @Nullable BlockLease held(BlockKey key) {
-    return store.lease(key);
+  public @Nullable BlockLease lease(BlockRange range) {
+    return store.lease(range.key());
   }
 
   @Override

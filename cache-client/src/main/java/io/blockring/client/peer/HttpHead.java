@@ -160,6 +160,12 @@ public final class HttpHead {
     return values;
   }
 
+  /** Returns all values of a field as one, as RFC 9110 joins them; null when there is none. */
+  public @Nullable String joined(String name) {
+    List<String> all = getAll(name);
+    return all.isEmpty() ? null : all.size() == 1 ? all.getFirst() : String.join(",", all);
+  }
+
   /** How many fields have this name (lower case). */
   public int count(String name) {
     int found = 0;

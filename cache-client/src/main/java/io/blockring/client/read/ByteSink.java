@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -37,6 +38,16 @@ public interface ByteSink {
       source.position(source.position() + step);
       commit(step, tier);
     }
+  }
+
+  /**
+   * Sends bytes of a stored block without a copy, as far as this sink can, and waits until the
+   * kernel has them. A wrapper passes the call on, unless it must see the bytes.
+   *
+   * @return how many bytes were sent; the caller commits the rest
+   */
+  default int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
+    return 0;
   }
 
   /** Fills the rest of a buffer; it never refuses bytes. */

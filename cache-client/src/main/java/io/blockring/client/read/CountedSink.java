@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -42,13 +43,16 @@ public final class CountedSink implements ByteSink {
     }
   }
 
-  /** The sink that gets the bytes. */
-  public ByteSink reader() {
-    return reader;
+  @Override
+  public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
+    int sent = reader.transfer(block, range, tier);
+    if (sent > 0) {
+      count(sent, tier);
+    }
+    return sent;
   }
 
-  /** Counts bytes that a source gave to the {@link #reader} directly. */
-  public void count(int bytes, TierName tier) {
+  private void count(int bytes, TierName tier) {
     delivered += bytes;
     deepest = deepest.deeper(tier);
   }

@@ -39,18 +39,6 @@ public interface Namespace {
   OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException;
 
-  /** Like {@link #open}, for event loops: returns null where that method would have to wait. */
-  default @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
-    return null;
-  }
-
-  /**
-   * Like {@link #read}, for event loops: never waits, and delivers only as far as the bytes are in
-   * memory.
-   */
-  default void readNonBlocking(
-      OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {}
-
   /** Like {@link #open} for metadata; a node asks the bucket, however fresh its knowledge is. */
   default OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
     return open(volume, key, Intent.STAT, scope);

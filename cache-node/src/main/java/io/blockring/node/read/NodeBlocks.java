@@ -2,7 +2,6 @@ package io.blockring.node.read;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.ReadScope;
@@ -51,13 +50,11 @@ public final class NodeBlocks implements ServedBlocks {
   }
 
   @Override
-  public @Nullable BlockLease lease(Version version, int blockIndex) {
-    return volumes.isBypassed(version) ? null : store.lease(version.block(blockIndex));
-  }
-
-  @Override
-  public @Nullable BlockLease held(BlockKey key) {
-    return store.lease(key);
+  public @Nullable BlockLease lease(BlockRange range) {
+    if (!range.version().isNamed()) {
+      return store.lease(range.key());
+    }
+    return volumes.isBypassed(range.version()) ? null : StoreSource.lease(store, range);
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.OpenObject;
@@ -34,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * The volumes of this cluster as its S3 endpoint and admin API read them: through this node's read
  * path.
  */
-public final class NodeNamespace implements Namespace {
+public final class NodeNamespace implements ServedObjects {
   private static final int STEP_BYTES = 64 * 1024;
 
   private final ReadLog log = new ReadLog();
@@ -125,16 +124,13 @@ public final class NodeNamespace implements Namespace {
     return key.isEmpty() ? null : versions.current(volume, new ObjectName(volume.id(), key));
   }
 
-  /** Delivers resident blocks to a {@link LeaseSink}, unless read-ahead should start at once. */
   @Override
-  public void readNonBlocking(
-      OpenObject object, long offset, long length, ByteSink sink, ReadScope scope) {
+  public @Nullable ResidentRead readNonBlocking(
+      OpenObject object, long offset, long length, ReadScope scope) {
     Version version = object.version();
-    if (version != null
-        && sink instanceof LeaseSink reply
-        && !reads.needsReadAhead(version, offset, length)) {
-      reply.sendNonBlocking(new ResidentRead(blocks, reads, version, offset, length, scope));
-    }
+    return version == null || reads.needsReadAhead(version, offset, length)
+        ? null
+        : new ResidentRead(blocks, reads, version, offset, length, scope);
   }
 
   @Override

@@ -85,12 +85,9 @@ public final class NodeReads implements BlockSource {
     if (volumes.isBypassed(range.version())) {
       return null;
     }
-    try (BlockLease lease = store.lease(range.key())) {
+    try (BlockLease lease = StoreSource.lease(store, range)) {
       if (lease != null) {
-        boolean isInMemory =
-            lease.isPlain()
-                && lease.length() == range.blockLength()
-                && lease.isInPageCache(range.offset(), range.length());
+        boolean isInMemory = lease.isPlain() && lease.isInPageCache(range.offset(), range.length());
         return isInMemory ? Prefetch.NONE : null;
       }
     }

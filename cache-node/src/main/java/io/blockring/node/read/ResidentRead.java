@@ -8,8 +8,11 @@ import io.blockring.client.read.TierName;
 import io.blockring.store.BlockLease;
 import org.jspecify.annotations.Nullable;
 
-/** Walks through the blocks of one read for an event loop, and counts what the loop sends. */
-final class ResidentRead implements LeaseSink.Leases {
+/**
+ * Walks through the blocks of one read for an event loop, and counts what the loop sends. No method
+ * waits.
+ */
+public final class ResidentRead {
   private final NodeBlocks blocks;
   private final ObjectReads reads;
   private final Version version;
@@ -41,22 +44,17 @@ final class ResidentRead implements LeaseSink.Leases {
     this.range = BlockRange.first(version, offset, length);
   }
 
-  @Override
+  /** Returns the next bytes of the read, as far as they lie in one block. */
   public BlockRange range() {
     return range;
   }
 
-  @Override
+  /** Leases the block of {@link #range} for the caller to close; null when it is not resident. */
   public @Nullable BlockLease lease() {
-    BlockLease lease = blocks.lease(version, range.blockIndex());
-    if (lease != null && lease.length() != range.blockLength()) {
-      lease.close();
-      return null;
-    }
-    return lease;
+    return blocks.lease(range);
   }
 
-  @Override
+  /** Call this once before each range is sent. Returns the tier to report. */
   public TierName begin() {
     if (position == start) {
       reads.fetchAhead(version, start, end - start, scope);
@@ -66,7 +64,7 @@ final class ResidentRead implements LeaseSink.Leases {
     return tier;
   }
 
-  @Override
+  /** Moves on by the bytes that have left, which may be fewer than the range has. */
   public void sent(int bytes, TierName tier) {
     position += bytes;
     blocks.counters().onDelivered(tier, scope.trafficClass(), bytes);

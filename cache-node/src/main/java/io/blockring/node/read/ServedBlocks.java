@@ -2,7 +2,6 @@ package io.blockring.node.read;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.ReadScope;
@@ -26,12 +25,11 @@ public interface ServedBlocks {
   int blockBytes(VolumeId volume);
 
   /**
-   * A resident block; null when it is not here, or its volume is to be read from the bucket only.
+   * Leases the block of a range. Returns null when the block is not here, or its volume is
+   * bypassed. A new owner names only the digest of a version: it gets blocks of any volume, and the
+   * caller must check the length that it claims.
    */
-  @Nullable BlockLease lease(Version version, int blockIndex);
-
-  /** A block of any volume by its digest, for its new owner; null when it is not here. */
-  @Nullable BlockLease held(BlockKey key);
+  @Nullable BlockLease lease(BlockRange range);
 
   /**
    * The tier to report for a resident block, for requests of kind {@code read}. Asked once for

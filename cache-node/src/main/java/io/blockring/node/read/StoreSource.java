@@ -5,7 +5,6 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.store.BlockLease;
@@ -13,6 +12,7 @@ import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The node's own SSDs as a tier. A disk that fails or lies makes a miss. */
 public final class StoreSource implements BlockSource {
@@ -24,7 +24,7 @@ public final class StoreSource implements BlockSource {
   private final BlockStore store;
   private final Function<BlockKey, TierName> reportedTier;
 
-  /** For fills, which nobody counts as reads. */
+  /** Makes a source for fills, whose reads nobody counts. */
   public StoreSource(BlockStore store) {
     this(store, key -> TierName.SSD);
   }
@@ -37,9 +37,23 @@ public final class StoreSource implements BlockSource {
     this.reportedTier = reportedTier;
   }
 
+  /**
+   * Leases the block of a range; returns null when it is not resident. A stored block of the wrong
+   * length is dropped as corrupt, and is a miss too.
+   */
+  static @Nullable BlockLease lease(BlockStore store, BlockRange range) {
+    BlockLease lease = store.lease(range.key());
+    if (lease == null || lease.length() == range.blockLength()) {
+      return lease;
+    }
+    lease.close();
+    store.drop(range.key(), BlockStore.DropReason.CORRUPT);
+    return null;
+  }
+
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
-    try (BlockLease lease = store.lease(range.key())) {
+    try (BlockLease lease = lease(store, range)) {
       return lease == null ? ABSENT : read(lease, range, sink);
     }
   }
@@ -50,7 +64,7 @@ public final class StoreSource implements BlockSource {
    */
   public Answer readIfWorthWaiting(BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
-    try (BlockLease lease = store.lease(range.key())) {
+    try (BlockLease lease = lease(store, range)) {
       return lease != null && lease.isWorthWaitingFor(range.offset(), range.length())
           ? read(lease, range, sink)
           : ABSENT;
@@ -58,21 +72,9 @@ public final class StoreSource implements BlockSource {
   }
 
   private Answer read(BlockLease lease, BlockRange range, ByteSink sink) throws IOException {
-    if (lease.length() != range.blockLength()) {
-      store.drop(range.key(), BlockStore.DropReason.CORRUPT);
-      return new Answer.Failed(
-          "resident with " + lease.length() + " bytes instead of " + range.blockLength());
-    }
     TierName tier = reportedTier.apply(range.key());
-    int at = range.offset();
-    int end = at + range.length();
-    if (sink instanceof CountedSink counted && counted.reader() instanceof LeaseSink reply) {
-      int sent = reply.transfer(lease, range, tier);
-      if (sent > 0) {
-        counted.count(sent, tier);
-        at += sent;
-      }
-    }
+    int end = range.offset() + range.length();
+    int at = range.offset() + sink.transfer(lease, range, tier);
     while (at < end) {
       ByteBuffer room = sink.claim(Math.min(end - at, STEP_BYTES));
       int count = Math.min(room.remaining(), end - at);

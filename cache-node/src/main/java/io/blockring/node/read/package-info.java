@@ -1,6 +1,8 @@
 /**
- * Where a node looks for blocks: {@link io.blockring.node.read.NodeReads} for its readers, {@link
- * io.blockring.node.read.BlockTiers} for what its disks lack.
+ * A node's read path. {@link io.blockring.node.read.NodeReads} lists the tiers of its readers, and
+ * {@link io.blockring.node.read.BlockTiers} those of its fills. The ports ask {@link
+ * io.blockring.node.read.ServedObjects} and {@link io.blockring.node.read.ServedBlocks}. Nothing
+ * here may know a port or HTTP.
  */
 @NullMarked
 package io.blockring.node.read;

@@ -104,6 +104,17 @@ class StoreSourceTest {
   }
 
   @Test
+  void a_block_of_the_wrong_length_is_a_miss_and_is_dropped() throws Exception {
+    Version other = new Version(new ObjectName(VOLUME, "other"), version.identity(), 9_000, BLOCK);
+    try (Reservation room =
+        Objects.requireNonNull(store.reserve(other.block(0), VOLUME, 0, 8_000))) {
+      assertThat(room.commit(ByteBuffer.allocateDirect(8_000)).get()).isTrue();
+    }
+    assertThat(StoreSource.lease(store, BlockRange.whole(other, 0))).isNull();
+    assertThat(store.contains(other.block(0))).isFalse();
+  }
+
+  @Test
   void bytes_stay_verified_while_their_pages_stay_and_only_a_verifying_read_renews_that()
       throws Exception {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {

@@ -21,6 +21,7 @@ import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.serve.http.ByteRange;
+import io.blockring.node.serve.http.ObjectResponse;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.warm.OwnerClient;
@@ -106,17 +107,17 @@ public final class BlocksHandler {
   private Reply object(Call call) throws OperationException, ReadException {
     OpenObject object = open(Namespace.Intent.READ, call);
     String asked = call.range();
-    return switch (ByteRange.of(asked, object.size())) {
-      case ByteRange.Part part -> new Reply.Bytes(namespace, object, part);
-      case ByteRange.Whole _ when asked == null -> new Reply.Bytes(namespace, object, null);
-      case ByteRange.Whole _ ->
-          throw OperationException.badInput(
-              "header Range", asked, "one range: bytes=FIRST-LAST, bytes=FIRST- or bytes=-COUNT");
-      case ByteRange.Unsatisfiable _ ->
-          throw new OperationException(
-              OperationException.Kind.RANGE,
-              "'" + asked + "' names no byte of an object of " + object.size() + " bytes");
-    };
+    ObjectResponse response = ObjectResponse.of(object, ByteRange.of(asked, object.size()));
+    if (response.status() == 200 && asked != null) {
+      throw OperationException.badInput(
+          "header Range", asked, "one range: bytes=FIRST-LAST, bytes=FIRST- or bytes=-COUNT");
+    }
+    if (response.status() == 416) {
+      throw new OperationException(
+          OperationException.Kind.RANGE,
+          "'" + asked + "' names no byte of an object of " + object.size() + " bytes");
+    }
+    return new Reply.Bytes(namespace, response);
   }
 
   private ObjectStatus stat(Call call) throws OperationException, ReadException {

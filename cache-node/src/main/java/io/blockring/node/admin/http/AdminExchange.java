@@ -275,7 +275,7 @@ final class AdminExchange {
     try {
       Object answer = route.handler().answer(call);
       if (answer instanceof Reply.Bytes bytes) {
-        new ObjectStream(this, call).send(bytes);
+        new ObjectStream(this, traceId, bytes.response()).send(bytes.namespace());
         return null;
       }
       return answer instanceof Reply reply ? reply : Reply.ok(answer);

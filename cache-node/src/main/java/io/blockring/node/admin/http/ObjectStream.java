@@ -1,12 +1,12 @@
 package io.blockring.node.admin.http;
 
-import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.serve.http.ByteRange;
+import io.blockring.node.serve.http.ObjectResponse;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
@@ -19,88 +19,81 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an object's bytes as they are read, two chunks ahead of the socket at most. Headers leave
- * with the first chunk; a failure before is an error with its status, one after breaks the
+ * Carries an {@link ObjectResponse} over Vert.x, two chunks ahead of the socket at most. Headers
+ * leave with the first chunk; a failure before is an error with its status, one after breaks the
  * connection, so that nobody takes a part for the whole. Runs on the handler's thread.
  */
-final class ObjectStream implements ByteSink {
+final class ObjectStream implements ObjectResponse.Transport {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStream.class);
   private static final int CHUNK_BYTES = 256 * 1024;
 
-  /** Bytes of one read; each has {@link AdminLimits#MAX_STALL}, so a whole object needs no time. */
+  /** The size of one read. Each read has its own timeout; the whole object has none. */
   static final int WINDOW_BYTES = 16 * 1024 * 1024;
 
   private final AdminExchange exchange;
-  private final Call call;
+  private final String traceId;
+  private final ObjectResponse answer;
   private long committed;
   private TierName deepest = TierName.MEMORY;
-  // A fresh array for every chunk: the socket may still read the last one.
+  // Every chunk gets a new array, because the socket may still read the last one.
   private ByteBuffer chunk = ByteBuffer.allocate(0);
   private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
-  private Reply.@Nullable Bytes head;
+  private boolean isBegun;
 
-  ObjectStream(AdminExchange exchange, Call call) {
+  ObjectStream(AdminExchange exchange, String traceId, ObjectResponse answer) {
     this.exchange = exchange;
-    this.call = call;
+    this.traceId = traceId;
+    this.answer = answer;
   }
 
   /**
    * @throws ReadException when no header has left yet
    */
-  void send(Reply.Bytes bytes) throws ReadException {
-    head = bytes;
+  void send(Namespace namespace) throws ReadException {
     boolean isSettled = false;
     try {
-      read(bytes);
-      writeChunk();
-      awaitLastWrite();
-      onLoop(() -> exchange.response().end());
+      answer.stream(namespace, this);
       isSettled = true;
     } catch (ReadException e) {
-      if (head != null) {
+      if (!isBegun) {
         isSettled = true;
         throw e;
       }
-      LOG.warn("object broke off at the reader, trace {}: {}", call.traceId(), e.getMessage());
+      LOG.warn("object broke off at the reader, trace {}: {}", traceId, e.getMessage());
     } catch (IOException e) {
-      LOG.info("reader left, trace {}: {}", call.traceId(), e.getMessage());
+      LOG.info("reader left, trace {}: {}", traceId, e.getMessage());
     } finally {
       if (!isSettled) {
-        breakOff();
+        exchange.eventLoop().runOnContext(now -> exchange.response().reset());
       }
     }
   }
 
-  private void read(Reply.Bytes bytes) throws ReadException, IOException {
-    OpenObject object = bytes.object();
-    ByteRange.Part part = bytes.part();
-    long start = part == null ? 0 : part.offset();
-    long end = part == null ? object.size() : start + part.length();
-    // Without an identity, a second read could bring the bytes of another version.
-    boolean isResumable = object.version() != null;
-    while (start + committed < end) {
-      long before = committed;
-      long offset = start + before;
-      long deadlineNanos = System.nanoTime() + AdminLimits.MAX_STALL.toNanos();
-      ReadScope scope = new ReadScope(call.traceId(), TrafficClass.READ, deadlineNanos);
-      long length = isResumable ? Math.min(WINDOW_BYTES, end - offset) : end - offset;
-      try {
-        bytes.namespace().read(object, offset, length, this, scope);
-        if (committed != before + length) {
-          throw new IllegalStateException(
-              "a read of " + length + " bytes ended well after " + (committed - before));
-        }
-      } catch (ReadException e) {
-        if (!isResumable || !e.isResumable(scope, committed - before)) {
-          throw e;
-        }
-      }
-    }
+  @Override
+  public ReadScope newScope() {
+    long deadlineNanos = System.nanoTime() + AdminLimits.MAX_STALL.toNanos();
+    return new ReadScope(traceId, TrafficClass.READ, deadlineNanos);
+  }
+
+  @Override
+  public long maxReadBytes() {
+    return WINDOW_BYTES;
+  }
+
+  @Override
+  public long committed() {
+    return committed;
+  }
+
+  @Override
+  public void finish() throws IOException {
+    writeChunk();
+    awaitLastWrite();
+    onLoop(() -> exchange.response().end());
   }
 
   @Override
@@ -125,13 +118,13 @@ final class ObjectStream implements ByteSink {
   private void writeChunk() throws IOException {
     awaitLastWrite();
     ByteBuffer filled = chunk.flip();
-    Reply.Bytes first = head;
-    head = null;
+    boolean isFirst = !isBegun;
+    isBegun = true;
     TierName tier = deepest;
     lastWrite =
         onLoop(
             () -> {
-              if (first != null && !writeHead(first, tier)) {
+              if (isFirst && !writeHead(tier)) {
                 return Future.failedFuture("the deadline was answered already");
               }
               return exchange
@@ -140,17 +133,16 @@ final class ObjectStream implements ByteSink {
             });
   }
 
-  private boolean writeHead(Reply.Bytes bytes, TierName tier) {
+  private boolean writeHead(TierName tier) {
     if (!exchange.claimAnswer()) {
       return false;
     }
-    OpenObject object = bytes.object();
-    ByteRange.Part part = bytes.part();
+    OpenObject object = answer.object();
     HttpServerResponse response = exchange.response();
     response
-        .setStatusCode(part == null ? 200 : 206)
-        .putHeader(AdminExchange.TRACE_HEADER, call.traceId())
-        .putHeader("content-length", Long.toString(part == null ? object.size() : part.length()))
+        .setStatusCode(answer.status())
+        .putHeader(AdminExchange.TRACE_HEADER, traceId)
+        .putHeader("content-length", Long.toString(answer.length()))
         .putHeader(
             "content-type",
             object.contentType().isEmpty() ? "application/octet-stream" : object.contentType())
@@ -162,8 +154,8 @@ final class ObjectStream implements ByteSink {
     if (!object.etag().isEmpty()) {
       response.putHeader("etag", object.etag());
     }
-    if (part != null) {
-      response.putHeader("content-range", part.contentRange(object.size()));
+    if (answer.status() == 206) {
+      response.putHeader("content-range", answer.contentRange());
     }
     return true;
   }
@@ -193,9 +185,5 @@ final class ObjectStream implements ByteSink {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the reader is gone");
     }
-  }
-
-  private void breakOff() {
-    exchange.eventLoop().runOnContext(now -> exchange.response().reset());
   }
 }

@@ -1,14 +1,12 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.read.Namespace;
-import io.blockring.client.read.OpenObject;
-import io.blockring.node.serve.http.ByteRange;
+import io.blockring.node.serve.http.ObjectResponse;
 import io.blockring.node.volumes.OperationException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** What a handler wants sent. */
 public sealed interface Reply {
@@ -22,13 +20,8 @@ public sealed interface Reply {
   /** Text as it is. */
   record Text(int status, String contentType, String text, List<Header> headers) implements Reply {}
 
-  /**
-   * An object, as it is read.
-   *
-   * @param part null for all of it
-   */
-  record Bytes(Namespace namespace, OpenObject object, ByteRange.@Nullable Part part)
-      implements Reply {}
+  /** An object or a range of it, sent as it is read. */
+  record Bytes(Namespace namespace, ObjectResponse response) implements Reply {}
 
   static Json ok(Object body) {
     return new Json(200, body, List.of());

@@ -85,12 +85,17 @@ final class PortExchange {
       port.counters().suspects.increment();
       port.service().suspect(resolved.key());
     }
-    BlockLease lease =
-        request.named().isHeld()
-            ? port.service().held(resolved.key())
-            : port.service().lease(resolved.version(), resolved.blockIndex());
+    BlockLease lease = port.service().lease(resolved);
     if (lease == null) {
       missed(resolved);
+    } else if (request.named().isHeld() && lease.length() != resolved.blockLength()) {
+      // A digest does not tell the length, so the asker may be wrong: the block stays.
+      try (lease) {
+        throw new RefusedException(
+            Refusal.FAILED,
+            "block %s has %d bytes here, by the object's size it has %d"
+                .formatted(resolved.key(), lease.length(), resolved.blockLength()));
+      }
     } else {
       TierName tier = isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
       ResidentReply resident = new ResidentReply(this, port, request, resolved, lease, tier);

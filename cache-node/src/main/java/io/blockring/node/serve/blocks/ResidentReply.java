@@ -3,7 +3,6 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.peer.BlockWire;
-import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
@@ -65,14 +64,7 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   void start() {
-    if (lease.length() != range.blockLength()) {
-      release();
-      exchange.refuse(
-          new Trouble(
-              Refusal.FAILED,
-              "block %s has %d bytes here, by the object's size it has %d"
-                  .formatted(range.key(), lease.length(), range.blockLength())));
-    } else if (request.isHead()) {
+    if (request.isHead()) {
       send(true);
     } else if (isCopied) {
       port.queue().smallRangeCame(exchange.startedNanos());

@@ -1,6 +1,6 @@
 package io.blockring.node.serve.http;
 
-import io.blockring.store.BlockLease;
+import io.blockring.client.read.StoredBytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.DefaultFileRegion;
 import java.io.IOException;
@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a range of a resident block, for the S3 port and the block port. The event loop serves its
- * other connections between two chunks. A chunk leaves by sendfile if it is stored plain, needs no
- * TLS and need not be verified again. See ADR 0039.
+ * Sends a range of a resident block, for {@link ObjectResponse} and the block port. The event loop
+ * serves its other connections between two chunks. A chunk leaves by sendfile if it is stored
+ * plain, needs no TLS and is still verified. See ADR 0039.
  *
  * <p>Use it on the connection's event loop, and keep the lease open until the transfer has ended.
  *
@@ -25,17 +25,19 @@ import org.slf4j.LoggerFactory;
  */
 public record BlockTransfer(
     HttpConnection connection,
-    BlockLease lease,
+    StoredBytes block,
     IntSupplier chunkBytes,
     Mode mode,
     IntConsumer onChunk,
     Consumer<Boolean> onEnd) {
   private static final Logger LOG = LoggerFactory.getLogger(BlockTransfer.class);
 
-  /** Holds up the event loop's other connections for some tens of microseconds. */
+  /**
+   * A chunk of this size holds up the event loop's other connections for some tens of microseconds.
+   */
   public static final int SMALL_CHUNK_BYTES = 256 * 1024;
 
-  /** Costs less: each chunk takes a question to the kernel and ends in a short packet. */
+  /** Large chunks cost less, as each chunk needs a system call and ends in a short packet. */
   public static final int LARGE_CHUNK_BYTES = 1024 * 1024;
 
   /** Which bytes may leave, and how. */
@@ -45,7 +47,7 @@ public record BlockTransfer(
     /** A chunk that sendfile cannot send is copied and verified. */
     VERIFIED,
     /** A chunk that sendfile cannot send ends the transfer. The caller sends the rest. */
-    VERIFIED_FILE
+    SENDFILE_ONLY
   }
 
   /** Sends bytes of the block, and flushes what was written before. */
@@ -65,44 +67,44 @@ public record BlockTransfer(
     try {
       if (isVerified || isForSendfile(offset, wanted)) {
         bytes = wanted;
-        chunk = new BlockRegion(lease.channel(), lease.position() + offset, bytes);
+        chunk = new BlockRegion(block.channel(), block.position() + offset, bytes);
       } else {
         bytes = Math.min(wanted, SMALL_CHUNK_BYTES);
-        chunk = copy(offset, bytes);
+        chunk =
+            mode == Mode.SENDFILE_ONLY
+                ? null
+                : copy(connection, block, offset, bytes, mode == Mode.VERIFIED);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("{} cannot be sent: {}", lease, e.toString());
+      LOG.warn("{} cannot be sent: {}", block, e.toString());
       onEnd.accept(false);
       return;
     }
     if (chunk != null) {
       connection.write(chunk, true, isWritten -> written(isWritten, offset, length, bytes));
-    } else if (isLoaded || mode == Mode.VERIFIED_FILE) {
+    } else if (isLoaded || mode == Mode.SENDFILE_ONLY) {
       onEnd.accept(false);
     } else {
-      lease
+      block
           .load(offset, length)
           .whenComplete((_, _) -> connection.onLoop(() -> send(offset, length, false, true)));
     }
   }
 
   private boolean isForSendfile(int offset, int bytes) {
-    // Asked for every client: a missing page must mark the block as unverified before sendfile
-    // reads the page.
-    return lease.isPlain()
+    // The store is asked for every client: it must notice a missing page before sendfile reads it.
+    return block.isPlain()
         && !connection.isEncrypted()
-        && (lease.isVerified(offset, bytes) || mode == Mode.UNVERIFIED);
+        && (block.isVerified(offset, bytes) || mode == Mode.UNVERIFIED);
   }
 
-  /** Returns null when the bytes have left the page cache, or must not be copied. */
-  private @Nullable ByteBuf copy(int offset, int bytes) throws IOException {
-    if (mode == Mode.VERIFIED_FILE) {
-      return null;
-    }
+  /** Returns a copy for the caller to release, or null when the bytes left the page cache. */
+  static @Nullable ByteBuf copy(
+      HttpConnection connection, StoredBytes block, int offset, int bytes, boolean isVerified)
+      throws IOException {
     ByteBuf copy = connection.channel().alloc().directBuffer(bytes);
     try {
-      boolean isRead =
-          lease.readNonBlocking(offset, copy.nioBuffer(0, bytes), mode == Mode.VERIFIED);
+      boolean isRead = block.readNonBlocking(offset, copy.nioBuffer(0, bytes), isVerified);
       return isRead ? copy.writerIndex(bytes).retain() : null;
     } finally {
       copy.release();

@@ -11,13 +11,7 @@ public sealed interface ByteRange {
   record Whole() implements ByteRange {}
 
   /** At least one byte, all within the object. */
-  record Part(long offset, long length) implements ByteRange {
-
-    /** The {@code Content-Range} of an object with this many bytes. */
-    public String contentRange(long size) {
-      return "bytes " + offset + "-" + (offset + length - 1) + "/" + size;
-    }
-  }
+  record Part(long offset, long length) implements ByteRange {}
 
   /** Well-formed, but no byte of the object is in it. */
   record Unsatisfiable() implements ByteRange {}

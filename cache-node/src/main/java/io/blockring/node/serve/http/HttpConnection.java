@@ -13,6 +13,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -53,6 +54,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private final SocketChannel channel;
+  private final InetAddress client;
   private final Limits limits;
   private final ConnectionLimit connections;
   private final boolean isEncrypted;
@@ -74,14 +76,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   protected HttpConnection(SocketChannel channel, Limits limits, ConnectionLimit connections) {
     this.channel = channel;
+    this.client = channel.remoteAddress().getAddress();
     this.limits = limits;
     this.connections = connections;
     this.isEncrypted = channel.pipeline().get(SslHandler.class) != null;
-    this.trace =
-        new ReadTrace(
-            channel.remoteAddress().getAddress(),
-            new SendState.Probe(channel),
-            System::currentTimeMillis);
+    this.trace = new ReadTrace(client, new SendState.Probe(channel), System::currentTimeMillis);
   }
 
   /** Begins to answer a request. The answer ends with {@link #replied} or {@link #reset}. */
@@ -152,6 +151,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   public final SocketChannel channel() {
     return channel;
+  }
+
+  /** Returns the client's IP address, on any thread. */
+  public final String address() {
+    return client.getHostAddress();
   }
 
   /** From any thread: where replies note what they read. */

@@ -1,7 +1,7 @@
 /**
- * What protects every port of a node: limits of connections, logins and log lines, the check of
- * {@code Host}, health, and the HTTP engine of the S3 and block ports. Nothing here knows Vert.x,
- * gRPC or what a port serves.
+ * What the ports share: the HTTP engine of the S3 port and the block port, {@link
+ * io.blockring.node.serve.http.ObjectResponse} for every port that sends objects, and the limits of
+ * connections, logins and log lines. Nothing here may know Vert.x, gRPC or a protocol above HTTP.
  */
 @NullMarked
 package io.blockring.node.serve.http;

@@ -5,24 +5,20 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.origin.s3.BucketDetails.ListedVersion;
 import io.blockring.origin.s3.BucketDetails.Marker;
 import io.blockring.origin.s3.BucketDetails.Owner;
 import io.blockring.origin.s3.BucketDetails.VersionPage;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
 /**
  * ListBuckets, HeadBucket, GetBucketLocation, ListObjects and ListObjectVersions: documents of
  * bounded size.
- *
- * @param deadline how long a listing may take
  */
-record BucketHandler(Namespace namespace, Details details, String region, Duration deadline) {
+record BucketHandler(Namespace namespace, Details details, String region) {
 
   /**
    * The volumes that the asker may see. They have no date of creation, tools want one: it is always
@@ -52,8 +48,7 @@ record BucketHandler(Namespace namespace, Details details, String region, Durati
     } else if (request.parameter("location") != null) {
       reply.begin(200).end(location());
     } else {
-      ReadScope scope =
-          new ReadScope(reply.traceId(), TrafficClass.READ, System.nanoTime() + deadline.toNanos());
+      ReadScope scope = reply.newScope();
       ListObjects.Query query = ListObjects.Query.parse(request);
       reply
           .begin(200)

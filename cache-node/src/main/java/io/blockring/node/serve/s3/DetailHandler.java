@@ -6,11 +6,10 @@ import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
+import io.blockring.node.serve.http.HttpDates;
 import io.blockring.origin.s3.BucketDetails.Document;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ import java.util.Map;
  * GetObjectTagging, GetObjectAttributes and GetBucketVersioning. A bucket is asked each time. A
  * directory answers like a bucket without tags and versions.
  */
-record DetailHandler(Namespace namespace, Details details, Duration deadline) {
+record DetailHandler(Namespace namespace, Details details) {
   private static final String ATTRIBUTES = "x-amz-object-attributes";
 
   static boolean takes(S3Request request) {
@@ -30,15 +29,15 @@ record DetailHandler(Namespace namespace, Details details, Duration deadline) {
 
   void answer(VolumeInfo volume, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
-    long deadlineNanos = System.nanoTime() + deadline.toNanos();
+    ReadScope scope = reply.newScope();
     if (details.hasBucket(volume)) {
-      Document document = details.ask(volume, request.key(), question(request, deadlineNanos));
+      Document document =
+          details.ask(volume, request.key(), question(request, scope.deadlineNanos()));
       document.headers().forEach(reply.begin(200)::header);
       reply.end(document.xml().getBytes(StandardCharsets.UTF_8));
     } else if (request.key().isEmpty()) {
       reply.begin(200).end(Xml.ofS3("VersioningConfiguration").toBytes());
     } else {
-      ReadScope scope = new ReadScope(reply.traceId(), TrafficClass.READ, deadlineNanos);
       OpenObject file = details.withEtag(namespace.open(volume, request.key(), Intent.STAT, scope));
       ObjectHandler.requireVersion(request, file);
       Xml xml =

@@ -2,17 +2,18 @@ package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
-import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
+import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ByteRange;
+import io.blockring.node.serve.http.HttpDates;
+import io.blockring.node.serve.http.HttpReply;
+import io.blockring.node.serve.http.ObjectResponse;
+import io.blockring.node.serve.http.Preconditions;
 import io.blockring.origin.s3.BucketDetails;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class ObjectHandler {
   /** How often an object may be overwritten between open and first byte before we say so. */
   private static final int MAX_OPENS = 3;
-
-  /** Bytes of one read below: large enough for read-ahead, small enough for one deadline. */
-  private static final long READ_WINDOW_BYTES = 256L * 1024 * 1024;
 
   /** Query parameters that replace a header of the response. */
   private static final Map<String, String> OVERRIDES =
@@ -38,156 +36,106 @@ final class ObjectHandler {
 
   private record EncodedHeaders(OpenObject object, String lines) {}
 
-  private final Namespace namespace;
+  private final ServedObjects namespace;
   private final Details details;
-  private final Duration deadline;
-
-  /** By the identity of the open object, which lasts while it is fresh. A race encodes again. */
-  private final @Nullable EncodedHeaders[] recent = new EncodedHeaders[256];
 
   /**
-   * @param deadline how long an open may take, and a read without a byte
+   * The headers of recent objects, by the identity of the {@link OpenObject}, which is reused while
+   * it is fresh. A race only encodes them again.
    */
-  ObjectHandler(Namespace namespace, Details details, Duration deadline) {
+  private final @Nullable EncodedHeaders[] recent = new EncodedHeaders[256];
+
+  ObjectHandler(ServedObjects namespace, Details details) {
     this.namespace = namespace;
     this.details = details;
-    this.deadline = deadline;
   }
 
-  void answer(VolumeInfo volume, S3Request request, S3Reply reply)
-      throws S3Exception, ReadException, IOException {
-    if (reply.isOnEventLoop()) {
-      OpenObject known =
-          wantsChecksums(request) ? null : namespace.openNonBlocking(volume, request.key());
-      if (known != null) {
-        answer(known, request, reply);
-      }
-      return;
+  /**
+   * Answers a plain read on the event loop. Returns false, with nothing sent, if it would block.
+   */
+  boolean answerNonBlocking(VolumeInfo volume, S3Request request, S3Reply reply)
+      throws S3Exception, IOException {
+    OpenObject known =
+        wantsChecksums(request) ? null : namespace.openNonBlocking(volume, request.key());
+    try {
+      return known != null && send(known, request, reply);
+    } catch (ReadException e) {
+      throw S3Exception.of(e, request);
     }
+  }
+
+  /** Answers on the request's thread. */
+  void answer(VolumeInfo volume, S3Request request, S3Reply reply) throws S3Exception, IOException {
     reply.connection().trace().opens(new ObjectName(volume.id(), request.key()));
     Intent intent = request.isHead() ? Intent.STAT : Intent.READ;
     for (int opens = 1; ; opens++) {
-      OpenObject object = namespace.open(volume, request.key(), intent, newScope(reply));
+      OpenObject object = null;
       try {
-        answer(object, request, reply);
+        object = namespace.open(volume, request.key(), intent, reply.newScope());
+        send(object, request, reply);
         return;
       } catch (ReadException e) {
-        boolean isWorthAnother = e.kind() == Kind.CHANGED && !reply.isBegun() && opens < MAX_OPENS;
-        if (!isWorthAnother) {
-          throw e;
+        boolean wasOverwritten = object != null && e.kind() == Kind.CHANGED;
+        if (!wasOverwritten || reply.isBegun() || opens == MAX_OPENS) {
+          throw S3Exception.of(e, request);
         }
       }
     }
   }
 
-  private void answer(OpenObject opened, S3Request request, S3Reply reply)
+  /** Returns what {@link ObjectResponse#send} returns. */
+  private boolean send(OpenObject opened, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
     boolean isPlain = request.isPlainRead();
-    boolean isConditional = request.isConditional();
-    OpenObject object = isPlain && !isConditional ? opened : details.withEtag(opened);
+    boolean needsEtag = !isPlain || Preconditions.areIn(request.headers());
+    OpenObject object = needsEtag ? details.withEtag(opened) : opened;
     if (!isPlain) {
       requireVersion(request, object);
     }
-    String range = request.header("range");
-    if (isConditional) {
-      switch (Preconditions.check(request, object.etag(), object.lastModifiedEpochMillis())) {
-        case FAILED -> throw preconditionFailed(object);
-        case NOT_MODIFIED -> {
-          describe(object, reply.begin(304));
-          reply.header("Cache-Control", object.headers().getOrDefault("cache-control", ""));
-          reply.header("Expires", object.headers().getOrDefault("expires", ""));
-          reply.end();
-          return;
-        }
-        case MET -> {}
-      }
-      if (!Preconditions.isRangeAllowed(request, object.etag(), object.lastModifiedEpochMillis())) {
-        range = null;
-      }
+    ObjectResponse response = ObjectResponse.of(opened, object.etag(), request.headers());
+    if (response.status() == 412) {
+      throw preconditionFailed(object);
     }
-    long size = object.size();
-    long offset = 0;
-    long length = size;
+    if (response.status() == 304) {
+      describe(object, reply.begin(304));
+      reply.header("Cache-Control", object.headers().getOrDefault("cache-control", ""));
+      reply.header("Expires", object.headers().getOrDefault("expires", ""));
+      reply.end();
+      return true;
+    }
     BucketDetails.Part numbered = isPlain ? null : numberedPart(object, request, reply);
-    ByteRange wanted = numbered == null ? ByteRange.of(range, size) : rangeOf(numbered, size);
-    if (wanted instanceof ByteRange.Unsatisfiable) {
+    if (numbered != null && object.size() > 0) {
+      response =
+          ObjectResponse.of(opened, new ByteRange.Part(numbered.offset(), numbered.length()));
+    }
+    if (response.status() == 416) {
       throw invalidRange(request, object);
     }
-    reply.begin(wanted instanceof ByteRange.Part ? 206 : 200);
+    reply.begin(response.status());
     if (isPlain) {
       describeAsBefore(opened, reply);
     } else {
       describeContent(object, reply);
       override(request, reply);
     }
-    if (wanted instanceof ByteRange.Part part) {
-      offset = part.offset();
-      length = part.length();
-      reply.header("Content-Range", part.contentRange(size));
-    } else if (wantsChecksums(request)) {
+    if (response.status() == 200 && wantsChecksums(request)) {
       details.checksums(object).forEach(reply::header);
     }
     if (numbered != null && numbered.count() > 0) {
       reply.header("x-amz-mp-parts-count", Integer.toString(numbered.count()));
     }
-    if (request.isHead() || length == 0) {
-      reply.body(length);
-      reply.end();
-    } else {
-      send(opened, offset, length, request, reply);
-    }
+    return response.send(namespace, reply);
   }
 
   /**
-   * Only for HEAD: SDKs send this header with every GET, and a hit must not wait for the bucket.
+   * Only HEAD gets checksums: SDKs ask for them with every GET, and a hit must not wait for the
+   * bucket.
    */
   private static boolean wantsChecksums(S3Request request) {
     return request.isHead() && "ENABLED".equalsIgnoreCase(request.header("x-amz-checksum-mode"));
   }
 
-  private void send(OpenObject object, long offset, long length, S3Request request, S3Reply reply)
-      throws ReadException, IOException {
-    reply.body(
-        length,
-        () -> {
-          try {
-            sendRest(object, offset, length, reply);
-          } catch (ReadException e) {
-            throw S3Exception.of(e, request);
-          }
-        });
-    reply.connection().trace().reads(object.name(), object.version(), offset, length);
-    if (!reply.isOnEventLoop()) {
-      sendRest(object, offset, length, reply);
-    } else {
-      namespace.readNonBlocking(object, offset, length, reply, newScope(reply));
-    }
-  }
-
-  private void sendRest(OpenObject object, long offset, long length, S3Reply reply)
-      throws ReadException, IOException {
-    // Without an identity, a second read could bring the bytes of another version.
-    boolean isResumable = object.version() != null;
-    while (reply.committed() < length) {
-      long before = reply.committed();
-      long wanted = isResumable ? Math.min(READ_WINDOW_BYTES, length - before) : length;
-      ReadScope scope = newScope(reply);
-      try {
-        namespace.read(object, offset + before, wanted, reply, scope);
-        if (reply.committed() != before + wanted) {
-          throw new IllegalStateException(
-              "a read of " + wanted + " bytes ended well after " + (reply.committed() - before));
-        }
-      } catch (ReadException e) {
-        if (!isResumable || !e.isResumable(scope, reply.committed() - before)) {
-          throw e;
-        }
-      }
-    }
-    reply.finish();
-  }
-
-  /** Null when the request has no {@code partNumber}. */
+  /** Returns null when the request has no {@code partNumber}. */
   private BucketDetails.@Nullable Part numberedPart(
       OpenObject object, S3Request request, S3Reply reply) throws S3Exception, ReadException {
     String number = request.parameter("partNumber");
@@ -196,19 +144,10 @@ final class ObjectHandler {
           S3Code.INVALID_REQUEST,
           "Cannot specify both Range header and partNumber query parameter");
     }
-    return number == null ? null : details.part(object, number, newScope(reply));
+    return number == null ? null : details.part(object, number, reply.newScope());
   }
 
-  private static ByteRange rangeOf(BucketDetails.Part part, long size) {
-    return size == 0 ? new ByteRange.Whole() : new ByteRange.Part(part.offset(), part.length());
-  }
-
-  private ReadScope newScope(S3Reply reply) {
-    return new ReadScope(
-        reply.traceId(), TrafficClass.READ, System.nanoTime() + deadline.toNanos());
-  }
-
-  /** As S3 has it, {@code null} is the name of the version of an object without versions. */
+  /** S3 calls the version of an unversioned object {@code null}. */
   private static String nameOfVersion(OpenObject object) {
     return object.versionId().isEmpty() ? "null" : object.versionId();
   }
@@ -235,7 +174,7 @@ final class ObjectHandler {
     object.headers().forEach(reply::header);
   }
 
-  private static void describe(OpenObject object, S3Reply reply) {
+  private static void describe(OpenObject object, HttpReply reply) {
     reply
         .header("Accept-Ranges", "bytes")
         .header("ETag", object.etag())

@@ -5,53 +5,41 @@ import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.HttpConnection;
+import io.blockring.node.serve.http.RequestRunner;
 import io.netty.channel.socket.SocketChannel;
-import java.net.InetAddress;
 import java.time.Duration;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A connection of the S3 port: reads each request's line, and gives the request to the handler. */
+/** A connection of the S3 port: reads each request's line, and gives the request to the service. */
 final class S3Connection extends HttpConnection {
   private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
 
   /** Longer than the 60 s after which SDKs and load balancers drop an idle connection. */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
 
-  private final RequestHandler handler;
-  private final String domain;
-  private final InetAddress address;
+  private final S3Settings settings;
+  private final S3Service service;
+  private final RequestRunner runner;
+  private final S3Counters counters;
   private @Nullable S3Reply reply;
 
-  private S3Connection(
+  S3Connection(
       SocketChannel channel,
-      Limits limits,
+      S3Settings settings,
       ConnectionLimit connections,
-      RequestHandler handler,
-      String domain) {
-    super(channel, limits, connections);
-    this.handler = handler;
-    this.domain = domain;
-    this.address = channel.remoteAddress().getAddress();
-    handler.counters.connections.incrementAndGet();
+      S3Service service,
+      RequestRunner runner,
+      S3Counters counters) {
+    super(channel, limitsOf(settings.limits()), connections);
+    this.settings = settings;
+    this.service = service;
+    this.runner = runner;
+    this.counters = counters;
+    counters.connections.incrementAndGet();
   }
 
-  /** Makes the connections of one port, which share their limits. */
-  static Function<SocketChannel, S3Connection> factory(
-      S3Settings settings, ConnectionLimit connections, RequestHandler handler) {
-    Limits limits =
-        new Limits(
-            settings.limits().maxHeaderBytes(),
-            IDLE_TIMEOUT,
-            HEAD_TIMEOUT,
-            settings.limits().stallDeadline());
-    String domain = settings.domain();
-    return channel -> new S3Connection(channel, limits, connections, handler, domain);
-  }
-
-  /** The client's IP address. */
-  String address() {
-    return address.getHostAddress();
+  private static Limits limitsOf(S3Settings.Limits port) {
+    return new Limits(port.maxHeaderBytes(), IDLE_TIMEOUT, HEAD_TIMEOUT, port.stallDeadline());
   }
 
   @Override
@@ -64,30 +52,34 @@ final class S3Connection extends HttpConnection {
     }
     String trace = head.value(BlockWire.TRACE);
     S3Reply begun =
-        new S3Reply(this, handler, line, trace, openBody(head), isLast || head.asksToClose());
+        new S3Reply(
+            this, runner, counters, line, trace, openBody(head), isLast || head.asksToClose());
     reply = begun;
-    try {
-      handler.handle(S3Request.parse(line.method(), line.target(), head, domain), begun);
-    } catch (S3Exception e) {
-      handler.refuse(e, begun);
-    }
+    begun.start(
+        () ->
+            service.answer(
+                S3Request.parse(line.method(), line.target(), head, settings.domain()), begun));
   }
 
   @Override
   protected void onBadHead(BadHead kind, String message) {
-    int most = handler.limits.maxHeaderBytes();
+    int max = settings.limits().maxHeaderBytes();
     S3Exception refusal =
         kind == BadHead.TOO_LARGE
             ? new S3Exception(
                     S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
                     "Your request header and query parameters exceed the maximum allowed size of "
-                        + most
+                        + max
                         + " bytes")
-                .detail("MaxSizeAllowed", Integer.toString(most))
+                .detail("MaxSizeAllowed", Integer.toString(max))
             : new S3Exception(
                 S3Code.INVALID_REQUEST, "the request is not well-formed HTTP/1.1: " + message);
-    reply = new S3Reply(this, handler, new HttpHead.RequestLine("", "", ""), null, null, true);
-    handler.refuse(refusal, reply);
+    reply =
+        new S3Reply(this, runner, counters, new HttpHead.RequestLine("", "", ""), null, null, true);
+    reply.start(
+        () -> {
+          throw refusal;
+        });
   }
 
   @Override
@@ -100,7 +92,7 @@ final class S3Connection extends HttpConnection {
 
   @Override
   protected void onClosed() {
-    handler.counters.connections.decrementAndGet();
+    counters.connections.decrementAndGet();
     if (reply != null) {
       reply.readerLeft(false);
     }

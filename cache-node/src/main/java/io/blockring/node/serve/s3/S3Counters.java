@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.node.serve.http.RequestCounters;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
@@ -7,34 +8,13 @@ import java.util.stream.Stream;
 /**
  * What the S3 endpoint has done since it was made. Cheap to count, safe to read from any thread.
  */
-public final class S3Counters {
-
-  /** A request waited too long for a permit and got 503. */
-  public final LongAdder shedRequests = new LongAdder();
+public final class S3Counters extends RequestCounters {
 
   /** A connection beyond the limit was closed. */
   public final LongAdder shedConnections = new LongAdder();
 
-  /** A response could not be finished, so its connection was reset. */
-  public final LongAdder resets = new LongAdder();
-
-  /** A reader took no bytes until its deadline; its connection was reset. */
-  public final LongAdder stalledReaders = new LongAdder();
-
-  /** A reader went away before its response was complete. */
-  public final LongAdder disconnects = new LongAdder();
-
-  /** Open at the moment. */
+  /** The connections that are open now. */
   public final AtomicInteger connections = new AtomicInteger();
-
-  /** Read so far, whatever became of them. */
-  public final LongAdder requests = new LongAdder();
-
-  /** Requests at work at the moment, and hits that the event loop is sending. */
-  public final LongAdder active = new LongAdder();
-
-  /** Requests that wait for a permit at the moment. */
-  public final LongAdder queued = new LongAdder();
 
   /** Write requests that the bucket carried out. */
   public final LongAdder writesDone = new LongAdder();

@@ -1,11 +1,12 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.credentials.TlsIdentity;
-import io.blockring.client.read.Namespace;
+import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
 import io.blockring.node.serve.http.HttpPort;
 import io.blockring.node.serve.http.ReadTrace;
+import io.blockring.node.serve.http.RequestRunner;
 import io.blockring.node.write.Writes;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
@@ -18,7 +19,6 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the volumes of a namespace as S3 buckets over HTTP/1.1. {@link RequestHandler} says which
+ * Serves the volumes of a namespace as S3 buckets over HTTP/1.1. {@link S3Service} says which
  * thread answers a request.
  *
  * <p>Bounds: connections and requests at once as {@link S3Settings.Limits} says (and so send
@@ -41,7 +41,7 @@ public final class S3Endpoint implements AutoCloseable {
 
   private final S3Settings settings;
   private final S3Counters counters = new S3Counters();
-  private final RequestHandler requests;
+  private final RequestRunner requests;
   private final HttpPort<S3Connection> http;
 
   /**
@@ -49,7 +49,7 @@ public final class S3Endpoint implements AutoCloseable {
    *
    * @param tls null for plain HTTP
    */
-  public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, Namespace namespace) {
+  public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, ServedObjects namespace) {
     this(settings, tls, namespace, _ -> null, null);
   }
 
@@ -59,33 +59,31 @@ public final class S3Endpoint implements AutoCloseable {
   public S3Endpoint(
       S3Settings settings,
       @Nullable TlsIdentity tls,
-      Namespace namespace,
+      ServedObjects namespace,
       Buckets buckets,
       @Nullable Writes writes) {
     this.settings = settings;
     SSLContext context = tls == null ? null : contextOf(tls);
     ConnectionLimit connections =
         new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
-    this.requests =
-        new RequestHandler(
-            new S3Service(
-                settings,
-                namespace,
-                new Details(namespace, buckets),
-                connections,
-                counters,
-                writes),
-            settings.limits(),
-            counters);
-    Function<SocketChannel, S3Connection> plain =
-        S3Connection.factory(settings, connections, requests);
+    this.requests = new RequestRunner("s3", settings.limits(), counters);
+    S3Service service =
+        new S3Service(
+            settings, namespace, new Details(namespace, buckets), connections, counters, writes);
     this.http =
         new HttpPort<>(
             new EventLoops("s3", settings.limits().eventLoops(), Epoll.isAvailable()),
             connections,
             PooledByteBufAllocator.DEFAULT,
             settings.limits().sendBufferBytes(),
-            context == null ? plain : channel -> plain.apply(withTls(channel, context)));
+            channel ->
+                new S3Connection(
+                    context == null ? channel : withTls(channel, context),
+                    settings,
+                    connections,
+                    service,
+                    requests,
+                    counters));
   }
 
   /** See {@link HttpPort#traces}. */
@@ -104,7 +102,7 @@ public final class S3Endpoint implements AutoCloseable {
 
   /** Send buffers that are allocated and not in use, each of 128 KiB. */
   public int idleSegments() {
-    return requests.idleSegments.size();
+    return requests.idleSegments();
   }
 
   /**

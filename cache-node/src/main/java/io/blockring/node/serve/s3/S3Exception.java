@@ -31,6 +31,12 @@ final class S3Exception extends Exception {
         .detail("ArgumentValue", value);
   }
 
+  /** The port is too busy. */
+  static S3Exception slowDown(String reason) {
+    return new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + reason)
+        .retryAfter(Duration.ofSeconds(1));
+  }
+
   /** What a failed read means to an S3 client. Nothing else turns one into a status. */
   static S3Exception of(ReadException e, S3Request request) {
     String message = String.valueOf(e.getMessage());

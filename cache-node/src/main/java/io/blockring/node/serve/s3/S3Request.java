@@ -26,9 +26,6 @@ record S3Request(
   /** Amazon's limit, in bytes of UTF-8. */
   static final int MAX_KEY_BYTES = 1024;
 
-  private static final List<String> CONDITIONS =
-      List.of("if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range");
-
   /** A part of the query; {@code ?acl} has an empty value. */
   record Parameter(String name, String value) {}
 
@@ -135,20 +132,9 @@ record S3Request(
     return method.equals("HEAD");
   }
 
-  /** Whether the answer depends on the client's own copy; most requests have no such header. */
-  boolean isConditional() {
-    for (String name : CONDITIONS) {
-      if (headers.count(name) > 0) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** All values of a header as one, as RFC 9110 joins them; null when it was not sent. */
+  /** See {@link HttpHead#joined}. */
   @Nullable String header(String name) {
-    List<String> all = headers.getAll(name);
-    return all.isEmpty() ? null : all.size() == 1 ? all.getFirst() : String.join(",", all);
+    return headers.joined(name);
   }
 
   /** The first parameter of that name, null when there is none. */

@@ -5,12 +5,13 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.write.Writes;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -58,14 +59,14 @@ final class S3Service {
   private final HostNames hostNames;
   private final ConnectionLimit connections;
   private final Namespace namespace;
-  private final DetailHandler detailAnswers;
+  private final DetailHandler detailHandler;
   private final BucketHandler buckets;
   private final ObjectHandler objects;
   private final WriteHandler writes;
 
   S3Service(
       S3Settings settings,
-      Namespace namespace,
+      ServedObjects namespace,
       Details details,
       ConnectionLimit connections,
       S3Counters counters,
@@ -75,23 +76,29 @@ final class S3Service {
     this.connections = connections;
     this.keys = settings.keys();
     this.namespace = namespace;
-    Duration deadline = settings.limits().requestDeadline();
-    this.detailAnswers = new DetailHandler(namespace, details, deadline);
-    this.buckets = new BucketHandler(namespace, details, settings.region(), deadline);
-    this.objects = new ObjectHandler(namespace, details, deadline);
+    this.detailHandler = new DetailHandler(namespace, details);
+    this.buckets = new BucketHandler(namespace, details, settings.region());
+    this.objects = new ObjectHandler(namespace, details);
   }
 
-  /** Whether bytes are here or come from the bucket makes no difference to who may have them. */
+  /**
+   * Begins the answer, on the event loop. The loop tries a plain read itself; a thread does the
+   * rest. Whether the bytes are here or in the bucket makes no difference to who may have them.
+   */
   void answer(S3Request request, S3Reply reply) throws S3Exception, IOException {
-    ApiKeys known = keys.get();
-    ApiKey asker = known.isEmpty() ? anyone(request) : login(reply.connection(), request, known);
-    if (!reply.connection().admit()) {
-      throw new S3Exception(
-              S3Code.SLOW_DOWN, "Please reduce your request rate: " + connections.refusal())
-          .retryAfter(Duration.ofSeconds(1));
+    if (!request.isPlainRead()) {
+      reply.continueOnThread(() -> answerOnThread(request, reply));
+      return;
     }
-    boolean isPlainRead = request.isPlainRead();
-    if (!isPlainRead && writes.takes(request, asker)) {
+    VolumeInfo volume = allowedVolume(request, admit(request, reply.connection()));
+    if (!objects.answerNonBlocking(volume, request, reply)) {
+      reply.continueOnThread(() -> objects.answer(volume, request, reply));
+    }
+  }
+
+  private void answerOnThread(S3Request request, S3Reply reply) throws S3Exception, IOException {
+    ApiKey asker = admit(request, reply.connection());
+    if (writes.takes(request, asker)) {
       writes.answer(request, asker, reply);
       return;
     }
@@ -99,7 +106,33 @@ final class S3Service {
       reply.begin(200).end(buckets.listBuckets(request, asker));
       return;
     }
-    if (!known.isEmpty()) {
+    VolumeInfo volume = allowedVolume(request, asker);
+    requireSupported(request);
+    try {
+      if (DetailHandler.takes(request)) {
+        detailHandler.answer(volume, request, reply);
+      } else if (request.key().isEmpty()) {
+        buckets.answer(volume, request, reply);
+      } else {
+        objects.answer(volume, request, reply);
+      }
+    } catch (ReadException e) {
+      throw S3Exception.of(e, request);
+    }
+  }
+
+  /** Returns who asks, and gives the connection a place within the port's limit. */
+  private ApiKey admit(S3Request request, HttpConnection connection) throws S3Exception {
+    ApiKeys known = keys.get();
+    ApiKey asker = known.isEmpty() ? anyone(request) : login(connection, request, known);
+    if (!connection.admit()) {
+      throw S3Exception.slowDown(connections.refusal());
+    }
+    return asker;
+  }
+
+  private VolumeInfo allowedVolume(S3Request request, ApiKey asker) throws S3Exception {
+    if (asker != ApiKey.ANYONE) {
       requireAllowed(request, asker);
     }
     VolumeInfo volume = namespace.volume(request.bucket());
@@ -109,6 +142,10 @@ final class S3Service {
               "The specified bucket does not exist: no volume is called '" + request.bucket() + "'")
           .detail("BucketName", request.bucket());
     }
+    return volume;
+  }
+
+  private static void requireSupported(S3Request request) throws S3Exception {
     for (S3Request.Parameter parameter : request.parameters()) {
       if (UNSUPPORTED.contains(parameter.name())
           || (request.key().isEmpty() && parameter.name().equals("tagging"))) {
@@ -117,17 +154,6 @@ final class S3Service {
             "A header or query you provided implies functionality that is not implemented: ?"
                 + parameter.name());
       }
-    }
-    try {
-      if (!isPlainRead && DetailHandler.takes(request)) {
-        detailAnswers.answer(volume, request, reply);
-      } else if (request.key().isEmpty()) {
-        buckets.answer(volume, request, reply);
-      } else {
-        objects.answer(volume, request, reply);
-      }
-    } catch (ReadException e) {
-      throw S3Exception.of(e, request);
     }
   }
 
@@ -142,7 +168,7 @@ final class S3Service {
   }
 
   /** An address that keeps failing is no longer told whether a key id exists. */
-  private ApiKey login(S3Connection connection, S3Request request, ApiKeys known)
+  private ApiKey login(HttpConnection connection, S3Request request, ApiKeys known)
       throws S3Exception {
     try {
       return signatures.check(request, known);

@@ -4,6 +4,7 @@ import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.RequestRunner;
 import java.time.Duration;
 import java.util.function.Supplier;
 
@@ -37,10 +38,7 @@ public record S3Settings(
    *
    * @param maxConnections see {@link ConnectionLimit}
    * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
-   * @param queueTimeout how long a request waits for a permit before it is answered 503
    * @param maxHeaderBytes of the request line and all headers together
-   * @param requestDeadline without a byte from any tier before a request fails
-   * @param stallDeadline without a byte taken by the reader before its connection is reset
    * @param eventLoops threads that move bytes between buffers and sockets
    * @param sendBufferBytes of each socket ({@code SO_SNDBUF})
    */
@@ -52,7 +50,8 @@ public record S3Settings(
       Duration requestDeadline,
       Duration stallDeadline,
       int eventLoops,
-      int sendBufferBytes) {
+      int sendBufferBytes)
+      implements RequestRunner.Limits {
 
     /** The limits of a node. No setting changes them. */
     public static Limits of(int eventLoops) {

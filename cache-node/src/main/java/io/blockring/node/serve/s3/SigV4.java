@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.Digest;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.serve.http.HttpDates;
 import io.blockring.node.serve.s3.S3Request.Parameter;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

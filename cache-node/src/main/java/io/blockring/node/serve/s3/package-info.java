@@ -1,15 +1,11 @@
 /**
- * The S3 endpoint: the read half of the S3 API over the volumes of a {@link
- * io.blockring.client.read.Namespace}, for readers that bring boto3, the AWS command line or an
- * SDK.
+ * The S3 port: the S3 API over a node's volumes, for boto3, the AWS command line and the SDKs.
  *
- * <p>A request runs straight down on the event loop or on a virtual thread: {@code RequestHandler}
- * (may it run now?) → {@code S3Service} (who asks, for what, and may they?) → {@code ObjectHandler}
- * or {@code BucketHandler} (what is the answer?) → {@code S3Reply} (status, headers, bytes).
+ * <p>{@code S3Connection} parses a request, {@code S3Service} checks who asks and chooses the event
+ * loop or a thread, and a handler for objects, buckets, details or writes answers.
  *
- * <p>Lives here: everything that knows HTTP, S3's XML, its error codes and its signatures. Must not
- * live here: how bytes are found (that is the namespace) and anything people administer a node with
- * (another port). The package {@code port} carries the connections.
+ * <p>S3's XML, error codes and signatures live here. What another protocol needs too must not:
+ * connections, replies, ranges and the sending of objects are in {@code node.serve.http}.
  */
 @NullMarked
 package io.blockring.node.serve.s3;

@@ -7,7 +7,6 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
@@ -311,12 +310,7 @@ class MetricsTest {
     }
 
     @Override
-    public @Nullable BlockLease lease(Version version, int blockIndex) {
-      return null;
-    }
-
-    @Override
-    public @Nullable BlockLease held(BlockKey key) {
+    public @Nullable BlockLease lease(BlockRange range) {
       return null;
     }
 

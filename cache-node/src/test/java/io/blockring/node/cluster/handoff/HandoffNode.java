@@ -6,7 +6,6 @@ import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
@@ -185,18 +184,13 @@ final class HandoffNode implements AutoCloseable {
   /** Serves what its store holds, to whoever takes it over. */
   private record HeldBlocks(BlockStore store) implements ServedBlocks {
     @Override
-    public @Nullable BlockLease held(BlockKey key) {
-      return store.lease(key);
+    public @Nullable BlockLease lease(BlockRange range) {
+      return store.lease(range.key());
     }
 
     @Override
     public int blockBytes(VolumeId volume) {
       return -1;
-    }
-
-    @Override
-    public @Nullable BlockLease lease(Version version, int blockIndex) {
-      return null;
     }
 
     @Override

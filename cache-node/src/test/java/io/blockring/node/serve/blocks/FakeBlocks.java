@@ -89,12 +89,8 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   }
 
   @Override
-  public @Nullable BlockLease lease(Version version, int blockIndex) {
-    return held(version.block(blockIndex));
-  }
-
-  @Override
-  public @Nullable BlockLease held(BlockKey key) {
+  public @Nullable BlockLease lease(BlockRange range) {
+    BlockKey key = range.key();
     FakeLease.Script script = resident.get(key);
     if (script == null) {
       return null;

@@ -48,9 +48,4 @@ class ByteRangeTest {
     }
     assertThat(ByteRange.of(null, 10)).isEqualTo(new Whole());
   }
-
-  @Test
-  void writes_the_content_range() {
-    assertThat(new Part(2, 4).contentRange(10)).isEqualTo("bytes 2-5/10");
-  }
 }

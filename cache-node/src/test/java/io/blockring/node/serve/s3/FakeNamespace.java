@@ -8,12 +8,13 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.node.read.ResidentRead;
+import io.blockring.node.read.ServedObjects;
 import io.blockring.origin.s3.BucketDetails;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Volumes in memory whose objects are generated, and which fail as a script says. */
-final class FakeNamespace implements Namespace {
+final class FakeNamespace implements ServedObjects {
 
   /** 2026-10-21T07:28:00.123Z. */
   static final long LAST_MODIFIED = 1_792_567_680_123L;
@@ -164,6 +165,17 @@ final class FakeNamespace implements Namespace {
         etag(stored.version()),
         stored.headers(),
         "");
+  }
+
+  @Override
+  public @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
+    return null;
+  }
+
+  @Override
+  public @Nullable ResidentRead readNonBlocking(
+      OpenObject object, long offset, long length, ReadScope scope) {
+    return null;
   }
 
   @Override

@@ -1,4 +1,4 @@
-package io.blockring.node.serve.s3;
+package io.blockring.node.serve.http;
 
 import io.netty.handler.codec.DateFormatter;
 import java.time.Instant;
@@ -6,7 +6,7 @@ import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
 /** Dates in HTTP headers. */
-final class HttpDates {
+public final class HttpDates {
   private record Formatted(long second, String text) {}
 
   /** Each response has two dates, mostly those of the response before. A race formats one again. */
@@ -15,7 +15,7 @@ final class HttpDates {
   private HttpDates() {}
 
   /** A date as HTTP's headers have it, in whole seconds: {@code Wed, 21 Oct 2026 07:28:00 GMT}. */
-  static String date(long epochMillis) {
+  public static String date(long epochMillis) {
     long second = Math.floorDiv(epochMillis, 1000);
     int index = Math.floorMod(second, RECENT.length);
     Formatted date = RECENT[index];
@@ -27,7 +27,7 @@ final class HttpDates {
   }
 
   /** Reads what {@link #date} wrote, or HTTP's older forms; null when it is none of them. */
-  static @Nullable Instant parseDate(@Nullable String header) {
+  public static @Nullable Instant parseDate(@Nullable String header) {
     Date date =
         header == null
             ? null

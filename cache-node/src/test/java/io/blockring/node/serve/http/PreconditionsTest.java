@@ -1,15 +1,16 @@
-package io.blockring.node.serve.s3;
+package io.blockring.node.serve.http;
 
-import static io.blockring.node.serve.s3.Preconditions.FAILED;
-import static io.blockring.node.serve.s3.Preconditions.MET;
-import static io.blockring.node.serve.s3.Preconditions.NOT_MODIFIED;
+import static io.blockring.node.serve.http.Preconditions.FAILED;
+import static io.blockring.node.serve.http.Preconditions.MET;
+import static io.blockring.node.serve.http.Preconditions.NOT_MODIFIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
+import io.blockring.client.peer.HttpHead;
+import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class PreconditionsTest {
-  private static final long MODIFIED = FakeNamespace.LAST_MODIFIED;
+  private static final long MODIFIED = 1_792_567_680_123L;
   private static final String SAME_SECOND = HttpDates.date(MODIFIED);
   private static final String BEFORE = HttpDates.date(MODIFIED - 5_000);
   private static final String AFTER = HttpDates.date(MODIFIED + 5_000);
@@ -18,12 +19,17 @@ class PreconditionsTest {
     return Preconditions.check(headers(headers), "\"abc\"", MODIFIED);
   }
 
-  private static S3Request headers(String... namesAndValues) {
-    Headers headers = new Headers();
+  private static HttpHead headers(String... namesAndValues) {
+    StringBuilder text = new StringBuilder("GET /m/k HTTP/1.1\r\n");
     for (int i = 0; i < namesAndValues.length; i += 2) {
-      headers.add(namesAndValues[i], namesAndValues[i + 1]);
+      text.append(namesAndValues[i]).append(": ").append(namesAndValues[i + 1]).append("\r\n");
     }
-    return new S3Request("GET", "/m/k", List.of(), headers.head(), "m", "k");
+    byte[] bytes = (text + "\r\n").getBytes(StandardCharsets.ISO_8859_1);
+    try {
+      return HttpHead.parse(bytes, bytes.length);
+    } catch (HttpHead.MalformedHeadException e) {
+      throw new IllegalArgumentException(e);
+    }
   }
 
   @Test

@@ -1,9 +1,11 @@
-package io.blockring.node.serve.s3;
+package io.blockring.node.serve.http;
 
+import io.blockring.client.peer.HttpHead;
 import java.time.Instant;
+import java.util.List;
 
 /** The conditional headers of RFC 9110, in its order of precedence. */
-enum Preconditions {
+public enum Preconditions {
   /** Answer as if there were no conditions. */
   MET,
   /** 304. */
@@ -11,32 +13,45 @@ enum Preconditions {
   /** 412. */
   FAILED;
 
+  private static final List<String> HEADERS =
+      List.of("if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range");
+
+  /** Whether the request has a conditional header. Most requests have none. */
+  public static boolean areIn(HttpHead request) {
+    for (String name : HEADERS) {
+      if (request.count(name) > 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /**
    * @param etag with quotes, empty when there is none
    * @param lastModifiedEpochMillis 0 when unknown: conditions on it are then ignored
    */
-  static Preconditions check(S3Request request, String etag, long lastModifiedEpochMillis) {
-    String ifMatch = request.header("If-Match");
+  static Preconditions check(HttpHead request, String etag, long lastModifiedEpochMillis) {
+    String ifMatch = request.joined("If-Match");
     long modified = lastModifiedEpochMillis / 1000;
     Instant until =
-        modified == 0 ? null : HttpDates.parseDate(request.header("If-Unmodified-Since"));
+        modified == 0 ? null : HttpDates.parseDate(request.joined("If-Unmodified-Since"));
     boolean isTooNew = until != null && modified > until.getEpochSecond();
     if (ifMatch != null ? !matches(ifMatch, etag, true) : isTooNew) {
       return FAILED;
     }
-    String ifNoneMatch = request.header("If-None-Match");
+    String ifNoneMatch = request.joined("If-None-Match");
     if (ifNoneMatch != null) {
       return matches(ifNoneMatch, etag, false) ? NOT_MODIFIED : MET;
     }
-    Instant since = modified == 0 ? null : HttpDates.parseDate(request.header("If-Modified-Since"));
+    Instant since = modified == 0 ? null : HttpDates.parseDate(request.joined("If-Modified-Since"));
     return since != null && modified <= since.getEpochSecond() ? NOT_MODIFIED : MET;
   }
 
   /**
    * Whether a range may be answered with a part: {@code If-Range} is absent or names this version.
    */
-  static boolean isRangeAllowed(S3Request request, String etag, long lastModifiedEpochMillis) {
-    String ifRange = request.header("If-Range");
+  static boolean isRangeAllowed(HttpHead request, String etag, long lastModifiedEpochMillis) {
+    String ifRange = request.joined("If-Range");
     if (ifRange == null) {
       return true;
     }
@@ -46,7 +61,7 @@ enum Preconditions {
         : matches(ifRange, etag, true);
   }
 
-  /** A list of tags, or {@code *}. Tags may lack their quotes: many S3 tools send them so. */
+  /** The list holds tags or {@code *}. Tags may lack their quotes, as many S3 tools send them. */
   private static boolean matches(String list, String etag, boolean isStrong) {
     for (String one : list.split(",")) {
       String tag = one.strip();

@@ -1,0 +1,571 @@
+package io.blockring.node.serve.http;
+
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.HttpHead;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes;
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.serve.http.BlockTransfer.Mode;
+import io.blockring.node.serve.http.RequestRunner.Step;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The response to one request, written on the event loop or by the request's virtual thread. Call
+ * {@link #begin} and set headers, then call one of the {@code end} methods or {@link
+ * ObjectResponse#send}. A protocol's subclass adds its own headers and error documents.
+ *
+ * <p>The head leaves with the first bytes. Until then another answer may begin instead; afterwards
+ * a failure can only be a reset. The bytes of an object gather in a segment of direct memory:
+ * sources write into it and the kernel reads from it, with no copy in between.
+ *
+ * <p>Work that would block the event loop goes to {@link #continueOnThread}.
+ */
+public abstract class HttpReply implements ObjectResponse.Transport {
+  public static final int SEGMENT_BYTES = 128 * 1024;
+
+  /** The number of segments of one response: one is being filled, the others are being sent. */
+  public static final int WINDOW = 4;
+
+  private static final Logger LOG = LoggerFactory.getLogger(HttpReply.class);
+  private static final long MAX_READ_BYTES = 256L * 1024 * 1024;
+
+  /** Up to this size, one write of a verified copy is cheaper than a head and a sendfile. */
+  private static final int COPY_BYTES = 16 * 1024;
+
+  /** The policy keeps an HTML file in a bucket from reading other files through a browser. */
+  private static final String FIXED_HEADERS =
+      "\r\nServer: Blockring\r\nContent-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff";
+
+  final RequestRunner runner;
+
+  private final HttpConnection connection;
+  private final HttpHead.RequestLine line;
+  private final @Nullable RequestBody requestBody;
+  private final String traceId;
+  private final Semaphore window = new Semaphore(WINDOW - 1);
+
+  /** The names and values of the headers, alternating. */
+  private final List<String> headers = new ArrayList<>();
+
+  private String encodedHeaders = "";
+  private @Nullable Thread thread;
+  private volatile boolean isReaderGone;
+  private volatile boolean isStalled;
+  private boolean isLast;
+  private boolean isBegun;
+  private boolean isReset;
+
+  /** The kernel has the last byte, so a reader that leaves now has lost nothing. */
+  private volatile boolean isSent;
+
+  private int status;
+
+  private long length;
+  private long committed;
+  private @Nullable ByteBuffer segment;
+  private int claimed;
+  private TierName deepest = TierName.MEMORY;
+
+  /**
+   * @param trace the client's {@code x-blockring-trace}
+   * @param isLast whether the connection closes after this response
+   */
+  protected HttpReply(
+      HttpConnection connection,
+      RequestRunner runner,
+      HttpHead.RequestLine line,
+      @Nullable String trace,
+      @Nullable RequestBody requestBody,
+      boolean isLast) {
+    this.connection = connection;
+    this.runner = runner;
+    this.line = line;
+    this.requestBody = requestBody;
+    this.isLast = isLast;
+    this.traceId = trace != null && BlockWire.isToken(trace) ? trace : ReadScope.newTraceId();
+  }
+
+  /** Appends the protocol's id of this request, behind a line break. */
+  protected abstract void appendRequestId(StringBuilder head);
+
+  /** Whether the protocol sends this header. The value has no forbidden characters. */
+  protected abstract boolean isHeader(String name, String value);
+
+  /** The content type of the protocol's documents. */
+  protected abstract String documentType();
+
+  /**
+   * Answers with an error document. The head has not left.
+   *
+   * @param failure what a step threw, or a {@link TimeoutException} when the port is too busy
+   */
+  protected abstract void endWithError(Exception failure) throws IOException;
+
+  /** Counts the request and runs its first step, on the event loop. The step must not wait. */
+  public void start(Step step) {
+    runner.counters.requests.increment();
+    run(step);
+  }
+
+  /**
+   * Leaves the event loop: the step runs on a virtual thread as soon as it has a permit. The thread
+   * is interrupted when the client goes away. The connection's next request follows the step.
+   */
+  public void continueOnThread(Step step) {
+    // A reply whose head has left cannot be refused any more, only broken off.
+    Duration wait = isBegun ? runner.limits.requestDeadline() : runner.limits.queueTimeout();
+    Runnable work =
+        () -> {
+          run(() -> runner.runWithPermit(step, wait));
+          if (!isReset) {
+            connection.onLoop(() -> connection.replied(isLast));
+          }
+        };
+    thread = Thread.ofVirtual().name(runner.name + "-" + traceId).unstarted(work);
+    thread.start();
+  }
+
+  /** Runs a step on this thread. A failure becomes an error document, or a reset. */
+  void run(Step step) {
+    try {
+      try {
+        step.run();
+      } catch (IOException | InterruptedException e) {
+        throw e;
+      } catch (Exception e) {
+        fail(e);
+      }
+    } catch (IOException | InterruptedException e) {
+      LOG.debug("{} given up, trace {}: {}", resource(), traceId, e.getMessage());
+      abandon();
+    } catch (RuntimeException | Error e) {
+      LOG.error("{} failed, trace {}", resource(), traceId, e);
+      reset();
+    }
+  }
+
+  private void fail(Exception failure) throws IOException {
+    if (failure instanceof RuntimeException) {
+      LOG.error("{} failed, trace {}", resource(), traceId, failure);
+    }
+    if (isReaderGone) {
+      throw new ReaderGoneException("the reader closed its connection");
+    }
+    if (isBegun) {
+      runner.counters.resets.increment();
+      LOG.warn("{} broke off, trace {}: {}", resource(), traceId, failure.getMessage());
+      reset();
+    } else {
+      endWithError(failure);
+    }
+  }
+
+  @Override
+  public ReadScope newScope() {
+    long deadlineNanos = System.nanoTime() + runner.limits.requestDeadline().toNanos();
+    return new ReadScope(traceId, TrafficClass.READ, deadlineNanos);
+  }
+
+  @Override
+  public long maxReadBytes() {
+    return MAX_READ_BYTES;
+  }
+
+  protected final boolean isHead() {
+    return line.method().equals("HEAD");
+  }
+
+  boolean isOnEventLoop() {
+    return thread == null;
+  }
+
+  public HttpConnection connection() {
+    return connection;
+  }
+
+  /** The request's path without its query, which may hold a signature. */
+  protected final String resource() {
+    return line.target().split("\\?", 2)[0];
+  }
+
+  /** See {@link RequestBody}. The connection is kept only if the body is read to its end. */
+  public InputStream requestBody() {
+    return requestBody == null ? InputStream.nullInputStream() : requestBody;
+  }
+
+  /** The value of {@code x-blockring-trace}. */
+  public String traceId() {
+    return traceId;
+  }
+
+  /** Whether the head has left: an error can then only be a reset. */
+  public boolean isBegun() {
+    return isBegun;
+  }
+
+  /** Begins an answer, in place of one that was given up before its head had left. */
+  public HttpReply begin(int status) {
+    // A source that was interrupted might still write into the segment: it is not used again.
+    segment = null;
+    this.status = status;
+    replaceHeaders("");
+    return this;
+  }
+
+  /** Sets lines that {@link #appendHeaders} made. Later headers must have other names. */
+  public void replaceHeaders(String lines) {
+    headers.clear();
+    encodedHeaders = lines;
+  }
+
+  /** Appends the headers that were set so far, each behind a line break. */
+  public StringBuilder appendHeaders(StringBuilder head) {
+    head.append(encodedHeaders);
+    for (int i = 0; i < headers.size(); i += 2) {
+      head.append("\r\n").append(headers.get(i)).append(": ").append(headers.get(i + 1));
+    }
+    return head;
+  }
+
+  /** Sets a header, unless its value cannot stand in a head or {@link #isHeader} rejects it. */
+  public HttpReply header(String name, String value) {
+    for (int i = 0; i < value.length(); i++) {
+      char c = value.charAt(i);
+      if ((c < 0x20 && c != '\t') || c == 0x7F || c > 0xFF) {
+        return this;
+      }
+    }
+    if (isHeader(name, value)) {
+      int index = indexOf(name);
+      if (index < 0) {
+        headers.add(name);
+        headers.add(value);
+      } else {
+        headers.set(index + 1, value);
+      }
+    }
+    return this;
+  }
+
+  private int indexOf(String name) {
+    for (int i = 0; i < headers.size(); i += 2) {
+      if (headers.get(i).length() == name.length() && headers.get(i).equalsIgnoreCase(name)) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** Encodes the head. No other answer can begin afterwards. */
+  ByteBuf head() {
+    isBegun = true;
+    isLast |=
+        connection.isDraining()
+            || !runner.keepsConnections()
+            || (requestBody != null && !requestBody.isComplete());
+    StringBuilder head = new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ');
+    head.append(HttpResponseStatus.valueOf(status).reasonPhrase()).append(FIXED_HEADERS);
+    head.append("\r\nDate: ").append(HttpDates.date(System.currentTimeMillis()));
+    appendRequestId(head);
+    head.append("\r\nx-blockring-trace: ").append(traceId);
+    appendHeaders(head).append(isLast ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
+    byte[] bytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
+    // The pool would set up a cache for each virtual thread.
+    return isOnEventLoop()
+        ? connection.channel().alloc().directBuffer(bytes.length).writeBytes(bytes)
+        : Unpooled.wrappedBuffer(bytes);
+  }
+
+  /** Ends a response without a body, or one to HEAD. */
+  public void end() throws IOException {
+    if (status != 204 && status != 304 && indexOf("Content-Length") < 0) {
+      body(0);
+    }
+    endWith(Unpooled.EMPTY_BUFFER);
+  }
+
+  /** Ends a response with a document. HEAD gets only its length. */
+  public void end(byte[] document) throws IOException {
+    header("Content-Type", documentType()).body(document.length);
+    endWith(isHead() ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(document));
+  }
+
+  /** Sends the head and the whole body, and releases the body. */
+  void endWith(ByteBuf body) throws IOException {
+    write(body, null);
+    finish();
+  }
+
+  /** Announces a body: exactly this many bytes are to be committed, unless HEAD asks. */
+  void body(long bytes) {
+    header("Content-Length", Long.toString(bytes));
+    length = bytes;
+    committed = 0;
+    deepest = TierName.MEMORY;
+  }
+
+  @Override
+  public ByteBuffer claim(int maxBytes) {
+    if (maxBytes < 1 || committed == length) {
+      throw new IllegalArgumentException(
+          "cannot claim " + maxBytes + " bytes after " + committed + " of " + length);
+    }
+    ByteBuffer room = segment;
+    if (room == null) {
+      room = runner.idleSegments.poll();
+      room = room != null ? room.clear() : ByteBuffer.allocateDirect(SEGMENT_BYTES);
+      segment = room;
+    }
+    claimed = (int) Math.min(Math.min(maxBytes, room.remaining()), length - committed);
+    return room.slice(room.position(), claimed);
+  }
+
+  @Override
+  public void commit(int bytes, TierName tier) throws IOException {
+    ByteBuffer filled = segment;
+    if (filled == null || bytes < 0 || bytes > claimed) {
+      throw new IllegalArgumentException(bytes + " bytes committed of " + claimed + " claimed");
+    }
+    claimed = 0;
+    filled.position(filled.position() + bytes);
+    sent(bytes, tier);
+    if (!isBegun || committed == length || !filled.hasRemaining()) {
+      sendSegment();
+    }
+  }
+
+  private void sendSegment() throws IOException {
+    ByteBuffer filled = segment;
+    segment = null;
+    if (filled != null && filled.position() == 0) {
+      runner.idleSegments.offer(filled);
+    } else if (filled != null) {
+      if (!isBegun) {
+        header("x-cache", deepest.label());
+      }
+      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled);
+    }
+  }
+
+  /** Two segments or more leave straight from the caller's buffer. */
+  @Override
+  public void write(ByteBuffer source, TierName tier) throws IOException {
+    int bytes = source.remaining();
+    if (bytes < 2 * SEGMENT_BYTES
+        || bytes > length - committed
+        || !source.isDirect()
+        || connection.isEncrypted()) {
+      ObjectResponse.Transport.super.write(source, tier);
+      return;
+    }
+    if (!sendAndWait(bytes, tier, end -> writeChunks(source, tier, end))) {
+      throw readerGone();
+    }
+  }
+
+  /** On the event loop. Each chunk is counted when it has left, so a slow reader shows progress. */
+  private void writeChunks(ByteBuffer source, TierName tier, Consumer<Boolean> end) {
+    int bytes = Math.min(BlockTransfer.LARGE_CHUNK_BYTES, source.remaining());
+    connection.write(
+        Unpooled.wrappedBuffer(source.slice(source.position(), bytes)),
+        true,
+        isWritten -> {
+          if (isWritten) {
+            source.position(source.position() + bytes);
+            sent(bytes, tier);
+          }
+          if (isWritten && source.hasRemaining()) {
+            writeChunks(source, tier, end);
+          } else {
+            end.accept(isWritten);
+          }
+        });
+  }
+
+  boolean isForSendfile(StoredBytes block, BlockRange range) {
+    return length > COPY_BYTES
+        && !connection.isEncrypted()
+        && block.isVerified(range.offset(), range.length());
+  }
+
+  @Override
+  public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
+    if (!isForSendfile(block, range)) {
+      return 0;
+    }
+    long before = committed;
+    sendAndWait(
+        range.length(),
+        tier,
+        end ->
+            transferOf(block, tier, Mode.SENDFILE_ONLY, BlockTransfer.LARGE_CHUNK_BYTES, end)
+                .send(range.offset(), range.length()));
+    return (int) (committed - before);
+  }
+
+  BlockTransfer transferOf(
+      StoredBytes block, TierName tier, Mode mode, int chunkBytes, Consumer<Boolean> end) {
+    return new BlockTransfer(
+        connection, block, () -> chunkBytes, mode, bytes -> sent(bytes, tier), end);
+  }
+
+  /**
+   * Sends bytes that belong to the caller, behind the head and all earlier bytes. No interrupt ends
+   * the wait, because the bytes must stay until the kernel has them. A stall resets the connection.
+   *
+   * @param send runs on the event loop, and reports whether all bytes were sent
+   */
+  private boolean sendAndWait(int bytes, TierName tier, Consumer<Consumer<Boolean>> send)
+      throws IOException {
+    sendSegment();
+    ByteBuf head = isBegun ? null : header("x-cache", tier.label()).head();
+    boolean areLast = committed + bytes == length;
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    connection.onLoop(
+        () -> {
+          if (head != null) {
+            connection.writeHead(head);
+          }
+          send.accept(
+              isWhole -> {
+                isSent = isWhole && areLast;
+                ended.complete(isWhole);
+              });
+        });
+    return ended.join();
+  }
+
+  void sent(int bytes, TierName tier) {
+    committed += bytes;
+    deepest = deepest.deeper(tier);
+    connection.trace().sent(bytes, tier);
+  }
+
+  void endOnLoop(boolean isWhole) {
+    if (isWhole) {
+      connection.replied(isLast);
+    } else {
+      abandon();
+    }
+  }
+
+  @Override
+  public long committed() {
+    return committed;
+  }
+
+  @Override
+  public void finish() throws IOException {
+    for (int i = 1; i < WINDOW && !isOnEventLoop() && !isSent; i++) {
+      awaitReader();
+    }
+  }
+
+  /**
+   * @param lent is given back when the write has completed; null for a piece that is the whole body
+   */
+  private void write(ByteBuf piece, @Nullable ByteBuffer lent) throws IOException {
+    if (isOnEventLoop()) {
+      connection.writeHead(head());
+      connection.write(piece, true, this::endOnLoop);
+      return;
+    }
+    awaitReader();
+    ByteBuf head = isBegun ? null : head();
+    boolean isEnd = lent == null || committed == length;
+    connection.onLoop(
+        () -> {
+          if (head != null) {
+            connection.writeHead(head);
+          }
+          connection.write(piece, true, isWritten -> written(isWritten, isEnd, lent));
+        });
+  }
+
+  private void written(boolean isWritten, boolean isEnd, @Nullable ByteBuffer lent) {
+    isSent = isWritten && isEnd;
+    if (!isWritten) {
+      isReaderGone = true;
+    }
+    if (lent != null) {
+      // Netty has released the memory, whether the write succeeded or not.
+      runner.idleSegments.offer(lent);
+    }
+    window.release();
+  }
+
+  /** Waits until one more write may be under way. The connection resets a reader that stalls. */
+  private void awaitReader() throws ReaderGoneException {
+    try {
+      window.acquire();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      isReaderGone = true;
+    }
+    if (isReaderGone) {
+      throw readerGone();
+    }
+  }
+
+  private ReaderGoneException readerGone() {
+    String what =
+        isStalled ? "took no bytes for " + runner.limits.stallDeadline() : "closed its connection";
+    return new ReaderGoneException(
+        "the reader %s, it had been given %s of %s bytes".formatted(what, committed, length));
+  }
+
+  /** Tells the reply, on the event loop, that its reader has stalled or closed the connection. */
+  public void readerLeft(boolean hasStalled) {
+    if (isSent) {
+      return;
+    }
+    if (hasStalled) {
+      isStalled = true;
+    }
+    isReaderGone = true;
+    if (thread != null) {
+      thread.interrupt();
+    }
+  }
+
+  /** Gives up a response that its reader did not take. */
+  private void abandon() {
+    (isStalled ? runner.counters.stalledReaders : runner.counters.disconnects).increment();
+    reset();
+  }
+
+  private void reset() {
+    isBegun = true;
+    isReset = true;
+    connection.reset();
+  }
+
+  /**
+   * Nobody takes the response any more: the client closed, or it has stalled beyond its deadline.
+   */
+  public static final class ReaderGoneException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    ReaderGoneException(String message) {
+      super(message);
+    }
+  }
+}
