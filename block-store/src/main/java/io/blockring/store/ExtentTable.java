@@ -110,7 +110,7 @@ final class ExtentTable {
   /** What eviction knows an extent's content by. A region never comes back, so each has its own. */
   long identity(int extent) {
     return state(extent) == State.REGION
-        ? FingerprintMap.mix(words[extent] & ~(OWNED_MASK | FIRST_MASK) | extent)
+        ? FingerprintMap.mix((words[extent] & ~(OWNED_MASK | FIRST_MASK)) | extent)
         : words[extent];
   }
 
@@ -120,7 +120,7 @@ final class ExtentTable {
   }
 
   void setFirst(int extent, int entry) {
-    words[extent] = words[extent] & ~FIRST_MASK | (entry + 1);
+    words[extent] = (words[extent] & ~FIRST_MASK) | (entry + 1);
   }
 
   boolean hasOwned(int extent) {

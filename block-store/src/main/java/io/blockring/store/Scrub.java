@@ -84,6 +84,7 @@ final class Scrub {
     }
   }
 
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the scrub's thread writes.
   private void verify(IndexRecord block, DiskFile file) {
     Place place = block.place();
     try {

@@ -65,7 +65,7 @@ final class SmallBlocks {
         entry,
         (long) place.extent() << (OFFSET_BITS + LENGTH_BITS)
             | (long) (place.offset() / Place.UNIT_BYTES) << LENGTH_BITS
-            | place.length() & (LENGTH_LIMIT - 1));
+            | (place.length() & (LENGTH_LIMIT - 1)));
     int above = place.length() >>> LENGTH_BITS << NEXT_BITS;
     setLink(entry, above | (place.encoding() == Encoding.LZ4 ? PACKED : 0));
     setNext(entry, next);
@@ -91,7 +91,7 @@ final class SmallBlocks {
     return new Place(
         (int) (packed >>> (OFFSET_BITS + LENGTH_BITS)),
         offset * Place.UNIT_BYTES,
-        above | (int) packed & (LENGTH_LIMIT - 1),
+        above | ((int) packed & (LENGTH_LIMIT - 1)),
         true,
         link < 0 ? Encoding.LZ4 : Encoding.PLAIN);
   }
@@ -109,7 +109,7 @@ final class SmallBlocks {
   }
 
   void setCopy(int entry, boolean isCopy) {
-    setPacked(entry, packed(entry) & ~COPY | (isCopy ? COPY : 0));
+    setPacked(entry, (packed(entry) & ~COPY) | (isCopy ? COPY : 0));
   }
 
   /** The next block of the same region. */
@@ -119,7 +119,7 @@ final class SmallBlocks {
   }
 
   void setNext(int entry, int next) {
-    setLink(entry, link(entry) & ~NEXT_MASK | next & NEXT_MASK);
+    setLink(entry, (link(entry) & ~NEXT_MASK) | (next & NEXT_MASK));
   }
 
   private int link(int entry) {

@@ -117,6 +117,7 @@ final class StoredBlock implements BlockLease {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // Another instance means another load.
   public boolean isVerified(int offset, int length) {
     VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
     if (verified != null && !file.isCounted(position + offset, length)) {

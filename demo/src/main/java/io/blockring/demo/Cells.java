@@ -63,7 +63,7 @@ final class Cells {
    * the file can hold when the word is not the file's.
    */
   static long offsetOf(long key, long word) {
-    return (unmix(word) - key) * STEP_INVERSE << 3;
+    return ((unmix(word) - key) * STEP_INVERSE) << 3;
   }
 
   private static byte byteAt(long key, long offset) {

@@ -2,6 +2,7 @@ package io.blockring.demo;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
@@ -42,7 +43,9 @@ public final class EmbeddedBucket implements CountedBucket {
     this.name = name;
     this.objects = objects;
     this.server = server;
-    this.proxy = CountingProxy.start(new InetSocketAddress("127.0.0.1", server.getPort()));
+    this.proxy =
+        CountingProxy.start(
+            new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), server.getPort()));
     this.credentials = credentials;
   }
 

@@ -113,7 +113,7 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
         long word = crc ^ words.getLong();
         long next = 0;
         for (int at = 0; at < Long.BYTES; at++) {
-          next ^= TABLE[Long.BYTES - 1 - at][(int) (word >>> 8 * at) & 0xFF];
+          next ^= TABLE[Long.BYTES - 1 - at][(int) (word >>> (8 * at)) & 0xFF];
         }
         crc = next;
       }

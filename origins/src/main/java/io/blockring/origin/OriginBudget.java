@@ -291,6 +291,7 @@ public final class OriginBudget {
     }
   }
 
+  @SuppressWarnings("WaitNotInLoop") // The caller has the loop.
   private void await(long nanos) throws OriginException {
     try {
       change.awaitNanos(nanos);

@@ -41,8 +41,8 @@ public final class WarmSetRunner implements AutoCloseable {
   private static final Duration TICK = Duration.ofSeconds(1);
 
   private static final Comparator<WarmSetEntry> ORDER =
-      Comparator.comparing((WarmSetEntry entry) -> WarmSets.rank(entry.set()))
-          .thenComparing(entry -> entry.record().getAskedEpochMillis())
+      Comparator.comparingInt((WarmSetEntry entry) -> WarmSets.rank(entry.set()))
+          .thenComparingLong(entry -> entry.record().getAskedEpochMillis())
           .thenComparing(WarmSetEntry::id);
 
   private record Running(WarmSetEntry entry, String owners, WarmupRun run, Due purpose) {

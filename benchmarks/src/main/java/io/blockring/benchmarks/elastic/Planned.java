@@ -121,7 +121,8 @@ final class Planned {
         Goal.atMost("join: errors", Phase.allErrors(joining, filling, after), 0);
         Goal.atLeast(
             "join: hit rate, worst phase", Phase.leastHitRate(joining, filling, after), 0.999);
-        Goal.atMost("join: bytes of the bucket", Phase.allOriginBytes(joining, filling, after), 0);
+        Goal.atMost(
+            "join: bytes of the bucket", (double) Phase.allOriginBytes(joining, filling, after), 0);
         Goal.atLeast(
             "join: filled by handoff, of its share",
             fleet.metric(fleet.node(5), KEPT) / share,
@@ -147,7 +148,9 @@ final class Planned {
       Phase after = load.during("quick changes: undrained", Duration.ofSeconds(15));
       Goal.atMost("quick changes: errors", Phase.allErrors(changing, moving, after), 0);
       Goal.atMost(
-          "quick changes: bytes of the bucket", Phase.allOriginBytes(changing, moving, after), 0);
+          "quick changes: bytes of the bucket",
+          (double) Phase.allOriginBytes(changing, moving, after),
+          0);
     }
   }
 

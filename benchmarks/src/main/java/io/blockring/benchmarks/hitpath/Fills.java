@@ -26,6 +26,7 @@ final class Fills implements AutoCloseable {
   }
 
   /** Asks for one cell of each block: the node fetches all of it. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only this thread writes.
   private @Nullable Void run() throws ReadException {
     ByteBuffer cell = ByteBuffer.allocateDirect(4096);
     while (!isOver && (blocks + 1) * BLOCK_BYTES < Servers.COLD_BYTES) {

@@ -10,6 +10,7 @@ import io.blockring.demo.LocalNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.URI;
@@ -39,7 +40,9 @@ public final class UploadsBenchmark {
 
   public static void main(String[] arguments) throws Exception {
     int large = Integer.parseInt(arguments[1]);
-    HttpServer bucket = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 2 * UPLOADS);
+    HttpServer bucket =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 2 * UPLOADS);
     bucket.setExecutor(Thread::startVirtualThread);
     bucket.createContext("/", UploadsBenchmark::answer);
     bucket.start();

@@ -58,11 +58,13 @@ final class Links {
 
   void setNewer(int entry, int list, int towards) {
     newer[entry] =
-        newer[entry] & ~(LIST_MASK | ENTRY_MASK) | (list + 1) << ENTRY_BITS | towards & ENTRY_MASK;
+        (newer[entry] & ~(LIST_MASK | ENTRY_MASK))
+            | (list + 1) << ENTRY_BITS
+            | (towards & ENTRY_MASK);
   }
 
   void setOlder(int entry, int towards) {
-    older[entry] = older[entry] & ~ENTRY_MASK | towards & ENTRY_MASK;
+    older[entry] = (older[entry] & ~ENTRY_MASK) | (towards & ENTRY_MASK);
   }
 
   int share(int entry) {
@@ -70,7 +72,7 @@ final class Links {
   }
 
   void setShare(int entry, int share) {
-    older[entry] = older[entry] & ENTRY_MASK | share << ENTRY_BITS;
+    older[entry] = (older[entry] & ENTRY_MASK) | share << ENTRY_BITS;
   }
 
   int mark(int entry) {
@@ -78,7 +80,7 @@ final class Links {
   }
 
   void setMark(int entry, int mark) {
-    newer[entry] = newer[entry] & (LIST_MASK | ENTRY_MASK) | mark << MARK_SHIFT;
+    newer[entry] = (newer[entry] & (LIST_MASK | ENTRY_MASK)) | mark << MARK_SHIFT;
   }
 
   private static int entryIn(int word) {

@@ -253,7 +253,7 @@ public final class HttpHead {
   }
 
   private static long bit(int hash) {
-    return 1L << (hash * 0x9E37_79B9 >>> 26);
+    return 1L << ((hash * 0x9E37_79B9) >>> 26);
   }
 
   /**
@@ -291,7 +291,9 @@ public final class HttpHead {
   private static int lineEnd(byte[] bytes, int start, boolean isLatin1)
       throws MalformedHeadException {
     int i = firstUnprintable(bytes, start);
-    while (bytes[i] >= ' ' && bytes[i] != 0x7f || bytes[i] == '\t' || isLatin1 && bytes[i] < 0) {
+    while ((bytes[i] >= ' ' && bytes[i] != 0x7f)
+        || bytes[i] == '\t'
+        || (isLatin1 && bytes[i] < 0)) {
       i++;
     }
     if (bytes[i] != '\r' || bytes[i + 1] != '\n') {

@@ -121,7 +121,7 @@ public final class PeerClient implements AutoCloseable {
     List<Routes.Member> ordered =
         front.stream()
             .map(member -> new Ranked(member, !member.isNear(), inFlight(member)))
-            .sorted(Comparator.comparing(Ranked::isFar).thenComparing(Ranked::inFlight))
+            .sorted(Comparator.comparing(Ranked::isFar).thenComparingInt(Ranked::inFlight))
             .map(Ranked::member)
             .collect(Collectors.toCollection(ArrayList::new));
     ordered.addAll(candidates.subList(front.size(), candidates.size()));

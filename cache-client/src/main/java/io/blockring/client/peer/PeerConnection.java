@@ -318,6 +318,7 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.
   private void receive(ByteBuffer target, @Nullable ByteBuffer overflow) throws PeerFault {
     long timeout = settings.silence().toNanos();
     long waitsSince = arm(timeout);

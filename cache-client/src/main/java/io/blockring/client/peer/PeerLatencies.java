@@ -62,7 +62,7 @@ final class PeerLatencies {
     static final Usual BUCKET = new Usual(0, ALWAYS_FAST_NANOS_PER_BYTE / SLUGGISH);
 
     boolean isLate(double firstNanos, long inTimeNanos) {
-      return firstByte > 0 && firstNanos > Math.max(inTimeNanos, LATE * firstByte);
+      return firstByte > 0 && firstNanos > Math.max((double) inTimeNanos, LATE * firstByte);
     }
 
     boolean isSluggish(double nanosPerByte) {
@@ -109,7 +109,7 @@ final class PeerLatencies {
       if (sample.bytes >= MIN_BYTES) {
         perByte = mixed(perByte, (double) sample.restNanos / sample.bytes);
       }
-      own = new Usual(mixed(first, sample.firstNanos), perByte);
+      own = new Usual(mixed(first, (double) sample.firstNanos), perByte);
       lastNanos = now;
       if (!others.isLate(own.firstByte(), inTimeNanos) && !others.isSluggish(own.perByte())) {
         slowSamples = 0;
@@ -132,6 +132,7 @@ final class PeerLatencies {
       return before == 0 ? newest : before + (newest - before) * NEWEST;
     }
 
+    @SuppressWarnings("ReferenceEquality") // UNKNOWN is a marker, not a value.
     synchronized boolean mustCompare(long now) {
       boolean must = others == Usual.UNKNOWN || now - comparedNanos > COMPARED_NANOS;
       comparedNanos = must ? now : comparedNanos;
@@ -193,7 +194,7 @@ final class PeerLatencies {
 
   /** Each by itself: what was usual while it was slow says nothing about now. */
   private void judgeTry(PeerAddress peer, Sample sample, Usual others) {
-    if (others.isLate(sample.firstNanos, inTimeNanos)
+    if (others.isLate((double) sample.firstNanos, inTimeNanos)
         || others.isTooSlow(sample.restNanos, sample.bytes)) {
       long millis = (sample.firstNanos + sample.restNanos) / 1_000_000;
       health.slow(peer, "slow: still %d ms for a try".formatted(millis));

@@ -112,6 +112,7 @@ public final class ArrivingBlock implements ByteSink {
   }
 
   @Override
+  @SuppressWarnings("NonAtomicVolatileUpdate") // The change runs under the lock.
   public void commit(int bytes, TierName tier) {
     deepest = arrived == 0 ? tier : deepest.deeper(tier);
     publish(() -> arrived += bytes);

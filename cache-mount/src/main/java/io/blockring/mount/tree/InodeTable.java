@@ -218,6 +218,7 @@ public final class InodeTable {
   }
 
   @GuardedBy("this")
+  @SuppressWarnings("ByteBufferBackingArray") // The buffer covers its whole array.
   private int add(ByteBuffer wanted) {
     ByteBuffer counter = records.get(COUNTER);
     int serial = counter.getInt(Integer.BYTES) % Integer.MAX_VALUE + 1;

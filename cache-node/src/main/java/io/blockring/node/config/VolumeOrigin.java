@@ -35,9 +35,9 @@ public record VolumeOrigin(
     }
     // This refuses what could not be opened, before anybody writes it down.
     if (!url.isEmpty()) {
-      OriginSettings unused = settings(url, endpoint, options);
+      var _ = settings(url, endpoint, options);
     }
-    OriginLimits unused = limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter);
+    var _ = limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter);
   }
 
   private static OriginSettings settings(String url, String endpoint, Map<String, String> options) {

@@ -158,6 +158,7 @@ public final class KnownVersions {
     return answer == null ? null : ifCurrent(answer.own(), volume);
   }
 
+  @SuppressWarnings("ReferenceEquality") // A volume that was opened anew may be equal.
   private @Nullable OpenObject ifCurrent(@Nullable LocalOpen own, VolumeInfo volume) {
     return own != null
             && own.ring() == ring
@@ -238,7 +239,7 @@ public final class KnownVersions {
     }
     Known old = get(name);
     boolean isOvertaken =
-        old != null && old.isFirstHand()
+        (old != null && old.isFirstHand())
             ? old.askedNanos() - askedNanos > 0
             : replacedAt(name) != replacedAt;
     if (isOvertaken) {

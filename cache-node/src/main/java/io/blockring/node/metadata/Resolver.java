@@ -188,6 +188,7 @@ public final class Resolver {
   }
 
   /** The request has its own thread, so that a reader that leaves does not break it. */
+  @SuppressWarnings("ReferenceEquality") // It asks whether its own request runs.
   private Future<ObjectMetadata> startRequest(
       ObjectName name,
       Mounted volume,
@@ -309,7 +310,7 @@ public final class Resolver {
         && a.identity().kind() == b.identity().kind()) {
       return a.identity().equals(b.identity());
     }
-    return a.etag().startsWith("\"") && b.etag().startsWith("\"")
+    return (a.etag().startsWith("\"") && b.etag().startsWith("\""))
         ? a.etag().equals(b.etag())
         : a.lastModifiedEpochMillis() / 1_000 == b.lastModifiedEpochMillis() / 1_000;
   }

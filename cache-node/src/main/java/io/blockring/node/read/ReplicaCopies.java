@@ -131,6 +131,7 @@ public final class ReplicaCopies implements AutoCloseable {
     switch (copy.getOutcome()) {
       case RESIDENT_BEFORE, FETCHED -> {}
       case CHANGED, FAILED, NO_SPACE -> dropped.increment();
+      default -> {}
     }
   }
 

@@ -121,6 +121,7 @@ public final class VolumeTable {
   }
 
   /** Nobody reads any more by a volume that was replaced or removed. */
+  @SuppressWarnings("ReferenceEquality") // An equal volume may still be in use.
   public synchronized void forget(Bound bound) {
     left.removeIf(one -> one == bound);
     contents = contents(contents.byName(), left);

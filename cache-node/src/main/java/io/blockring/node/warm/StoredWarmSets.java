@@ -175,7 +175,7 @@ public final class StoredWarmSets implements WarmSetRecords {
         .mapToObj(number -> node + "/" + number)
         .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id)))
         .min(
-            Comparator.comparing(
+            Comparator.comparingLong(
                 id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
         .orElseThrow(
             () ->

@@ -146,7 +146,7 @@ public final class Cachectl {
         .setAllowSubcommandsAsOptionParameters(true)
         .setOut(new PrintWriter(environment.out(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(environment.err(), true, StandardCharsets.UTF_8))
-        .setParameterExceptionHandler((failure, unused) -> root.refuse(failure))
+        .setParameterExceptionHandler((failure, _) -> root.refuse(failure))
         .setExecutionExceptionHandler((failure, command, parsed) -> root.fail(failure));
   }
 

@@ -193,7 +193,7 @@ public final class Invocation {
   private String chosenContext() throws CommandFailure {
     boolean areNamed =
         !addresses.isEmpty()
-            || context.isEmpty() && !environment.variable("CACHECTL_ADDRESS").isEmpty();
+            || (context.isEmpty() && !environment.variable("CACHECTL_ADDRESS").isEmpty());
     if (areNamed) {
       return "";
     }

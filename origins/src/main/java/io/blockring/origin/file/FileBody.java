@@ -69,6 +69,7 @@ final class FileBody implements Origin.Body {
       }
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // The buffer covers its whole array.
     private ByteBuffer read(ByteBuffer chunk, long position) throws OriginException, IOException {
       handle.seek(position);
       int count = 0;

@@ -37,7 +37,7 @@ public final class OriginProbe {
     Call.Fields fields = call.fields(Set.of("url", "endpoint", "region", "pathStyle"));
     String url = fields.text("url");
     try {
-      OriginProvider unused = Origins.providerOf(url);
+      var _ = Origins.providerOf(url);
     } catch (IllegalArgumentException e) {
       List<String> forms = Origins.PROVIDERS.stream().map(OriginProvider::urlForm).toList();
       throw OperationException.badInput("url", url, String.join(" or ", forms));

@@ -115,6 +115,7 @@ final class ObjectStream implements ObjectResponse.Transport {
   }
 
   /** Waits for the previous write first: that is how a slow reader slows the read. */
+  @SuppressWarnings("ByteBufferBackingArray") // The buffer covers its whole array.
   private void writeChunk() throws IOException {
     awaitLastWrite();
     ByteBuffer filled = chunk.flip();

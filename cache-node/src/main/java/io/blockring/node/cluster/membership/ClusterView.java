@@ -197,6 +197,7 @@ public final class ClusterView {
   }
 
   /** Whether two views say the same; rings and held slots are compared by identity. */
+  @SuppressWarnings("ReferenceEquality") // Comparing all slots would take too long.
   boolean saysTheSameAs(ClusterView other) {
     return ring == other.ring
         && previousRings.equals(other.previousRings)

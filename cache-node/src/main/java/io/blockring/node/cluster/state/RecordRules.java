@@ -42,6 +42,7 @@ final class RecordRules {
     }
   }
 
+  @SuppressWarnings("IgnoredPureGetter") // Parsing is the check.
   private static void checkBody(String kind, ByteString body)
       throws InvalidProtocolBufferException {
     switch (kind) {

@@ -155,6 +155,7 @@ final class ObjectHandler {
   /**
    * Checks and encodes an object's headers once for all its plain reads. The reply has none yet.
    */
+  @SuppressWarnings("ReferenceEquality") // The headers belong to this very open.
   private void describeAsBefore(OpenObject opened, S3Reply reply) {
     int index = Math.floorMod(System.identityHashCode(opened), recent.length);
     EncodedHeaders known = recent[index];

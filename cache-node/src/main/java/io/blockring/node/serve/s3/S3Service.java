@@ -193,7 +193,7 @@ final class S3Service {
     String name = isListing ? request.parameterOr("prefix", "") : request.key();
     String path = "/" + request.bucket() + "/" + name;
     boolean isAllowed =
-        isOfBucket && !isListing ? asker.maySee(request.bucket()) : asker.mayRead(path);
+        (isOfBucket && !isListing) ? asker.maySee(request.bucket()) : asker.mayRead(path);
     if (!isAllowed) {
       throw new S3Exception(
           S3Code.ACCESS_DENIED,
