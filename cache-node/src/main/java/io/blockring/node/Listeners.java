@@ -1,7 +1,5 @@
 package io.blockring.node;
 
-import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.node.admin.http.AdminAccess;
 import io.blockring.node.admin.http.AdminServer;
 import io.blockring.node.admin.http.Route;
@@ -10,11 +8,13 @@ import io.blockring.node.admin.metrics.EdgeMeters;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.PeerMeters;
 import io.blockring.node.admin.why.ReadSampler;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.NodeSecurity;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.NodeBlocks;
 import io.blockring.node.read.NodeNamespace;
 import io.blockring.node.serve.blocks.BlockPort;
@@ -50,7 +50,7 @@ record Listeners(
   /** Returns the port it got, as the others do. This node itself is answered without it. */
   int startControl(
       PeerAdmission admission,
-      ControlClient control,
+      MemberClient control,
       ControlService calls,
       BlockService blocks,
       ListingService listings,

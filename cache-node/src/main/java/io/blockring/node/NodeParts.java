@@ -1,7 +1,6 @@
 package io.blockring.node;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.Opens;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ObjectName;
@@ -44,6 +43,7 @@ import io.blockring.node.admin.why.BlockWaits;
 import io.blockring.node.admin.why.ReadHistory;
 import io.blockring.node.admin.why.ReadSampler;
 import io.blockring.node.admin.why.ReadsHandler;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.cluster.membership.Cluster;
@@ -208,7 +208,7 @@ final class NodeParts implements AutoCloseable {
       MemoryPlan memory,
       int largestBlock,
       SsdBlockStore store,
-      ControlClient control,
+      MemberClient control,
       Cluster cluster) {}
 
   private Base base() throws StartException {
@@ -221,8 +221,8 @@ final class NodeParts implements AutoCloseable {
     DeclaredVolumes declared = new DeclaredVolumes(clusterState, settings);
     NodeSettings withDeclared = declared.withDeclared();
     SsdBlockStore store = closing(LocalStore.open(withDeclared));
-    ControlClient control =
-        closing(new ControlClient(security.credentials(), settings.timeouts().peer()));
+    MemberClient control =
+        closing(new MemberClient(security.credentials(), settings.timeouts().peer()));
     Cluster cluster = closing(cluster(store, clusterState, control));
     ClusterMeters.bindNode(
         metrics, state.nodeId(), settings.node().zone(), StatusHandler.version());
@@ -639,7 +639,7 @@ final class NodeParts implements AutoCloseable {
       Cluster cluster,
       BlockStore store,
       VolumeTable volumes,
-      ControlClient control,
+      MemberClient control,
       VersionHandover versions) {
     Handoff handoff =
         new Handoff(
@@ -678,7 +678,7 @@ final class NodeParts implements AutoCloseable {
     }
   }
 
-  private Cluster cluster(BlockStore store, ClusterState clusterState, ControlClient control) {
+  private Cluster cluster(BlockStore store, ClusterState clusterState, MemberClient control) {
     int ownPort = settings.ports().control();
     JoinList joinList =
         closing(

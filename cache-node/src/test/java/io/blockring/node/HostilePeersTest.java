@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.StateRecord;
@@ -42,7 +43,7 @@ class HostilePeersTest {
       MemberRecord.newBuilder().setHost("127.0.0.1").setBlockPort(1).setControlPort(1).build();
 
   @TempDir Path folder;
-  @AutoClose final ControlClient peer = new ControlClient();
+  @AutoClose final MemberClient peer = new MemberClient(PeerCredentials.none());
 
   @Test
   void bad_records_and_a_flood_harm_nobody_before_or_after_a_restart() throws Exception {

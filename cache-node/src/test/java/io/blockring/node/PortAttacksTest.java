@@ -8,9 +8,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAuthority;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.Certificates;
@@ -176,7 +177,7 @@ class PortAttacksTest {
     assertThat(ask(reader, "GET /a/sd/page.html", "localhost", "")).endsWith("PUBLIC");
     assertThat(get(s3, "/a/sd/page.html")).endsWith("PUBLIC");
     assertThat(get(blocks, "/")).contains("unknown-path");
-    try (ControlClient client = new ControlClient()) {
+    try (MemberClient client = new MemberClient(PeerCredentials.none())) {
       assertThat(
               client
                   .topology(new ControlAddress(HONEST, control), Duration.ofMinutes(1))

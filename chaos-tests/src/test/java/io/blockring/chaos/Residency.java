@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.client.CacheClient;
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
@@ -14,6 +14,7 @@ import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
 import io.blockring.demo.SampleFile;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.ring.Ring;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ record Residency(Set<String> own, String ring) {
   static List<Residency> ofNodes(Stage stage, List<SampleFile> samples) throws Exception {
     List<Residency> all = new ArrayList<>();
     try (CacheClient cache = JavaReads.connect(stage.nodes());
-        ControlClient control = new ControlClient()) {
+        MemberClient control = new MemberClient(PeerCredentials.none())) {
       Ring ring = cache.ring();
       for (LocalNode node : stage.nodes()) {
         Set<String> own = new TreeSet<>();

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.CacheClient;
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
@@ -16,6 +16,7 @@ import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
 import io.blockring.demo.SampleFile;
+import io.blockring.node.cluster.MemberClient;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -194,7 +195,7 @@ class WeekIT {
     if (IS_LONG) {
       assertThat(fetched).as("bytes from the bucket").isZero();
     }
-    try (ControlClient control = new ControlClient()) {
+    try (MemberClient control = new MemberClient(PeerCredentials.none())) {
       for (Version version : resting) {
         int copies = 0;
         for (LocalNode node : allBut(leaving)) {

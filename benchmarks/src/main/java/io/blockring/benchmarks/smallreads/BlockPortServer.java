@@ -1,6 +1,5 @@
 package io.blockring.benchmarks.smallreads;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
@@ -12,6 +11,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.demo.SampleFile;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;

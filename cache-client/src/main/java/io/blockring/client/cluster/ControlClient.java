@@ -1,72 +1,37 @@
 package io.blockring.client.cluster;
 
-import com.google.protobuf.ByteString;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.wire.v1.AdmitRequest;
-import io.blockring.wire.v1.BlockOffer;
-import io.blockring.wire.v1.BlockOfferReply;
-import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
-import io.blockring.wire.v1.DoctorGrpc;
-import io.blockring.wire.v1.Examination;
-import io.blockring.wire.v1.ExamineRequest;
-import io.blockring.wire.v1.FillRequest;
-import io.blockring.wire.v1.FillResult;
-import io.blockring.wire.v1.ForgetKnownRequest;
-import io.blockring.wire.v1.GateRequest;
-import io.blockring.wire.v1.IndexPartRequest;
-import io.blockring.wire.v1.KeepBlocksReply;
-import io.blockring.wire.v1.KeepBlocksRequest;
 import io.blockring.wire.v1.ListRequest;
-import io.blockring.wire.v1.ListingGrpc;
-import io.blockring.wire.v1.ObjectList;
-import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OpenRequest;
-import io.blockring.wire.v1.ResidencyReply;
-import io.blockring.wire.v1.ResidencyRequest;
-import io.blockring.wire.v1.RoomRequest;
-import io.blockring.wire.v1.StateExchange;
-import io.blockring.wire.v1.Stats;
-import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
-import io.blockring.wire.v1.VersionOffer;
-import io.blockring.wire.v1.Warmup;
-import io.blockring.wire.v1.WriteMark;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.roaringbitmap.RoaringBitmap;
 
 /**
- * Calls the control port of any node. Calls block (make them on virtual threads), each has a
- * deadline; connections are opened as needed and shared. Safe for many threads.
+ * Makes the calls that a reader needs on the control port of any node: topology, open and list. A
+ * node extends it with the calls between members. Calls block (make them on virtual threads), and
+ * each has a deadline. Connections are opened as needed and shared. Safe for many threads.
  */
-public final class ControlClient implements AutoCloseable {
+public class ControlClient implements AutoCloseable {
   /** Both ends of the control port refuse larger messages. */
   public static final int MAX_MESSAGE_BYTES = 16 << 20;
-
-  private static final int PART_BYTES = 1 << 20;
 
   /** A node sends a keep-alive every 200 ms, but a first call also has to connect. */
   private static final Duration FIRST_SILENCE = Duration.ofSeconds(3);
@@ -81,12 +46,12 @@ public final class ControlClient implements AutoCloseable {
   /** Nodes that have answered an open. */
   private final Set<ControlAddress> known = ConcurrentHashMap.newKeySet();
 
-  /** For ports that ask for nothing. */
+  /** Creates a client for ports that ask for no credentials. */
   public ControlClient() {
     this(PeerCredentials.none());
   }
 
-  /** For ports that ask who calls. */
+  /** Creates a client for ports that ask for credentials. */
   public ControlClient(PeerCredentials credentials) {
     this(credentials, SILENCE);
   }
@@ -100,7 +65,7 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
-   * @param firstSilence of a node that has never answered
+   * @param firstSilence how long a node that has never answered may show no keep-alive
    */
   public ControlClient(PeerCredentials credentials, Duration firstSilence, Duration silence) {
     this.channels = new ControlChannels(credentials);
@@ -117,7 +82,7 @@ public final class ControlClient implements AutoCloseable {
     channels.answerSelf(services);
   }
 
-  /** Who is in the cluster, where they listen, which volumes there are. */
+  /** Returns the members of the cluster, their addresses and the volumes. */
   public Topology topology(ControlAddress node, Duration deadline) throws ControlException {
     return call(node, deadline, stub -> stub.getTopology(TopologyRequest.getDefaultInstance()));
   }
@@ -190,7 +155,7 @@ public final class ControlClient implements AutoCloseable {
   }
 
   /**
-   * One page of a volume's names, see {@link io.blockring.origin.Origin#list}.
+   * Returns one page of a volume's names.
    *
    * @throws OriginException the bucket's answer to the node
    */
@@ -215,284 +180,15 @@ public final class ControlClient implements AutoCloseable {
     return ControlWire.page(call(node, remaining(scope), stub -> stub.list(request)));
   }
 
-  /** The blocks of a version that this node holds. */
-  public RoaringBitmap residency(ControlAddress node, Version version, Duration deadline)
-      throws ControlException {
-    return blocks(node, version, deadline, ResidencyReply::getBlocks);
-  }
-
-  /** The blocks of a version that this node has pinned. */
-  public RoaringBitmap pinned(ControlAddress node, Version version, Duration deadline)
-      throws ControlException {
-    return blocks(node, version, deadline, ResidencyReply::getPinned);
-  }
-
-  /** The room on disk that blocks can have on this node. */
-  public long room(ControlAddress node, RoomRequest request, Duration deadline)
-      throws ControlException {
-    return callBlocks(node, deadline, stub -> stub.getRoom(request)).getBytes();
-  }
-
-  private RoaringBitmap blocks(
-      ControlAddress node,
-      Version version,
-      Duration deadline,
-      Function<ResidencyReply, ByteString> which)
-      throws ControlException {
-    ResidencyRequest request =
-        ResidencyRequest.newBuilder().setVersion(ControlWire.wire(version)).build();
-    ResidencyReply reply = callBlocks(node, deadline, stub -> stub.getResidency(request));
-    try {
-      return ControlWire.blocks(which.apply(reply));
-    } catch (IllegalArgumentException e) {
-      throw new ControlException(
-          ControlException.Kind.REFUSED, "node " + node + " sent a residency that is no bitmap", e);
-    }
-  }
-
-  /**
-   * Brings blocks in on this node without sending them.
-   *
-   * @param onBlock called once for each block, in the order they end, on the calling thread
-   */
-  public void fill(
-      ControlAddress node,
-      Version version,
-      List<Integer> blocks,
-      ReadScope scope,
-      Consumer<FillResult> onBlock)
-      throws ControlException {
-    fill(node, version, blocks, false, scope, onBlock);
-  }
-
-  /** The same; renewed blocks become the last that the node evicts. */
-  public void fill(
-      ControlAddress node,
-      Version version,
-      List<Integer> blocks,
-      boolean isRenewed,
-      ReadScope scope,
-      Consumer<FillResult> onBlock)
-      throws ControlException {
-    FillRequest request =
-        FillRequest.newBuilder()
-            .setRenew(isRenewed)
-            .setVersion(ControlWire.wire(version))
-            .addAllBlocks(blocks)
-            .setTrafficClass(scope.trafficClass().label())
-            .setTraceId(scope.traceId())
-            .build();
-    callBlocks(
-        node,
-        remaining(scope),
-        stub -> {
-          Iterator<FillResult> results = stub.fill(request);
-          results.forEachRemaining(onBlock);
-          return results;
-        });
-  }
-
-  /**
-   * Brings objects of one block in on the node that resolves their keys.
-   *
-   * @param listed as a listing named them
-   * @return one for each, in their order
-   */
-  public List<FillResult> fillObjects(ControlAddress node, List<Version> listed, ReadScope scope)
-      throws ControlException {
-    ObjectList request = objectList(listed, scope);
-    return callBlocks(node, remaining(scope), stub -> stub.fillObjects(request)).getObjectsList();
-  }
-
-  /** The places in the list of those versions that the node holds, of one block each. */
-  public RoaringBitmap heldObjects(ControlAddress node, List<Version> versions, ReadScope scope)
-      throws ControlException {
-    ObjectList request = objectList(versions, scope);
-    return ControlWire.blocks(
-        callBlocks(node, remaining(scope), stub -> stub.getHeldObjects(request)).getIndexes());
-  }
-
-  /**
-   * Makes a node forget versions: their blocks, and that they are current.
-   *
-   * @return blocks and bytes that it had
-   */
-  public KeepBlocksReply purge(ControlAddress node, List<Version> versions, ReadScope scope)
-      throws ControlException {
-    ObjectList request = objectList(versions, scope);
-    return callBlocks(node, remaining(scope), stub -> stub.purgeVersions(request));
-  }
-
-  /**
-   * Makes a node forget which versions are current, and hears which it took for that.
-   *
-   * @param prefix of their keys
-   * @param age of what it knows, at least
-   * @return some of them; none when there are no more
-   */
-  public List<Version> forgetKnown(
-      ControlAddress node, VolumeId volume, String prefix, Duration age, ReadScope scope)
-      throws ControlException {
-    ForgetKnownRequest request =
-        ForgetKnownRequest.newBuilder()
-            .setVolumeId(volume.toString())
-            .setPrefix(prefix)
-            .setAgeMillis(age.toMillis())
-            .build();
-    return ControlWire.versions(call(node, remaining(scope), stub -> stub.forgetKnown(request)));
-  }
-
-  /**
-   * Offers blocks to the member that should have them; for nodes.
-   *
-   * @param fromMember who holds them
-   * @return as many outcomes as blocks
-   */
-  public BlockOfferReply offer(
-      ControlAddress node, String fromMember, List<OfferedBlock> blocks, Duration deadline)
-      throws ControlException {
-    BlockOffer offer =
-        BlockOffer.newBuilder().setFromMember(fromMember).addAllBlocks(blocks).build();
-    BlockOfferReply answer = callBlocks(node, deadline, stub -> stub.offerBlocks(offer));
-    if (answer.getOutcomesCount() != blocks.size()) {
-      String what =
-          "node %s answered %d of %d offered blocks"
-              .formatted(node, answer.getOutcomesCount(), blocks.size());
-      throw new ControlException(
-          ControlException.Kind.REFUSED, what, new IllegalArgumentException(what));
-    }
-    return answer;
-  }
-
-  /**
-   * Sends the known versions of keys to their new resolver; for nodes.
-   *
-   * @param versions as nodes keep them over restarts
-   */
-  public void offerVersions(
-      ControlAddress node, String fromMember, byte[] versions, Duration deadline)
-      throws ControlException {
-    VersionOffer offer =
-        VersionOffer.newBuilder()
-            .setFromMember(fromMember)
-            .setVersions(ByteString.copyFrom(versions))
-            .build();
-    call(node, deadline, stub -> stub.offerVersions(offer));
-  }
-
-  /** Marks the keys of a write on a member, or ends the mark; for nodes. */
-  public void markWrite(ControlAddress node, WriteMark mark, Duration deadline)
-      throws ControlException {
-    call(node, deadline, stub -> stub.markWrite(mark));
-  }
-
-  /** Carries a message about the cluster state; for nodes. */
-  public StateExchange exchange(ControlAddress node, StateExchange message, Duration deadline)
-      throws ControlException {
-    return call(node, deadline, stub -> stub.exchangeState(message));
-  }
-
-  /** Vouches for the Hazelcast connection on which a node sent this challenge; for nodes. */
-  public void admit(ControlAddress node, String challenge, Duration deadline)
-      throws ControlException {
-    AdmitRequest request = AdmitRequest.newBuilder().setChallenge(challenge).build();
-    call(node, deadline, stub -> stub.admitConnection(request));
-  }
-
-  /** What a node counted and does; for nodes. */
-  public Stats stats(ControlAddress node, StatsRequest request, Duration deadline)
-      throws ControlException {
-    return call(node, deadline, stub -> stub.getStats(request));
-  }
-
-  /** What this node has found out about a gate's path. */
-  public Warmup checkGate(ControlAddress node, GateRequest request, Duration deadline)
-      throws ControlException {
-    return call(node, deadline, stub -> stub.checkGate(request));
-  }
-
-  /** Has a node check its host, its buckets and its way to the other members. */
-  public Examination examine(ControlAddress node, Duration deadline) throws ControlException {
-    return call(
-        node,
-        deadline,
-        DoctorGrpc::newBlockingStub,
-        stub -> stub.examine(ExamineRequest.getDefaultInstance()));
-  }
-
-  /** Pins, unpins or evicts blocks of a version that this node holds. */
-  public KeepBlocksReply keepBlocks(
-      ControlAddress node,
-      Version version,
-      RoaringBitmap blocks,
-      KeepBlocksRequest.Action action,
-      Duration deadline)
-      throws ControlException {
-    KeepBlocksRequest request =
-        KeepBlocksRequest.newBuilder()
-            .setVersion(ControlWire.wire(version))
-            .setBlocks(ControlWire.wire(blocks))
-            .setAction(action)
-            .build();
-    return callBlocks(node, deadline, stub -> stub.keepBlocks(request));
-  }
-
-  /** Lets every pin of this node go. */
-  public KeepBlocksReply unpinAll(ControlAddress node, Duration deadline) throws ControlException {
-    KeepBlocksRequest request =
-        KeepBlocksRequest.newBuilder().setAction(KeepBlocksRequest.Action.UNPIN_ALL).build();
-    return callBlocks(node, deadline, stub -> stub.keepBlocks(request));
-  }
-
-  /**
-   * Copies an index file of another member, a part at a time. The caller compares the checksum.
-   *
-   * @param partDeadline of each part
-   * @throws IOException also when the member does not have the file
-   */
-  public void copyIndex(
-      ControlAddress node, String sha256, OutputStream target, Duration partDeadline)
-      throws IOException {
-    long offset = 0;
-    ByteString part;
-    do {
-      IndexPartRequest request =
-          IndexPartRequest.newBuilder()
-              .setSha256(sha256)
-              .setOffset(offset)
-              .setLength(PART_BYTES)
-              .build();
-      part =
-          call(
-              node,
-              partDeadline,
-              ListingGrpc::newBlockingStub,
-              stub -> stub.getIndexPart(request).getContent());
-      part.writeTo(target);
-      offset += part.size();
-    } while (part.size() == PART_BYTES);
-  }
-
-  private static ObjectList objectList(List<Version> versions, ReadScope scope) {
-    return ControlWire.wire(versions)
-        .setTrafficClass(scope.trafficClass().label())
-        .setTraceId(scope.traceId())
-        .build();
-  }
-
-  private <T> T call(
+  /** Makes one call of the control service. */
+  protected final <T> T call(
       ControlAddress node, Duration deadline, Function<ControlGrpc.ControlBlockingStub, T> call)
       throws ControlException {
     return call(node, deadline, ControlGrpc::newBlockingStub, call);
   }
 
-  private <T> T callBlocks(
-      ControlAddress node, Duration deadline, Function<BlocksGrpc.BlocksBlockingStub, T> call)
-      throws ControlException {
-    return call(node, deadline, BlocksGrpc::newBlockingStub, call);
-  }
-
-  private <S extends AbstractStub<S>, T> T call(
+  /** Makes one call of any service of the control port. */
+  protected final <S extends AbstractStub<S>, T> T call(
       ControlAddress node, Duration deadline, Function<Channel, S> service, Function<S, T> call)
       throws ControlException {
     try {
@@ -517,7 +213,7 @@ public final class ControlClient implements AutoCloseable {
     };
   }
 
-  private static Duration remaining(ReadScope scope) {
+  protected static Duration remaining(ReadScope scope) {
     return Duration.ofMillis(scope.remainingMillis());
   }
 

@@ -24,7 +24,8 @@ public final class TokenGate {
   private final Set<String> names;
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
-  TokenGate(Supplier<List<PeerToken>> tokens, List<String> names) {
+  /** Creates the gate of a node that callers also reach under these names. */
+  public TokenGate(Supplier<List<PeerToken>> tokens, List<String> names) {
     this.tokens = tokens;
     this.names = Set.copyOf(names);
   }

@@ -1,13 +1,13 @@
 package io.blockring.node.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
@@ -71,7 +71,7 @@ public final class ListingIndexes implements AutoCloseable {
   private final ClusterState clusterState;
   private final VolumeTable volumes;
   private final Cluster cluster;
-  private final ControlClient client;
+  private final MemberClient client;
   private final Map<VolumeId, Open> open = new ConcurrentHashMap<>();
   // When events named a key of a volume last, by this node's clock. What came before the start is
   // forgotten: an index of that time may lack it.
@@ -98,7 +98,7 @@ public final class ListingIndexes implements AutoCloseable {
       ClusterState clusterState,
       VolumeTable volumes,
       Cluster cluster,
-      ControlClient control)
+      MemberClient control)
       throws StartException {
     try {
       this.folder = SecretFile.createDirectories(folder);

@@ -1,8 +1,8 @@
 package io.blockring.node.metadata;
 
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.ObjectName;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.KnownVersions.Entry;
@@ -45,7 +45,7 @@ public final class VersionHandover implements AutoCloseable {
 
   private final KnownVersions versions;
   private final VolumeTable volumes;
-  private final ControlClient control;
+  private final MemberClient control;
   private final Supplier<ClusterView> view;
   private final BlockingQueue<Entry> waiting = new LinkedBlockingQueue<>(MAX_WAITING);
   private final LongAdder sent = new LongAdder();
@@ -64,7 +64,7 @@ public final class VersionHandover implements AutoCloseable {
   public VersionHandover(
       KnownVersions versions,
       VolumeTable volumes,
-      ControlClient control,
+      MemberClient control,
       Supplier<ClusterView> view) {
     this.versions = versions;
     this.volumes = volumes;

@@ -14,7 +14,6 @@ import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
-import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;

@@ -9,7 +9,6 @@ import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Prefetch;
-import io.blockring.client.read.ReadLog;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;

@@ -2,9 +2,9 @@ package io.blockring.node.read;
 
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TierCounts;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.read.fill.TierCounts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.blockring.node.warm;
 
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.Identity;
@@ -14,6 +13,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
@@ -44,7 +44,7 @@ import org.roaringbitmap.RoaringBitmap;
  */
 public record OwnerClient(
     Cluster cluster,
-    ControlClient control,
+    MemberClient control,
     Namespace namespace,
     ChecksumComparison comparison,
     int replicas)
@@ -55,7 +55,7 @@ public record OwnerClient(
   private static final String NOBODY = "nobody";
 
   public OwnerClient(
-      Cluster cluster, ControlClient control, Namespace namespace, ChecksumComparison comparison) {
+      Cluster cluster, MemberClient control, Namespace namespace, ChecksumComparison comparison) {
     this(cluster, control, namespace, comparison, 1);
   }
 

@@ -1,9 +1,9 @@
 package io.blockring.node.warm;
 
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.names.Digest;
 import io.blockring.client.units.ByteSize;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.Problems;
@@ -45,7 +45,7 @@ public final class Warmups implements AutoCloseable {
   private static final Duration TRUSTED_FOR = Duration.ofHours(1);
 
   private final Cluster cluster;
-  private final ControlClient control;
+  private final MemberClient control;
   private final StoredWarmSets sets;
   private final WarmSetRunner runner;
   private final GateChecks gates;
@@ -59,7 +59,7 @@ public final class Warmups implements AutoCloseable {
    */
   public Warmups(
       Cluster cluster,
-      ControlClient control,
+      MemberClient control,
       StoredWarmSets sets,
       WarmupCluster owners,
       WarmupCluster forGates) {

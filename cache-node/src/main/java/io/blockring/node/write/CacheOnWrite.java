@@ -1,6 +1,5 @@
 package io.blockring.node.write;
 
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.WorkerPool;
@@ -12,6 +11,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.BlockCopier;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
@@ -71,7 +71,7 @@ public final class CacheOnWrite implements AutoCloseable {
   private final ByteBudget buffers;
   private final BlockCopier copier;
   private final Supplier<ClusterView> view;
-  private final ControlClient control;
+  private final MemberClient control;
   private final LongAdder failures = new LongAdder();
   private final WorkerPool queue =
       WorkerPool.onVirtualThreads("cache-on-write", CONCURRENT_OBJECTS, MAX_WAITING);
@@ -81,7 +81,7 @@ public final class CacheOnWrite implements AutoCloseable {
       BlockStore store,
       ByteBudget buffers,
       Supplier<ClusterView> view,
-      ControlClient control) {
+      MemberClient control) {
     this.namespace = namespace;
     this.store = store;
     this.buffers = buffers;

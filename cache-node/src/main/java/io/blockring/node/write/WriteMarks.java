@@ -1,8 +1,8 @@
 package io.blockring.node.write;
 
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.names.ObjectName;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.KnownVersions;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * @param deadline for a member's answer
  */
 public record WriteMarks(
-    Supplier<ClusterView> view, ControlClient control, KnownVersions versions, Duration deadline) {
+    Supplier<ClusterView> view, MemberClient control, KnownVersions versions, Duration deadline) {
   private static final Duration RENEW_AFTER = Duration.ofSeconds(5);
 
   /**

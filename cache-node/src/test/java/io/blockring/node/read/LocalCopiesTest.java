@@ -2,7 +2,6 @@ package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
@@ -21,6 +20,7 @@ import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FillCounters;

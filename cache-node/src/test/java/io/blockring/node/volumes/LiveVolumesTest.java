@@ -2,9 +2,10 @@ package io.blockring.node.volumes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.read.Namespace;
 import io.blockring.node.admin.metrics.Metrics;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
@@ -47,7 +48,7 @@ class LiveVolumesTest {
     try (Metrics metrics = new Metrics();
         Budgets budgets = new Budgets(directory.resolve("budgets"), () -> 1);
         VolumeBindings bindings = new VolumeBindings(settings, budgets, metrics);
-        ControlClient control = new ControlClient();
+        MemberClient control = new MemberClient(PeerCredentials.none());
         Cluster cluster = cluster(clusterState, control);
         Mirrors mirrors = new Mirrors(cluster, clusterState);
         LiveVolumes live =
@@ -73,7 +74,7 @@ class LiveVolumesTest {
     }
   }
 
-  private static Cluster cluster(ClusterState clusterState, ControlClient control) {
+  private static Cluster cluster(ClusterState clusterState, MemberClient control) {
     return new Cluster(
         new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),
         clusterState,

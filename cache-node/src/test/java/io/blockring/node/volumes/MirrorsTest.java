@@ -2,10 +2,11 @@ package io.blockring.node.volumes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.ReferencePage;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
@@ -36,7 +37,7 @@ class MirrorsTest {
     VolumeInfo volume = new VolumeInfo("models", set.id(), 1 << 22);
 
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
-    try (ControlClient client = new ControlClient();
+    try (MemberClient client = new MemberClient(PeerCredentials.none());
         Cluster cluster = cluster(clusterState, client);
         Mirrors mirrors = new Mirrors(cluster, clusterState)) {
       mirrors.add(VolumeTable.bind(volume, new FakeOrigin(), Duration.ZERO), set);
@@ -48,7 +49,7 @@ class MirrorsTest {
     }
   }
 
-  private static Cluster cluster(ClusterState clusterState, ControlClient client) {
+  private static Cluster cluster(ClusterState clusterState, MemberClient client) {
     ClusterSettings settings =
         new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
     Cluster cluster =

@@ -3,8 +3,9 @@ package io.blockring.node.warm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.api.DeclaredObjects;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DeclaredWarmSetsTest {
   @TempDir Path directory;
-  private final ControlClient client = new ControlClient();
+  private final MemberClient client = new MemberClient(PeerCredentials.none());
   private Cluster cluster;
   private StoredWarmSets warmSets;
   private DeclaredWarmSets sets;

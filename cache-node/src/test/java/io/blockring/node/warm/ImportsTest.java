@@ -3,12 +3,13 @@ package io.blockring.node.warm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
@@ -49,7 +50,7 @@ class ImportsTest {
   @TempDir Path directory;
   private VolumeTable.Bound volume;
   private VolumeId id;
-  private ControlClient client;
+  private MemberClient client;
   private Cluster cluster;
   private ClusterState clusterState;
   private ListingIndexes indexes;
@@ -72,7 +73,7 @@ class ImportsTest {
     Origin origin = Origins.open(OriginSettings.at("file://" + files));
     volume = VolumeTable.bind(new VolumeInfo("models", id, 1 << 22), origin, Resolver.IMMUTABLE);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
-    client = new ControlClient();
+    client = new MemberClient(PeerCredentials.none());
     cluster =
         new Cluster(
             new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),

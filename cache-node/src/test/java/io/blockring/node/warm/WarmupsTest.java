@@ -3,10 +3,11 @@ package io.blockring.node.warm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.api.EmptyCluster;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
@@ -40,7 +41,7 @@ class WarmupsTest {
   @TempDir private Path folder;
   private final CountDownLatch listing = new CountDownLatch(1);
   private final CountDownLatch mayList = new CountDownLatch(1);
-  private final ControlClient control = new ControlClient();
+  private final MemberClient control = new MemberClient(PeerCredentials.none());
   private ClusterState clusterState;
   private Cluster cluster;
   private StoredWarmSets sets;

@@ -1,7 +1,6 @@
 package io.blockring.node.admin.api;
 
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
@@ -18,6 +17,7 @@ import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.RequestLimit;
 import io.blockring.node.admin.http.Route;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.serve.http.ByteRange;
@@ -64,14 +64,14 @@ public final class BlocksHandler {
 
   private final Cluster cluster;
   private final Namespace namespace;
-  private final ControlClient control;
+  private final MemberClient control;
   private final OwnerClient owners;
   private final ListingOperations listings;
 
   public BlocksHandler(
       Cluster cluster,
       Namespace namespace,
-      ControlClient control,
+      MemberClient control,
       OwnerClient owners,
       ListingOperations listings) {
     this.cluster = cluster;

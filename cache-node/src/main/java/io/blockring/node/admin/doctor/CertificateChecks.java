@@ -1,9 +1,9 @@
 package io.blockring.node.admin.doctor;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.config.security.NodeSecurity;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.wire.v1.Finding;
 import java.net.InetAddress;
 import java.security.cert.CertificateParsingException;

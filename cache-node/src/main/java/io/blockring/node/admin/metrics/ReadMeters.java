@@ -1,11 +1,11 @@
 package io.blockring.node.admin.metrics;
 
 import io.blockring.client.read.ReadException;
-import io.blockring.client.read.TierCounts;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
+import io.blockring.node.read.fill.TierCounts;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.function.Consumer;

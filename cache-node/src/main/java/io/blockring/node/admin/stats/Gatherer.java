@@ -2,8 +2,8 @@ package io.blockring.node.admin.stats;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
@@ -88,7 +88,7 @@ public final class Gatherer {
   }
 
   /** Asks the members of a cluster over their control ports. */
-  public static Gatherer of(Cluster cluster, ControlClient control) {
+  public static Gatherer of(Cluster cluster, MemberClient control) {
     return new Gatherer(
         () ->
             cluster.view().members().stream()

@@ -1,11 +1,11 @@
 package io.blockring.node.admin.stats;
 
-import io.blockring.client.read.TierCounts;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
+import io.blockring.node.read.fill.TierCounts;
 import io.blockring.store.BlockStore;
 import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.DiskStatus;

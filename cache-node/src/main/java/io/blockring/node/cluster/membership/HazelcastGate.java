@@ -2,7 +2,7 @@ package io.blockring.node.cluster.membership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.hazelcast.nio.MemberSocketInterceptor;
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.node.cluster.MemberClient;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -32,14 +32,13 @@ final class HazelcastGate implements MemberSocketInterceptor {
 
   private final String nodeId;
   private final Supplier<Map<String, MemberAddress>> members;
-  private final ControlClient control;
+  private final MemberClient control;
 
   /** By challenge, oldest first. */
   @GuardedBy("this")
   private final SequencedMap<String, CompletableFuture<Boolean>> waiting = new LinkedHashMap<>();
 
-  HazelcastGate(
-      String nodeId, Supplier<Map<String, MemberAddress>> members, ControlClient control) {
+  HazelcastGate(String nodeId, Supplier<Map<String, MemberAddress>> members, MemberClient control) {
     this.nodeId = nodeId;
     this.members = members;
     this.control = control;

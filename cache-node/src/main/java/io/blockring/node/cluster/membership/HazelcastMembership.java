@@ -5,7 +5,7 @@ import com.hazelcast.cluster.InitialMembershipListener;
 import com.hazelcast.cluster.Member;
 import com.hazelcast.cluster.MembershipEvent;
 import com.hazelcast.core.HazelcastInstance;
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.node.cluster.MemberClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,7 @@ public final class HazelcastMembership implements Membership {
   private static final Duration LOOK_FOR_MEMBERS = Duration.ofSeconds(1);
 
   private final HazelcastGroup group;
-  private final ControlClient control;
+  private final MemberClient control;
   private volatile @Nullable HazelcastGate gate;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
@@ -41,7 +41,7 @@ public final class HazelcastMembership implements Membership {
    * @param group where to listen, under which name
    * @param control vouches for this node's connections; belongs to the caller
    */
-  public HazelcastMembership(HazelcastGroup group, ControlClient control) {
+  public HazelcastMembership(HazelcastGroup group, MemberClient control) {
     this.group = group;
     this.control = control;
   }

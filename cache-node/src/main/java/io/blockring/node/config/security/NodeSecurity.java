@@ -1,6 +1,5 @@
 package io.blockring.node.config.security;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TlsIdentity;

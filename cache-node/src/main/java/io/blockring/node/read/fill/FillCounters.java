@@ -1,6 +1,5 @@
 package io.blockring.node.read.fill;
 
-import io.blockring.client.read.TierCounts;
 import java.util.concurrent.atomic.LongAdder;
 
 /** What fills did since the process started. Only grows. */

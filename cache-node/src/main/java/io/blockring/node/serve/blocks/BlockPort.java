@@ -1,9 +1,9 @@
 package io.blockring.node.serve.blocks;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.flow.WorkerPool;
-import io.blockring.client.read.ReadLog;
+import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.read.ReadLog;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;

@@ -1,6 +1,5 @@
 package io.blockring.node.serve.blocks;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.credentials.TokenHandshake;
@@ -10,6 +9,7 @@ import io.blockring.client.peer.TokenHandshakeHandler;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.node.serve.http.HttpConnection;
 import io.netty.buffer.ByteBuf;

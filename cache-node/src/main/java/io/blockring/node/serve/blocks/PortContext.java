@@ -1,7 +1,7 @@
 package io.blockring.node.serve.blocks;
 
-import io.blockring.client.credentials.PeerAdmission;
-import io.blockring.client.read.ReadLog;
+import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.read.ReadLog;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.serve.http.ConnectionLimit;
 import java.util.concurrent.Executor;

@@ -2,10 +2,10 @@ package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.TokenNegotiator;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.node.config.StartException;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
 import io.grpc.Attributes;

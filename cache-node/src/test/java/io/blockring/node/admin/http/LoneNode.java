@@ -1,6 +1,6 @@
 package io.blockring.node.admin.http;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.admin.api.EmptyCluster;
@@ -12,6 +12,7 @@ import io.blockring.node.admin.api.WarmupsHandler;
 import io.blockring.node.admin.doctor.DoctorHandler;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.why.ReadsHandler;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
@@ -60,7 +61,7 @@ final class LoneNode implements AutoCloseable {
   final List<Problem> problems = new CopyOnWriteArrayList<>();
   final Cluster cluster;
   final List<Route> routes;
-  private final ControlClient control = new ControlClient();
+  private final MemberClient control = new MemberClient(PeerCredentials.none());
   private final Warmups warmups;
 
   LoneNode(Path folder) throws SettingsException {

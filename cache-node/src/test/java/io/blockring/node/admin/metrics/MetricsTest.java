@@ -3,8 +3,7 @@ package io.blockring.node.admin.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.credentials.PeerAdmission;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.VolumeId;
@@ -20,6 +19,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.admin.api.EmptyCluster;
 import io.blockring.node.admin.http.RequestLimit;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterRoutes;
@@ -29,6 +29,7 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.VolumeSettings;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.metadata.VersionHandover;
@@ -92,7 +93,7 @@ class MetricsTest {
     EdgeMeters.bindS3(metrics, new S3Counters());
     EdgeMeters.bindWrites(metrics, () -> 0, () -> 0, () -> 0);
     EdgeMeters.bindAdmin(metrics, MetricsTest::adminRequests);
-    try (ControlClient client = new ControlClient();
+    try (MemberClient client = new MemberClient(PeerCredentials.none());
         PeerClient peers = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});
         BlockPort port =
             new BlockPort(
@@ -162,7 +163,7 @@ class MetricsTest {
     return mirrors;
   }
 
-  private void bindListings(ClusterState clusterState, Cluster cluster, ControlClient client)
+  private void bindListings(ClusterState clusterState, Cluster cluster, MemberClient client)
       throws Exception {
     VolumeTable volumes = new VolumeTable(List.of());
     ListingIndexes indexes =
@@ -284,7 +285,7 @@ class MetricsTest {
     return List.of(new RequestLimit.Statistics("admin-probes", 2, 8, 3));
   }
 
-  private static Cluster cluster(ClusterState clusterState, ControlClient client) {
+  private static Cluster cluster(ClusterState clusterState, MemberClient client) {
     ClusterSettings settings =
         new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
     Cluster cluster =

@@ -1,8 +1,6 @@
 package io.blockring.node.cluster.handoff;
 
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
@@ -16,11 +14,13 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;
@@ -81,7 +81,7 @@ final class HandoffNode implements AutoCloseable {
     this.plan = plan;
     this.folder = Files.createDirectories(parent.resolve(plan.id()));
     store = SsdBlockStore.open(storeSettings());
-    ControlClient client = new ControlClient();
+    MemberClient client = new MemberClient(PeerCredentials.none());
     PeerClient peers =
         PeerClient.ofMember(
             plan.id(), PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});

@@ -7,9 +7,9 @@ import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.nio.MemberSocketInterceptor;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.TokenAuthority;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.config.JoinEntry;
 import io.blockring.ring.RingMember;
 import java.io.DataInputStream;
@@ -42,14 +42,14 @@ class ClusterGroupTest {
   @TempDir Path directory;
   private final List<TestNode> nodes = new ArrayList<>();
 
-  private ControlClient reader;
+  private MemberClient reader;
 
   @BeforeEach
   void createTokens() throws IOException {
     TokenAuthority tokens = new TokenAuthority(directory);
     tokens.init();
     Path token = tokens.issueReader("reader", Instant.now().plus(Duration.ofDays(1)));
-    reader = new ControlClient(PeerCredentials.ofToken(token));
+    reader = new MemberClient(PeerCredentials.ofToken(token));
   }
 
   @AfterEach
@@ -174,7 +174,7 @@ class ClusterGroupTest {
     try (ServerSocket stranger = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket ours = new Socket(stranger.getInetAddress(), stranger.getLocalPort());
         Socket theirs = stranger.accept();
-        ControlClient control = new ControlClient()) {
+        MemberClient control = new MemberClient(PeerCredentials.none())) {
       new DataOutputStream(theirs.getOutputStream()).writeUTF("live");
       HazelcastGate gate = new HazelcastGate("a", () -> Map.of("live", live), control);
       assertThatThrownBy(() -> gate.onConnect(ours)).hasMessageContaining("is not the member");

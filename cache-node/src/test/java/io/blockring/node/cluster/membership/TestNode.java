@@ -1,12 +1,12 @@
 package io.blockring.node.cluster.membership;
 
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.JoinEntry;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ import java.util.Set;
  */
 public final class TestNode implements AutoCloseable {
   private final String id;
-  private final ControlClient client;
+  private final MemberClient client;
   private final JoinList joinList;
   private final HazelcastMembership membership;
   private final Cluster cluster;
@@ -38,7 +38,7 @@ public final class TestNode implements AutoCloseable {
       throws Exception {
     this.id = id;
     PeerCredentials token = PeerCredentials.ofToken(directory.resolve("member.token"));
-    client = new ControlClient(token);
+    client = new MemberClient(token);
     ClusterSettings settings =
         new ClusterSettings("test", join, hazelcastPort, Duration.ofMinutes(10), 12, 20_000, 0);
     joinList = new JoinList(join, controlPort);
@@ -75,7 +75,7 @@ public final class TestNode implements AutoCloseable {
     return cluster;
   }
 
-  public ControlClient client() {
+  public MemberClient client() {
     return client;
   }
 

@@ -8,12 +8,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.CertificateAuthority;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.Role;
@@ -30,6 +28,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.RunningNode;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
@@ -165,7 +164,7 @@ class RolesTest {
         .setVersion(1)
         .setAuthor("evil");
 
-    try (ControlClient reader = new ControlClient(mode.reader)) {
+    try (MemberClient reader = new MemberClient(mode.reader)) {
       assertThatThrownBy(() -> reader.exchange(mode.node.control(), attack.build(), DEADLINE))
           .hasMessageContaining(NEEDS_MEMBER);
       assertThat(reader.topology(mode.node.control(), DEADLINE).getMembersCount()).isOne();
@@ -199,7 +198,7 @@ class RolesTest {
   }
 
   private static ControlException failure(PeerCredentials credentials, ControlAddress node) {
-    try (ControlClient client = new ControlClient(credentials)) {
+    try (MemberClient client = new MemberClient(credentials)) {
       return catchThrowableOfType(ControlException.class, () -> client.topology(node, DEADLINE));
     }
   }
@@ -249,7 +248,7 @@ class RolesTest {
   @MethodSource("modes")
   void a_reader_reads_blocks_and_cannot_ask_for_them_as_a_member(Secured mode) throws Exception {
     String block;
-    try (ControlClient control = new ControlClient(mode.reader, DEADLINE)) {
+    try (MemberClient control = new MemberClient(mode.reader, DEADLINE)) {
       String volume = control.topology(mode.node.control(), DEADLINE).getVolumes(0).getId();
       var version =
           control.open(
@@ -351,7 +350,7 @@ class RolesTest {
   private static String dial(PeerCredentials credentials, boolean isControl, int port)
       throws IOException {
     if (isControl) {
-      try (ControlClient client = new ControlClient(credentials)) {
+      try (MemberClient client = new MemberClient(credentials)) {
         return String.valueOf(
             catchThrowable(() -> client.topology(new ControlAddress(HOST, port), DEADLINE)));
       }

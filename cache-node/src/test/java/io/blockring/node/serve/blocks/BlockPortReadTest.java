@@ -2,7 +2,6 @@ package io.blockring.node.serve.blocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
@@ -16,6 +15,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.config.security.PeerAdmission;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,11 +3,11 @@ package io.blockring.node.serve.blocks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.Answer;
+import io.blockring.node.config.security.PeerAdmission;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;

@@ -2,11 +2,11 @@ package io.blockring.node.serve.blocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.WireText;
+import io.blockring.node.config.security.PeerAdmission;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -9,7 +9,6 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.names.Identity;
@@ -26,6 +25,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.cluster.membership.Cluster;
@@ -36,6 +36,7 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.Certificates;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.LocalResolver;
 import io.blockring.node.metadata.Resolver;
@@ -98,7 +99,7 @@ class ControlPortTest {
   @TempDir Path directory;
   private final FakeOrigin origin = new FakeOrigin();
   private final FakeStore store = new FakeStore();
-  private final ControlClient client = new ControlClient();
+  private final MemberClient client = new MemberClient(PeerCredentials.none());
   private Duration handshakeTimeout = DEADLINE;
   private Cluster cluster;
   private ControlServer server;
@@ -219,8 +220,8 @@ class ControlPortTest {
     PeerCredentials strangers = ofSecret("9876543210-9876543210-9876543210");
     try (ControlServer closed = newServer(0, PeerAdmission.of(members))) {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
-      try (ControlClient member = new ControlClient(members);
-          ControlClient stranger = new ControlClient(strangers)) {
+      try (MemberClient member = new MemberClient(members);
+          MemberClient stranger = new MemberClient(strangers)) {
         assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
         assertThatThrownBy(() -> client.topology(there, DEADLINE))
             .hasMessageContaining("UNAUTHENTICATED: this port needs a token of its cluster");
@@ -244,10 +245,10 @@ class ControlPortTest {
         PeerCredentials.ofCertificate(others.issue("node"), others.key("node"), ours.ca);
     try (ControlServer closed = newServer(0, PeerAdmission.of(members))) {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
-      try (ControlClient member = new ControlClient(members);
-          ControlClient stranger = new ControlClient(strangers)) {
+      try (MemberClient member = new MemberClient(members);
+          MemberClient stranger = new MemberClient(strangers)) {
         assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
-        for (ControlClient refused : List.of(client, stranger)) {
+        for (MemberClient refused : List.of(client, stranger)) {
           assertThatThrownBy(() -> refused.topology(there, DEADLINE))
               .isInstanceOfSatisfying(
                   ControlException.class,
@@ -288,10 +289,10 @@ class ControlPortTest {
   @Test
   @Timeout(120)
   void one_connection_more_than_may_be_open_is_refused_until_another_ends() throws Exception {
-    List<ControlClient> clients = new ArrayList<>();
-    try (ControlClient late = new ControlClient()) {
+    List<MemberClient> clients = new ArrayList<>();
+    try (MemberClient late = new MemberClient(PeerCredentials.none())) {
       for (int i = 0; i < 4; i++) {
-        clients.add(new ControlClient());
+        clients.add(new MemberClient(PeerCredentials.none()));
         clients.getLast().topology(address, DEADLINE);
       }
       assertThat(server.openConnections()).isEqualTo(4);
@@ -299,7 +300,7 @@ class ControlPortTest {
           .isInstanceOf(ControlException.class)
           .hasMessageContaining("4 connections");
     } finally {
-      clients.forEach(ControlClient::close);
+      clients.forEach(MemberClient::close);
     }
     while (server.openConnections() > 0) {
       Thread.sleep(20);

@@ -1,11 +1,11 @@
 package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.credentials.PeerAdmission;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.wire.v1.AdmitReply;
 import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.BlockOffer;

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
 import io.blockring.node.RunningNode;
+import io.blockring.node.cluster.MemberClient;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WrittenKey;
 import java.io.IOException;
@@ -396,7 +397,7 @@ class S3WritesTest {
     WriteMark.Builder mark = WriteMark.newBuilder();
     WrittenKey other = WrittenKey.newBuilder().setVolumeId("0".repeat(32)).setKey("k").build();
     mark.addAllKeys(Collections.nCopies(9_999, other));
-    try (ControlClient control = new ControlClient()) {
+    try (MemberClient control = new MemberClient(PeerCredentials.none())) {
       for (int id = 0; id < 5; id++) { // Leaves room for 5 keys at most.
         control.markWrite(second.control(), mark.setId("" + id).build(), TIMEOUT);
       }

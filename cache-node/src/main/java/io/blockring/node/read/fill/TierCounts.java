@@ -1,5 +1,7 @@
-package io.blockring.client.read;
+package io.blockring.node.read.fill;
 
+import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 

@@ -1,6 +1,7 @@
-package io.blockring.client.read;
+package io.blockring.node.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.read.ReadScope;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

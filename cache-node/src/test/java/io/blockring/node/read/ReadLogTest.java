@@ -1,7 +1,9 @@
-package io.blockring.client.read;
+package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

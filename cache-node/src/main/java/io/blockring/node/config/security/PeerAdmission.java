@@ -1,5 +1,8 @@
-package io.blockring.client.credentials;
+package io.blockring.node.config.security;
 
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.credentials.TokenGate;
 import java.time.Duration;
 import java.util.List;
 

@@ -1,0 +1,332 @@
+package io.blockring.node.cluster;
+
+import com.google.protobuf.ByteString;
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ReadScope;
+import io.blockring.wire.v1.AdmitRequest;
+import io.blockring.wire.v1.BlockOffer;
+import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.DoctorGrpc;
+import io.blockring.wire.v1.Examination;
+import io.blockring.wire.v1.ExamineRequest;
+import io.blockring.wire.v1.FillRequest;
+import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.ForgetKnownRequest;
+import io.blockring.wire.v1.GateRequest;
+import io.blockring.wire.v1.IndexPartRequest;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest;
+import io.blockring.wire.v1.ListingGrpc;
+import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.OfferedBlock;
+import io.blockring.wire.v1.ResidencyReply;
+import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.RoomRequest;
+import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.VersionOffer;
+import io.blockring.wire.v1.Warmup;
+import io.blockring.wire.v1.WriteMark;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.roaringbitmap.RoaringBitmap;
+
+/** Adds the calls that only members make to those that every reader makes on a control port. */
+public final class MemberClient extends ControlClient {
+  private static final int PART_BYTES = 1 << 20;
+
+  public MemberClient(PeerCredentials credentials) {
+    super(credentials);
+  }
+
+  /**
+   * @param silence how long a node that was asked to open may show no keep-alive
+   */
+  public MemberClient(PeerCredentials credentials, Duration silence) {
+    super(credentials, silence);
+  }
+
+  /** Returns the blocks of a version that the node holds. */
+  public RoaringBitmap residency(ControlAddress node, Version version, Duration deadline)
+      throws ControlException {
+    return blocks(node, version, deadline, ResidencyReply::getBlocks);
+  }
+
+  /** Returns the blocks of a version that the node has pinned. */
+  public RoaringBitmap pinned(ControlAddress node, Version version, Duration deadline)
+      throws ControlException {
+    return blocks(node, version, deadline, ResidencyReply::getPinned);
+  }
+
+  /** Returns how many bytes of disk the blocks can have on the node. */
+  public long room(ControlAddress node, RoomRequest request, Duration deadline)
+      throws ControlException {
+    return callBlocks(node, deadline, stub -> stub.getRoom(request)).getBytes();
+  }
+
+  private RoaringBitmap blocks(
+      ControlAddress node,
+      Version version,
+      Duration deadline,
+      Function<ResidencyReply, ByteString> which)
+      throws ControlException {
+    ResidencyRequest request =
+        ResidencyRequest.newBuilder().setVersion(ControlWire.wire(version)).build();
+    ResidencyReply reply = callBlocks(node, deadline, stub -> stub.getResidency(request));
+    try {
+      return ControlWire.blocks(which.apply(reply));
+    } catch (IllegalArgumentException e) {
+      throw new ControlException(
+          ControlException.Kind.REFUSED, "node " + node + " sent a residency that is no bitmap", e);
+    }
+  }
+
+  /**
+   * Brings blocks in on the node without sending them.
+   *
+   * @param onBlock called once for each block, in the order they end, on the calling thread
+   */
+  public void fill(
+      ControlAddress node,
+      Version version,
+      List<Integer> blocks,
+      ReadScope scope,
+      Consumer<FillResult> onBlock)
+      throws ControlException {
+    fill(node, version, blocks, false, scope, onBlock);
+  }
+
+  /** Brings blocks in on the node. Renewed blocks become the last that the node evicts. */
+  public void fill(
+      ControlAddress node,
+      Version version,
+      List<Integer> blocks,
+      boolean isRenewed,
+      ReadScope scope,
+      Consumer<FillResult> onBlock)
+      throws ControlException {
+    FillRequest request =
+        FillRequest.newBuilder()
+            .setRenew(isRenewed)
+            .setVersion(ControlWire.wire(version))
+            .addAllBlocks(blocks)
+            .setTrafficClass(scope.trafficClass().label())
+            .setTraceId(scope.traceId())
+            .build();
+    callBlocks(
+        node,
+        remaining(scope),
+        stub -> {
+          Iterator<FillResult> results = stub.fill(request);
+          results.forEachRemaining(onBlock);
+          return results;
+        });
+  }
+
+  /**
+   * Brings objects of one block in on the node that resolves their keys.
+   *
+   * @param listed the versions that a listing named
+   * @return one result for each version, in their order
+   */
+  public List<FillResult> fillObjects(ControlAddress node, List<Version> listed, ReadScope scope)
+      throws ControlException {
+    ObjectList request = objectList(listed, scope);
+    return callBlocks(node, remaining(scope), stub -> stub.fillObjects(request)).getObjectsList();
+  }
+
+  /** Returns the indexes of those one-block versions in the list that the node holds. */
+  public RoaringBitmap heldObjects(ControlAddress node, List<Version> versions, ReadScope scope)
+      throws ControlException {
+    ObjectList request = objectList(versions, scope);
+    return ControlWire.blocks(
+        callBlocks(node, remaining(scope), stub -> stub.getHeldObjects(request)).getIndexes());
+  }
+
+  /**
+   * Makes a node forget versions: their blocks, and that they are current.
+   *
+   * @return the blocks and bytes that the node had
+   */
+  public KeepBlocksReply purge(ControlAddress node, List<Version> versions, ReadScope scope)
+      throws ControlException {
+    ObjectList request = objectList(versions, scope);
+    return callBlocks(node, remaining(scope), stub -> stub.purgeVersions(request));
+  }
+
+  /**
+   * Makes a node forget which versions are current, and returns the versions that it forgot.
+   *
+   * @param prefix what their keys begin with
+   * @param age the minimum age of the knowledge to forget
+   * @return a batch of versions; empty when there are no more
+   */
+  public List<Version> forgetKnown(
+      ControlAddress node, VolumeId volume, String prefix, Duration age, ReadScope scope)
+      throws ControlException {
+    ForgetKnownRequest request =
+        ForgetKnownRequest.newBuilder()
+            .setVolumeId(volume.toString())
+            .setPrefix(prefix)
+            .setAgeMillis(age.toMillis())
+            .build();
+    return ControlWire.versions(call(node, remaining(scope), stub -> stub.forgetKnown(request)));
+  }
+
+  /**
+   * Offers blocks to the member that should have them.
+   *
+   * @param fromMember the member that holds them
+   * @return as many outcomes as blocks
+   */
+  public BlockOfferReply offer(
+      ControlAddress node, String fromMember, List<OfferedBlock> blocks, Duration deadline)
+      throws ControlException {
+    BlockOffer offer =
+        BlockOffer.newBuilder().setFromMember(fromMember).addAllBlocks(blocks).build();
+    BlockOfferReply answer = callBlocks(node, deadline, stub -> stub.offerBlocks(offer));
+    if (answer.getOutcomesCount() != blocks.size()) {
+      String what =
+          "node %s answered %d of %d offered blocks"
+              .formatted(node, answer.getOutcomesCount(), blocks.size());
+      throw new ControlException(
+          ControlException.Kind.REFUSED, what, new IllegalArgumentException(what));
+    }
+    return answer;
+  }
+
+  /**
+   * Sends the known versions of keys to their new resolver.
+   *
+   * @param versions the versions, in the format that nodes keep over restarts
+   */
+  public void offerVersions(
+      ControlAddress node, String fromMember, byte[] versions, Duration deadline)
+      throws ControlException {
+    VersionOffer offer =
+        VersionOffer.newBuilder()
+            .setFromMember(fromMember)
+            .setVersions(ByteString.copyFrom(versions))
+            .build();
+    call(node, deadline, stub -> stub.offerVersions(offer));
+  }
+
+  /** Marks the keys of a write on a member, or ends the mark. */
+  public void markWrite(ControlAddress node, WriteMark mark, Duration deadline)
+      throws ControlException {
+    call(node, deadline, stub -> stub.markWrite(mark));
+  }
+
+  /** Carries a message about the cluster state. */
+  public StateExchange exchange(ControlAddress node, StateExchange message, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, stub -> stub.exchangeState(message));
+  }
+
+  /** Vouches for the Hazelcast connection on which a node sent this challenge. */
+  public void admit(ControlAddress node, String challenge, Duration deadline)
+      throws ControlException {
+    AdmitRequest request = AdmitRequest.newBuilder().setChallenge(challenge).build();
+    call(node, deadline, stub -> stub.admitConnection(request));
+  }
+
+  /** Returns what a node has counted and is doing. */
+  public Stats stats(ControlAddress node, StatsRequest request, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, stub -> stub.getStats(request));
+  }
+
+  /** Returns what the node has found out about a gate's path. */
+  public Warmup checkGate(ControlAddress node, GateRequest request, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, stub -> stub.checkGate(request));
+  }
+
+  /** Has a node check its host, its buckets and its way to the other members. */
+  public Examination examine(ControlAddress node, Duration deadline) throws ControlException {
+    return call(
+        node,
+        deadline,
+        DoctorGrpc::newBlockingStub,
+        stub -> stub.examine(ExamineRequest.getDefaultInstance()));
+  }
+
+  /** Pins, unpins or evicts blocks of a version that the node holds. */
+  public KeepBlocksReply keepBlocks(
+      ControlAddress node,
+      Version version,
+      RoaringBitmap blocks,
+      KeepBlocksRequest.Action action,
+      Duration deadline)
+      throws ControlException {
+    KeepBlocksRequest request =
+        KeepBlocksRequest.newBuilder()
+            .setVersion(ControlWire.wire(version))
+            .setBlocks(ControlWire.wire(blocks))
+            .setAction(action)
+            .build();
+    return callBlocks(node, deadline, stub -> stub.keepBlocks(request));
+  }
+
+  /** Releases every pin of the node. */
+  public KeepBlocksReply unpinAll(ControlAddress node, Duration deadline) throws ControlException {
+    KeepBlocksRequest request =
+        KeepBlocksRequest.newBuilder().setAction(KeepBlocksRequest.Action.UNPIN_ALL).build();
+    return callBlocks(node, deadline, stub -> stub.keepBlocks(request));
+  }
+
+  /**
+   * Copies an index file of another member, a part at a time. The caller compares the checksum.
+   *
+   * @param partDeadline the time that each part may take
+   * @throws IOException also when the member does not have the file
+   */
+  public void copyIndex(
+      ControlAddress node, String sha256, OutputStream target, Duration partDeadline)
+      throws IOException {
+    long offset = 0;
+    ByteString part;
+    do {
+      IndexPartRequest request =
+          IndexPartRequest.newBuilder()
+              .setSha256(sha256)
+              .setOffset(offset)
+              .setLength(PART_BYTES)
+              .build();
+      part =
+          call(
+              node,
+              partDeadline,
+              ListingGrpc::newBlockingStub,
+              stub -> stub.getIndexPart(request).getContent());
+      part.writeTo(target);
+      offset += part.size();
+    } while (part.size() == PART_BYTES);
+  }
+
+  private static ObjectList objectList(List<Version> versions, ReadScope scope) {
+    return ControlWire.wire(versions)
+        .setTrafficClass(scope.trafficClass().label())
+        .setTraceId(scope.traceId())
+        .build();
+  }
+
+  private <T> T callBlocks(
+      ControlAddress node, Duration deadline, Function<BlocksGrpc.BlocksBlockingStub, T> call)
+      throws ControlException {
+    return call(node, deadline, BlocksGrpc::newBlockingStub, call);
+  }
+}
