@@ -137,6 +137,7 @@ public final class ControlWire {
           .setIsPrefix(entry.isPrefix())
           .setSize(entry.size())
           .setEtag(entry.etag())
+          .setIdentity(entry.identityText())
           .setLastModifiedEpochMillis(entry.lastModifiedEpochMillis());
     }
     return reply.build();
@@ -151,11 +152,12 @@ public final class ControlWire {
             .map(
                 e ->
                     new ListPage.Entry(
-                        e.getName(),
-                        e.getIsPrefix(),
-                        e.getSize(),
-                        e.getEtag(),
-                        e.getLastModifiedEpochMillis()))
+                            e.getName(),
+                            e.getIsPrefix(),
+                            e.getSize(),
+                            e.getEtag(),
+                            e.getLastModifiedEpochMillis())
+                        .withIdentityText(e.getIdentity()))
             .toList();
     return new ListPage(entries, reply.getNextStartAfter(), reply.getAsOfEpochMillis());
   }

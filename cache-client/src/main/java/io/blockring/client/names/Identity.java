@@ -1,6 +1,7 @@
 package io.blockring.client.names;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Distinguishes two contents of one key: the bucket's version id, else its strong ETag, else size
@@ -38,6 +39,11 @@ public record Identity(Kind kind, String value) {
     if (kind == Kind.ETAG && value.startsWith("W/")) {
       throw new IllegalArgumentException("a weak ETag is not an identity: " + value);
     }
+  }
+
+  /** Returns the identity that a strong ETag is; null for a weak or an empty one. */
+  public static @Nullable Identity ofEtag(String etag) {
+    return etag.startsWith("\"") ? new Identity(Kind.ETAG, etag) : null;
   }
 
   /** Reads what {@link #toString} wrote. */

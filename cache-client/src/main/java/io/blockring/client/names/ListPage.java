@@ -1,6 +1,8 @@
 package io.blockring.client.names;
 
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One page of a listing.
@@ -35,6 +37,8 @@ public record ListPage(
    * @param name a key, or a common prefix with its delimiter
    * @param etag with quotes; empty when unknown or a prefix
    * @param storageClass as the bucket names it; empty for STANDARD
+   * @param identity with which the listed version can be read; null when the listing cannot tell.
+   *     An open may name the same version by a stronger kind of identity
    */
   public record Entry(
       String name,
@@ -42,10 +46,43 @@ public record ListPage(
       long size,
       String etag,
       long lastModifiedEpochMillis,
-      String storageClass) {
-    /** A name without a storage class. */
+      String storageClass,
+      @Nullable Identity identity) {
+    private static final String NO_IDENTITY = "-";
+
+    /** Creates an entry whose identity is its ETag, if that is strong. */
+    public Entry(
+        String name, boolean isPrefix, long size, String etag, long modified, String storageClass) {
+      this(name, isPrefix, size, etag, modified, storageClass, Identity.ofEtag(etag));
+    }
+
+    /** Creates an entry without a storage class whose identity is its ETag, if that is strong. */
     public Entry(String name, boolean isPrefix, long size, String etag, long modified) {
       this(name, isPrefix, size, etag, modified, "");
+    }
+
+    /**
+     * Returns the identity as it is stored and sent. The text is empty when the ETag implies the
+     * identity, so that entries which were written without this text keep their meaning.
+     */
+    public String identityText() {
+      return Objects.equals(identity, Identity.ofEtag(etag))
+          ? ""
+          : Objects.toString(identity, NO_IDENTITY);
+    }
+
+    /** Gives a newly read entry the identity that {@link #identityText} wrote. */
+    public Entry withIdentityText(String text) {
+      if (text.isEmpty()) {
+        return this;
+      }
+      Identity read = text.equals(NO_IDENTITY) ? null : Identity.parse(text);
+      return new Entry(name, isPrefix, size, etag, lastModifiedEpochMillis, storageClass, read);
+    }
+
+    public Entry withName(String other) {
+      return new Entry(
+          other, isPrefix, size, etag, lastModifiedEpochMillis, storageClass, identity);
     }
   }
 

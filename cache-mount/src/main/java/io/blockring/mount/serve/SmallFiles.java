@@ -71,7 +71,7 @@ final class SmallFiles {
     OpenObject bound = inodes.bound(file, volume);
     if (bound != null) {
       // Size and time alone could hide an overwrite for ever.
-      return file.stamp().etagIdentity() != null && versions.isReadable(volume) ? bound : null;
+      return file.stamp().identity() != null && versions.isReadable(volume) ? bound : null;
     }
     fetchAhead(volume, page, page.indexOf(file.key()), scope);
     if (file.stamp().size() == 0) {

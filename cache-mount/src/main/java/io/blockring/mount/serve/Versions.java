@@ -31,7 +31,7 @@ final class Versions {
   private final LongSupplier nanoTime;
 
   /** The last version that a resolver named in a mount. */
-  private record Resolved(boolean isEtag, long nanos) {}
+  private record Resolved(Identity.@Nullable Kind kind, long nanos) {}
 
   private final Map<VolumeId, Resolved> lastResolved = new ConcurrentHashMap<>();
 
@@ -56,21 +56,21 @@ final class Versions {
       throws ReadException {
     Page page = listings.before(volume, key);
     if (page != null) {
-      OpenObject last = byEtag(volume, key, page.stampOf(key));
+      OpenObject last = asListed(volume, key, page.stampOf(key));
       if (last != null) {
         cluster.noteLastKnown(last, page.asOfNanos());
       }
     }
     OpenObject object = cluster.open(volume, key, intent, scope);
     Version version = object.version();
-    boolean isEtag = version != null && version.identity().kind() == Identity.Kind.ETAG;
-    lastResolved.put(volume.id(), new Resolved(isEtag, nanoTime.getAsLong()));
+    Identity.Kind kind = version == null ? null : version.identity().kind();
+    lastResolved.put(volume.id(), new Resolved(kind, nanoTime.getAsLong()));
     return object;
   }
 
-  /** The version that a listed file has. Null unless the mount's identities are ETags. */
+  /** Returns a listed file's version, or null unless opens name its kind of identity. */
   @Nullable OpenObject listed(VolumeInfo volume, String key, Stamp stamp) {
-    return isReadable(volume) ? byEtag(volume, key, stamp) : null;
+    return isReadable(volume) ? asListed(volume, key, stamp) : null;
   }
 
   /** A bucket may allow listing and deny reading, so one open per minute asks a resolver. */
@@ -111,11 +111,11 @@ final class Versions {
     return replaced.getIfPresent(new ObjectName(volume.id(), key)) != null;
   }
 
-  private @Nullable OpenObject byEtag(VolumeInfo volume, String key, @Nullable Stamp stamp) {
+  private @Nullable OpenObject asListed(VolumeInfo volume, String key, @Nullable Stamp stamp) {
     Resolved last = lastResolved.get(volume.id());
-    Identity identity =
-        stamp == null || last == null || !last.isEtag() ? null : stamp.etagIdentity();
-    return stamp == null || identity == null || isReplaced(volume, key)
+    Identity identity = stamp == null ? null : stamp.identity();
+    boolean isKindOfOpens = identity != null && last != null && identity.kind() == last.kind();
+    return stamp == null || identity == null || !isKindOfOpens || isReplaced(volume, key)
         ? null
         : stamp.object(volume, key, identity);
   }

@@ -158,7 +158,7 @@ public final class InodeTable {
       record.putLong(VOLUME_ID, object.volume().id().digest().low());
       record.putInt(
           IDENTITY,
-          identity.equals(file.stamp().etagIdentity())
+          identity.equals(Identity.ofEtag(file.stamp().etag()))
               ? BOUND_TO_ETAG
               : records.add(("\0".repeat(Integer.BYTES) + identity).getBytes(UTF_8)));
     }
@@ -190,7 +190,7 @@ public final class InodeTable {
             : record.getInt(IDENTITY);
     return switch (identity) {
       case UNBOUND -> null;
-      case BOUND_TO_ETAG -> file.stamp().etagIdentity();
+      case BOUND_TO_ETAG -> Identity.ofEtag(file.stamp().etag());
       default -> Identity.parse(text(records.get(identity), Integer.BYTES));
     };
   }

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Immutable.
  */
 public final class Page {
-  // An entry: size (-1 for a prefix), time, length of the name, name, ETag.
+  // An entry: size (-1 for a prefix), time, length of the name, name, ETag and, after a line break,
+  // an identity that the ETag does not imply.
   private static final int TIME = 8;
   private static final int NAME_LENGTH = 16;
   private static final int NAME = 18;
@@ -72,7 +73,8 @@ public final class Page {
           .putLong(entry.lastModifiedEpochMillis());
       out.writeBytes(head.putChar((char) name.length).array());
       out.writeBytes(name);
-      out.writeBytes(entry.etag().getBytes(UTF_8));
+      String identity = entry.identityText();
+      out.writeBytes((entry.etag() + (identity.isEmpty() ? "" : "\n" + identity)).getBytes(UTF_8));
       offsets[++count] = out.size();
     }
     this.entries = ByteBuffer.wrap(out.toByteArray());
@@ -142,12 +144,15 @@ public final class Page {
     int length = entries.getChar(at + NAME_LENGTH);
     int etag = at + NAME + length;
     long size = entries.getLong(at);
+    String[] tags =
+        new String(entries.array(), etag, offsets[index + 1] - etag, UTF_8).split("\n", 2);
     return new ListPage.Entry(
-        start.prefix() + new String(entries.array(), at + NAME, length, UTF_8),
-        size < 0,
-        Math.max(0, size),
-        new String(entries.array(), etag, offsets[index + 1] - etag, UTF_8),
-        entries.getLong(at + TIME));
+            start.prefix() + new String(entries.array(), at + NAME, length, UTF_8),
+            size < 0,
+            Math.max(0, size),
+            tags[0],
+            entries.getLong(at + TIME))
+        .withIdentityText(tags.length == 1 ? "" : tags[1]);
   }
 
   /** The entries in a range of positions, which may exceed the page. */

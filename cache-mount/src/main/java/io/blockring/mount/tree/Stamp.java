@@ -18,38 +18,50 @@ import org.jspecify.annotations.Nullable;
  * @param modifiedEpochSeconds 0 where the ETag says it all: listings and metadata requests give
  *     times of different precision
  * @param modifiedEpochMillis what is shown; not compared
+ * @param identity the one that a listing gave, else that of a strong ETag
  */
-public record Stamp(String etag, long size, long modifiedEpochSeconds, long modifiedEpochMillis) {
+public record Stamp(
+    String etag,
+    long size,
+    long modifiedEpochSeconds,
+    long modifiedEpochMillis,
+    @Nullable Identity identity) {
+  /** Creates a stamp that does not come from a listing. */
+  public Stamp(String etag, long size, long modifiedEpochSeconds, long modifiedEpochMillis) {
+    this(etag, size, modifiedEpochSeconds, modifiedEpochMillis, Identity.ofEtag(etag));
+  }
 
   public static Stamp of(OpenObject object) {
-    return of(object.etag(), object.size(), object.lastModifiedEpochMillis());
+    String etag = object.etag();
+    return of(etag, object.size(), object.lastModifiedEpochMillis(), Identity.ofEtag(etag));
   }
 
   public static Stamp of(ListPage.Entry entry) {
-    return of(entry.etag(), entry.size(), entry.lastModifiedEpochMillis());
+    return of(entry.etag(), entry.size(), entry.lastModifiedEpochMillis(), entry.identity());
   }
 
-  private static Stamp of(String etag, long size, long millis) {
-    return new Stamp(
-        etag, size, etag.isEmpty() || etag.startsWith("W/") ? millis / 1_000 : 0, millis);
-  }
-
-  /** The identity that this version has where ETags are identities; null without a strong ETag. */
-  public @Nullable Identity etagIdentity() {
-    return etag.startsWith("\"") ? new Identity(Identity.Kind.ETAG, etag) : null;
+  private static Stamp of(String etag, long size, long millis, @Nullable Identity identity) {
+    long seconds = etag.isEmpty() || etag.startsWith("W/") ? millis / 1_000 : 0;
+    return new Stamp(etag, size, seconds, millis, identity);
   }
 
   /** This version of a key, ready to be read. */
-  public OpenObject object(VolumeInfo volume, String key, Identity identity) {
+  public OpenObject object(VolumeInfo volume, String key, Identity bound) {
     return OpenObject.of(
         volume,
         new ObjectName(volume.id(), key),
-        new ObjectMetadata(identity, size, modifiedEpochMillis, etag, ""));
+        new ObjectMetadata(bound, size, modifiedEpochMillis, etag, ""));
   }
 
   /** Whether both may be the same version. */
   public boolean matches(Stamp other) {
-    return etag.equals(other.etag)
+    boolean isOtherIdentity =
+        identity != null
+            && other.identity != null
+            && identity.kind() == other.identity.kind()
+            && !identity.equals(other.identity);
+    return !isOtherIdentity
+        && etag.equals(other.etag)
         && size == other.size
         && modifiedEpochSeconds == other.modifiedEpochSeconds;
   }

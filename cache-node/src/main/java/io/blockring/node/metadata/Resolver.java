@@ -1,7 +1,6 @@
 package io.blockring.node.metadata;
 
 import io.blockring.client.cluster.ControlClient.LastAnswer;
-import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
@@ -294,10 +293,8 @@ public final class Resolver {
       return null;
     }
     ListPage.Entry entry = page.entries().getFirst();
-    Identity identity =
-        entry.etag().startsWith("\"") ? new Identity(Identity.Kind.ETAG, entry.etag()) : null;
     return new ObjectMetadata(
-        identity, entry.size(), entry.lastModifiedEpochMillis(), entry.etag(), "");
+        entry.identity(), entry.size(), entry.lastModifiedEpochMillis(), entry.etag(), "");
   }
 
   /** Compares by the strongest evidence that both have: a listing may lack the identity. */

@@ -77,14 +77,7 @@ public record OwnerClient(
     List<ListPage.Entry> entries =
         page.entries().stream()
             .filter(entry -> !entry.name().endsWith("/"))
-            .map(
-                entry ->
-                    new ListPage.Entry(
-                        path.pathOf(entry.name()),
-                        false,
-                        entry.size(),
-                        entry.etag(),
-                        entry.lastModifiedEpochMillis()))
+            .map(entry -> entry.withName(path.pathOf(entry.name())))
             .toList();
     String next = page.isLast() ? "" : path.pathOf(page.nextStartAfter());
     return new ListPage(entries, next);
@@ -289,7 +282,8 @@ public record OwnerClient(
 
   @Override
   public @Nullable Version listed(ListPage.Entry entry) {
-    if (entry.size() == 0 || entry.etag().isEmpty() || entry.etag().startsWith("W/")) {
+    Identity identity = entry.identity();
+    if (entry.size() == 0 || identity == null) {
       return null;
     }
     try {
@@ -299,7 +293,7 @@ public record OwnerClient(
       }
       return new Version(
           new ObjectName(path.volume().id(), path.key()),
-          new Identity(Identity.Kind.ETAG, entry.etag()),
+          identity,
           entry.size(),
           path.volume().blockBytes());
     } catch (ReadException e) {

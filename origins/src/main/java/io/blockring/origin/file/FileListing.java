@@ -23,8 +23,10 @@ import org.slf4j.LoggerFactory;
  * One page of a directory tree's files in key order. Directories that cannot hold a name of the
  * page are not entered; each of the others is read whole, once per page.
  *
- * <p>Left out: what is no regular file, links that lead nowhere, out of their folder or back to a
- * directory above, and names that are not in the system's encoding (warned about).
+ * <p>Entries have no identity, because only a second look shows that a file has settled.
+ *
+ * <p>A listing leaves out what is no regular file, links that lead nowhere, out of their folder or
+ * back to a directory above, and names that are not in the system's encoding (warned about).
  */
 final class FileListing {
   private static final Logger log = LoggerFactory.getLogger(FileListing.class);

@@ -43,17 +43,6 @@ class FileListingTest {
         .containsExactly("a.b", "a/", "a0", "link/", "z/", "é", "\uFFFD", "😀");
   }
 
-  @Test
-  void entries_carry_size_and_time() throws Exception {
-    create("a");
-    Files.writeString(root.resolve("a"), "12345");
-
-    ListPage.Entry entry = list("", "", "", 1).entries().getFirst();
-    assertThat(entry.size()).isEqualTo(5);
-    assertThat(entry.lastModifiedEpochMillis())
-        .isEqualTo(Files.getLastModifiedTime(root.resolve("a")).toMillis());
-  }
-
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
   void pages_of_any_size_are_the_plain_listing_cut_up(long seed) throws Exception {

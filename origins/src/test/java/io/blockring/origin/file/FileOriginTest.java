@@ -1,19 +1,15 @@
 package io.blockring.origin.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginContract;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.Origins;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -21,91 +17,53 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.util.Arrays;
-import java.util.Objects;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads of files that stay, change and vanish. */
-class FileOriginTest {
-  private static final byte[] CONTENT = new byte[1_000_000];
-
-  static {
-    new Random(11).nextBytes(CONTENT);
-  }
-
+/** The contract of origins for a directory, and files that change during a read or are links. */
+class FileOriginTest extends OriginContract {
   @TempDir Path temporary;
   private Path root = Path.of("/");
-  private final OriginCounters counters = new OriginCounters();
-  private Origin origin = open(root);
 
   @BeforeEach
   void createFile() throws IOException {
-    root = Files.createDirectory(temporary.resolve("root"));
-    Files.createDirectory(root.resolve("dir"));
-    Files.write(root.resolve("dir/file"), CONTENT);
-    origin = open(root);
+    root = temporary.resolve("root");
+    put("dir/file", CONTENT);
   }
 
-  @AfterEach
-  void close() {
-    origin.close();
+  @Override
+  protected OriginSettings settings() {
+    return OriginSettings.at("file://" + temporary.resolve("root"))
+        .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(2));
   }
 
-  private Origin open(Path directory) {
-    return Origins.open(
-        OriginSettings.at("file://" + directory)
-            .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(2)),
-        counters);
+  @Override
+  protected OriginSettings missingSettings() {
+    return OriginSettings.at("file://" + temporary.resolve("nowhere"));
   }
 
-  @Test
-  void head_and_first_bytes_agree_on_size_and_identity() throws Exception {
-    ObjectMetadata head = origin.head("dir/file", in(5000));
+  @Override
+  protected void put(String key, byte[] bytes) throws IOException {
+    Path file = temporary.resolve("root").resolve(key);
+    Files.createDirectories(file.getParent());
+    Files.write(file, bytes);
+  }
 
-    try (Origin.Body body = origin.getFirst("dir/file", 4096, in(5000))) {
-      assertThat(body.metadata()).isEqualTo(head);
-      assertThat(head.size()).isEqualTo(CONTENT.length);
-      assertThat(identity(head).kind()).isEqualTo(Identity.Kind.FILE);
-      assertThat(readAll(body)).isEqualTo(Arrays.copyOf(CONTENT, 4096));
-    }
-    assertThat(counters.succeeded.sum()).isEqualTo(2);
-    assertThat(counters.bytes.sum()).isEqualTo(4096);
-    assertThat(counters.inFlight.sum()).isZero();
+  @Override
+  protected void delete(String key) throws IOException {
+    Files.delete(root.resolve(key));
   }
 
   @Test
-  void a_range_over_many_chunks_has_the_files_bytes() throws Exception {
-    try (Origin.Body body = getRange(12_345, 900_000)) {
-      assertThat(readAll(body)).isEqualTo(Arrays.copyOfRange(CONTENT, 12_345, 912_345));
-      assertThat(body.read(ByteBuffer.allocate(1))).isEqualTo(-1);
-    }
-  }
-
-  @Test
-  void an_empty_file_has_an_empty_body_and_an_identity() throws Exception {
-    Files.createFile(root.resolve("empty"));
-
-    try (Origin.Body body = origin.getFirst("empty", 4096, in(5000))) {
-      assertThat(body.length()).isZero();
-      assertThat(body.read(ByteBuffer.allocate(1))).isEqualTo(-1);
-      assertThat(body.metadata().identity()).isNotNull();
-    }
-  }
-
-  @Test
-  void identity_mode_none_gives_no_identity() throws Exception {
-    origin.close();
-    origin = Origins.open(OriginSettings.at("file://" + root).withIdentityMode(IdentityMode.NONE));
-
-    assertThat(origin.head("dir/file", in(5000)).identity()).isNull();
+  void a_file_has_the_identity_of_a_file_and_is_listed_with_its_exact_time() throws Exception {
+    assertThat(identity(origin.head("dir/file", in(5000))).kind()).isEqualTo(Identity.Kind.FILE);
+    assertThat(origin.list("dir/", "", null, 1, in(5000)).entries())
+        .extracting(ListPage.Entry::lastModifiedEpochMillis)
+        .containsExactly(Files.getLastModifiedTime(root.resolve("dir/file")).toMillis());
   }
 
   // ---- changes
@@ -176,16 +134,6 @@ class FileOriginTest {
   }
 
   @Test
-  void a_deleted_file_is_changed_for_a_range_and_not_found_for_an_open() throws Exception {
-    Identity before = identity(origin.head("dir/file", in(5000)));
-    Files.delete(root.resolve("dir/file"));
-
-    assertFails(
-        Kind.CHANGED, () -> origin.getRange("dir/file", before, CONTENT.length, 0, 10, in(5000)));
-    assertFails(Kind.NOT_FOUND, () -> origin.getFirst("dir/file", 10, in(5000)), "dir/file");
-  }
-
-  @Test
   void times_in_the_far_past_and_future_are_identities_too() throws Exception {
     Path file = root.resolve("dir/file");
     Files.setLastModifiedTime(file, FileTime.from(4_000_000_000L, TimeUnit.SECONDS));
@@ -234,29 +182,6 @@ class FileOriginTest {
   }
 
   @Test
-  void keys_of_any_script_name_their_files() throws Exception {
-    for (String key : new String[] {"é/😀", "a b+c%20d", "a?b#c&d", "line\nbreak", "-r", "~"}) {
-      Path file = root.resolve(key);
-      Files.createDirectories(file.getParent());
-      Files.writeString(file, key);
-
-      try (Origin.Body body = origin.getFirst(key, 100, in(5000))) {
-        assertThat(new String(readAll(body), java.nio.charset.StandardCharsets.UTF_8))
-            .isEqualTo(key);
-      }
-    }
-  }
-
-  @Test
-  void a_missing_directory_is_no_bucket() {
-    origin.close();
-    origin = open(temporary.resolve("missing"));
-
-    assertFails(Kind.NO_BUCKET, () -> origin.head("file", in(5000)), "missing");
-    assertFails(Kind.NO_BUCKET, () -> origin.list("", "", null, 10, in(5000)), "missing");
-  }
-
-  @Test
   void a_closed_body_and_a_closed_origin_read_nothing() throws Exception {
     Origin.Body body = getRange(0, 10);
     body.close();
@@ -270,33 +195,5 @@ class FileOriginTest {
   private Origin.Body getRange(int offset, int length) throws OriginException {
     Identity identity = identity(origin.head("dir/file", in(5000)));
     return origin.getRange("dir/file", identity, CONTENT.length, offset, length, in(5000));
-  }
-
-  private static Identity identity(ObjectMetadata metadata) {
-    return Objects.requireNonNull(metadata.identity());
-  }
-
-  private static long in(long millis) {
-    return System.nanoTime() + millis * 1_000_000;
-  }
-
-  private static byte[] readAll(Origin.Body body) throws OriginException {
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
-    ByteBuffer buffer = ByteBuffer.allocateDirect(10_000);
-    while (body.read(buffer.clear()) >= 0) {
-      byte[] some = new byte[buffer.flip().remaining()];
-      buffer.get(some);
-      all.writeBytes(some);
-    }
-    return all.toByteArray();
-  }
-
-  private static void assertFails(Kind kind, ThrowingCallable call, String... messageParts) {
-    OriginException e = catchThrowableOfType(OriginException.class, call);
-    assertThat(e).isNotNull();
-    assertThat(e.kind()).as(e.getMessage()).isEqualTo(kind);
-    for (String part : messageParts) {
-      assertThat(e.getMessage()).contains(part);
-    }
   }
 }

@@ -146,6 +146,12 @@ public final class ListingIndex implements AutoCloseable {
       out.writeLong(entry.lastModifiedEpochMillis());
       out.writeUTF(entry.storageClass());
     }
+    // The identities follow the entries, and only if an ETag does not imply one of them.
+    if (row.stream().anyMatch(entry -> !entry.identityText().isEmpty())) {
+      for (ListPage.Entry entry : row) {
+        out.writeUTF(entry.identityText());
+      }
+    }
     ByteBuffer plain = ByteBuffer.wrap(bytes.toByteArray());
     ByteBuffer packed = ByteBuffer.allocate(4 + Lz4.maxCompressedBytes(plain.remaining()));
     packed.putInt(plain.remaining());
@@ -169,6 +175,9 @@ public final class ListingIndex implements AutoCloseable {
         row.add(
             new ListPage.Entry(
                 in.readUTF(), false, in.readLong(), in.readUTF(), in.readLong(), in.readUTF()));
+      }
+      for (int i = 0; in.available() > 0; i++) {
+        row.set(i, row.get(i).withIdentityText(in.readUTF()));
       }
       return row;
     } catch (IOException e) {

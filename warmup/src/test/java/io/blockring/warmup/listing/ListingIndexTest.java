@@ -3,6 +3,7 @@ package io.blockring.warmup.listing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +47,24 @@ class ListingIndexTest {
             .as("seed %d: '%s' '%s' after '%s'", seed, prefix, delimiter, startAfter)
             .isEqualTo(bucket.list(prefix, delimiter, startAfter, maxKeys, 0));
       }
+    }
+  }
+
+  @Test
+  void keeps_identities_that_an_etag_does_not_imply() throws Exception {
+    Identity generation = new Identity(Identity.Kind.VERSION_ID, "17");
+    List<ListPage.Entry> names =
+        List.of(
+            new ListPage.Entry("a", false, 1, "\"1\"", 5),
+            new ListPage.Entry("b", false, 1, "\"2\"", 5, "", generation),
+            new ListPage.Entry("c", false, 1, "\"3\"", 5, "", null));
+    Path file = directory.resolve("identities");
+    ListingIndex written = ListingIndex.create(file);
+    written.add(names);
+    written.finish();
+
+    try (ListingIndex index = ListingIndex.open(file)) {
+      assertThat(index.list("", "", "", 10).entries()).isEqualTo(names);
     }
   }
 
