@@ -3,7 +3,7 @@
 #   [MIB=1024] [ROUNDS=3] [FILES=200000] benchmarks/mount.sh [PART…]     all parts by default
 #     cold       the first read from a warm cluster, by one stream and by eight; CPU and RSS
 #     model      safetensors' load_file, the first and the second time; needs python3 with safetensors and numpy
-#     complete   a complete local copy beside the native file
+#     complete   a file in the file cache beside the native file
 #     crowd      8 mounts start one file together, from the bucket
 #     small      10,000 files of 10 KB, read by 16 threads, and ls -lR; a pass ends after 3 s, and the other mounts read 1,000 files at most
 #     tools      find, cp, rsync, tar, git and sha256sum on FILES files in one directory; needs rsync and git

@@ -378,7 +378,7 @@ step_host_network() {
     --bucket s3://acme-models --endpoint http://s3.example:9000 --path-style --bucket-key bucket.key >/dev/null
   k create secret generic trusted --from-file $config/etc
   helm -n blockring install blockring packaging/helm -f $config/values.yaml --set image.repository=$IMAGE,secretName=trusted \
-    --set hostNetwork=true,networkPolicy.enabled=false,mount.enabled=true,mount.localCopies.path=/srv,mount.localCopies.size=1GiB >/dev/null
+    --set hostNetwork=true,networkPolicy.enabled=false,mount.enabled=true,mount.fileCache.path=/srv,mount.fileCache.size=1GiB >/dev/null
   await "nodes with tokens form a cluster on the servers' network" is_whole
   await "their mount has the right bytes" 'k exec ds/blockring-mount -- cat /mnt/blockring/files/models/sd/unet.bin | cmp - bucket/sd/unet.bin'
 }

@@ -83,7 +83,7 @@ mount:
   enabled: false
   hostPath: /mnt/blockring
   # Whole files on the server's SSD, such as {path: /nvme, size: 500GiB}.
-  localCopies: {}
+  fileCache: {}
   # More options of `cachectl mount`, such as [--gid=2000, --mode=0440].
   options: []
   # A new pod breaks the open files of its server. So an upgrade waits until you delete the old pod.
@@ -94,7 +94,7 @@ mount:
 # A privileged pod on each server gives folders of HOST_PATH/files to other pods. Enable it in one release only.
 csi:
   enabled: false
-  # With inline volumes, everybody who may create a pod can read all files. Otherwise pods need a PersistentVolume.
+  # With inline CSI volumes, everybody who may create a pod can read all files. Otherwise pods need a PersistentVolume.
   # Kubernetes refuses a later change: run `kubectl delete csidriver csi.blockring.io` before that upgrade.
   inlineVolumes: false
   kubeletDir: /var/lib/kubelet

@@ -3,7 +3,7 @@ image:
   repository: registry.example/blockring
 mount:
   enabled: true
-  localCopies: {path: /nvme, size: 500GiB}
+  fileCache: {path: /nvme, size: 500GiB}
 csi:
   enabled: true
 gate:

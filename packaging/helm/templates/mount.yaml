@@ -1,4 +1,6 @@
 {{- if .Values.mount.enabled }}
+{{- /* localCopies is the name of version 0.2. */}}
+{{- $fileCache := .Values.mount.fileCache | default .Values.mount.localCopies }}
 {{- $directory := print .Values.mount.hostPath "/files" }}
 {{- $credentials := dict "mtls-ca" "ca.pem" "mtls-certificate" "reader.pem" "mtls-key" "reader-key.pem" }}
 {{- if .Values.trustedNetwork }}
@@ -30,9 +32,9 @@ spec:
             {{- range $option, $file := $credentials }}
             - --{{ $option }}=/etc/blockring/{{ $file }}
             {{- end }}
-            {{- with .Values.mount.localCopies }}
-            - --local-dir=/copies
-            - --local-size={{ .size }}
+            {{- with $fileCache }}
+            - --file-cache-dir=/file-cache
+            - --file-cache-size={{ .size }}
             {{- end }}
             {{- range .Values.mount.options }}
             - {{ quote . }}
@@ -54,8 +56,8 @@ spec:
             - {name: host, mountPath: {{ .Values.mount.hostPath }}, mountPropagation: Bidirectional}
             # The mount sets the kernel's read-ahead there. A pod's own /sys can be read-only.
             - {name: bdi, mountPath: /sys/devices/virtual/bdi}
-            {{- if .Values.mount.localCopies }}
-            - {name: copies, mountPath: /copies, subPath: {{ include "blockring.uniqueName" . }}.mount}
+            {{- if $fileCache }}
+            - {name: file-cache, mountPath: /file-cache, subPath: {{ include "blockring.uniqueName" . }}.mount}
             {{- end }}
       volumes:
         - {name: chart, configMap: {name: {{ .Release.Name }}-node}}
@@ -70,7 +72,7 @@ spec:
         - {name: tmp, emptyDir: {}}
         - {name: host, hostPath: {path: {{ .Values.mount.hostPath }}, type: DirectoryOrCreate}}
         - {name: bdi, hostPath: {path: /sys/devices/virtual/bdi, type: Directory}}
-        {{- with .Values.mount.localCopies }}
-        - {name: copies, hostPath: {path: {{ .path }}, type: Directory}}
+        {{- with $fileCache }}
+        - {name: file-cache, hostPath: {path: {{ .path }}, type: Directory}}
         {{- end }}
 {{- end }}

@@ -94,7 +94,7 @@ final class ClusterOptions {
       paramLabel = "TIME",
       defaultValue = "60s",
       description = "How long to wait for a node that is still starting. Default: 60s.")
-  private Duration longestWait = Duration.ZERO;
+  private Duration maxWait = Duration.ZERO;
 
   void check() throws MountFailure {
     long mtls = Stream.of(mtlsCertificate, mtlsKey, mtlsCa).filter(Objects::nonNull).count();
@@ -201,7 +201,7 @@ final class ClusterOptions {
         checkCredentials(e);
         problem = e.getMessage();
       }
-      if (System.nanoTime() - start >= longestWait.toNanos()) {
+      if (System.nanoTime() - start >= maxWait.toNanos()) {
         if (client != null) {
           client.close();
         }
@@ -209,8 +209,7 @@ final class ClusterOptions {
       }
       if (isFirst) {
         progress.accept(
-            "waiting up to %d s (--wait) for one of %s"
-                .formatted(longestWait.toSeconds(), nodes()));
+            "waiting up to %d s (--wait) for one of %s".formatted(maxWait.toSeconds(), nodes()));
       }
       Thread.sleep(RETRY_PAUSE);
     }

@@ -6,15 +6,15 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.filecache.CacheDirectory;
+import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
 import io.blockring.mount.kernel.ThisProcess;
-import io.blockring.mount.local.FileCopies;
-import io.blockring.mount.local.LocalDirectory;
+import io.blockring.mount.serve.BackingFiles;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
-import io.blockring.mount.serve.LocalFiles;
 import io.blockring.ring.Ring;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class Daemon {
   private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
   /** The most that the kernel asks for at once: 256 pages. */
-  private static final int LARGEST_READ = 1 << 20;
+  private static final int MAX_READ_BYTES = 1 << 20;
 
   private static final int BACKGROUND_READS = 64;
   private static final int CHANNELS = 4;
@@ -52,7 +52,7 @@ final class Daemon {
   /** Mounts, and serves until the directory is unmounted. */
   void mount(Target target) throws MountFailure, IOException, InterruptedException {
     Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
-    LocalDirectory copies = options.local.open();
+    CacheDirectory cacheDirectory = options.fileCache.open();
     Path topologyFile = state == null ? null : state.topologyFile();
     try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
       checkThatItIsThere(cluster);
@@ -64,11 +64,11 @@ final class Daemon {
       } catch (IOException e) {
         log.warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
       }
-      LocalFiles local = localFiles(cluster, device, copies);
-      if (local != null && options.isInBackground) {
-        System.out.println(local.describe());
+      BackingFiles backing = backingFiles(cluster, device, cacheDirectory);
+      if (backing != null && options.isInBackground) {
+        System.out.println(backing.describe());
       }
-      KernelSession session = serve(cluster, device, mounted, local);
+      KernelSession session = serve(cluster, device, mounted, backing);
       if (target.probe() == MountPoint.State.STALE) {
         target.detach();
         throw new MountFailure(MountFailure.INTERNAL, target + " does not answer after mounting");
@@ -104,7 +104,8 @@ final class Daemon {
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
       KernelSession session =
-          serve(cluster, device, mounted, localFiles(cluster, device, reopenCopies(inherited)));
+          serve(
+              cluster, device, mounted, backingFiles(cluster, device, reopenFileCache(inherited)));
       log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
       awaitUnmount(session, mounted);
     } finally {
@@ -159,7 +160,7 @@ final class Daemon {
       FuseDevice device =
           state == null ? FuseDevice.open() : FuseDevice.inherit(Supervisor.DESCRIPTOR);
       device.mount(options.source(), target.toString(), options.allowsOthers);
-      device.handshake(LARGEST_READ, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS);
+      device.handshake(MAX_READ_BYTES, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS);
       return device;
     } catch (SystemCallException e) {
       throw Target.refused(e);
@@ -172,9 +173,9 @@ final class Daemon {
       CacheClient cluster,
       FuseDevice device,
       MountState.Mounted mounted,
-      @Nullable LocalFiles local)
+      @Nullable BackingFiles backing)
       throws IOException {
-    FileSystem files = new FileSystem(cluster, settings(), local);
+    FileSystem files = new FileSystem(cluster, settings(), backing);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
     while (channels.size() < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors())) {
       channels.add(device.another());
@@ -188,20 +189,20 @@ final class Daemon {
 
   /**
    * A disk that has failed since the mount began must not end the mount. A directory without room
-   * takes its place, because {@link LocalFiles} must go on tracking the open files.
+   * takes its place, because {@link BackingFiles} must go on tracking the open files.
    */
-  private @Nullable LocalDirectory reopenCopies(MountState inherited)
+  private @Nullable CacheDirectory reopenFileCache(MountState inherited)
       throws IOException, InterruptedException {
     try {
-      return options.local.open();
+      return options.fileCache.open();
     } catch (MountFailure e) {
-      log.warn("going on without local copies: {}", e.getMessage());
-      return new LocalDirectory(inherited.directory(), 0);
+      log.warn("going on without the file cache: {}", e.getMessage());
+      return new CacheDirectory(inherited.directory(), 0);
     }
   }
 
-  private @Nullable LocalFiles localFiles(
-      CacheClient cluster, FuseDevice device, @Nullable LocalDirectory directory)
+  private @Nullable BackingFiles backingFiles(
+      CacheClient cluster, FuseDevice device, @Nullable CacheDirectory directory)
       throws IOException {
     if (directory == null) {
       return null;
@@ -211,12 +212,12 @@ final class Daemon {
           Ring ring = cluster.ring();
           return ring.ownerIndex(ring.slotOf(version.placement().hash(block)));
         };
-    var copies =
-        new FileCopies.Options(directory, ownerOf, options.readAhead.bytes(), options.timeout);
-    LocalFiles local =
-        new LocalFiles(cluster, copies, device, state == null ? null : state.directory());
-    log.info("{}", local.describe());
-    return local;
+    var cacheOptions =
+        new FileCache.Options(directory, ownerOf, options.readAhead.bytes(), options.timeout);
+    BackingFiles backing =
+        new BackingFiles(cluster, cacheOptions, device, state == null ? null : state.directory());
+    log.info("{}", backing.describe());
+    return backing;
   }
 
   private FileSystem.Options settings() throws IOException {

@@ -13,9 +13,9 @@ import picocli.CommandLine.Parameters;
 
 /** The command line of {@code cachectl mount}. */
 final class MountOptions {
-  private static final long HIGHEST_ID = 0xFFFF_FFFEL;
+  private static final long MAX_ID = 0xFFFF_FFFEL;
   private static final long MIN_MEMORY = 16L << 20;
-  private static final long MOST = 1L << 30;
+  private static final long MAX_MEMORY = 1L << 30;
 
   @Parameters(
       index = "0",
@@ -30,7 +30,7 @@ final class MountOptions {
   private Path target = Path.of("");
 
   @Mixin final ClusterOptions cluster = new ClusterOptions();
-  @Mixin final LocalOptions local = new LocalOptions();
+  @Mixin final FileCacheOptions fileCache = new FileCacheOptions();
 
   @Option(
       names = "--allow-other",
@@ -82,7 +82,7 @@ final class MountOptions {
       paramLabel = "TIME",
       description = {
         "How long names, sizes and the versions of small files are cached.",
-        "Default: the mount's freshness, but from 5s to 1m."
+        "Default: the volume's freshness, but from 5s to 1m."
       })
   @Nullable Duration freshness;
 
@@ -123,7 +123,7 @@ final class MountOptions {
     return target;
   }
 
-  /** The name of the cluster's mount; empty for all of them. */
+  /** Returns the name of the volume to mount; empty for all volumes. */
   String volume() {
     int slash = path.indexOf('/', 1);
     return slash < 0 ? path.substring(1) : path.substring(1, slash);
@@ -149,7 +149,7 @@ final class MountOptions {
   }
 
   void check() throws MountFailure {
-    local.check(target);
+    fileCache.check(target);
     if (!path.startsWith("/") || path.contains("//")) {
       throw wrong("what to mount is a path as /models or /models/sd, not '" + path + "'");
     }
@@ -159,7 +159,7 @@ final class MountOptions {
     if (freshness != null && freshness.toMinutes() > 60) {
       throw wrong("--freshness is " + freshness.toSeconds() + " s, but must be at most 60m");
     }
-    if (memory.bytes() < MIN_MEMORY || memory.bytes() > MOST) {
+    if (memory.bytes() < MIN_MEMORY || memory.bytes() > MAX_MEMORY) {
       throw wrong("--memory is " + memory + ", but must be from 16MiB to 1GiB");
     }
     if (readAhead.bytes() > memory.bytes()) {
@@ -177,8 +177,8 @@ final class MountOptions {
   }
 
   private static void checkId(String option, @Nullable Long id) throws MountFailure {
-    if (id != null && (id < 0 || id > HIGHEST_ID)) {
-      throw wrong(option + " is " + id + ", but must be from 0 to " + HIGHEST_ID);
+    if (id != null && (id < 0 || id > MAX_ID)) {
+      throw wrong(option + " is " + id + ", but must be from 0 to " + MAX_ID);
     }
   }
 

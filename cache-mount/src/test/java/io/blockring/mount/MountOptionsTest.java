@@ -75,6 +75,8 @@ class MountOptionsTest {
     "--mtls-certificate=c --mtls-key=k,are only used together",
     "--local-dir=/nvme,are only used together",
     "--local-dir=/mnt/copies --local-size=1GiB,an absolute path outside /mnt",
+    "--file-cache-dir=/nvme,are only used together",
+    "--file-cache-dir=/mnt/copies --file-cache-size=1GiB,an absolute path outside /mnt",
     "--mtls-ca=a,are only used together",
     "--mtls-certificate=c --mtls-key=k --mtls-ca=a --token-file=t,two ways for one purpose"
   })

@@ -90,7 +90,7 @@ class CompletionTest {
             directory.resolve("launcher"), "#!/bin/sh\ncat ../docs/reference/cachectl-mount.md\n");
     assertThat(launcher.toFile().setExecutable(true)).isTrue();
     cli.variables.put("CACHECTL_LAUNCHER", launcher.toString());
-    assertThat(tab("mount --local")).contains("--local-dir", "--local-size");
+    assertThat(tab("mount --file")).contains("--file-cache-dir", "--file-cache-size");
     assertThat(tab("mount --allow-other --uid 7 /models ")).containsExactly("files");
   }
 

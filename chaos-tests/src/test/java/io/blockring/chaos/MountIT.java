@@ -91,7 +91,7 @@ class MountIT {
   private static Stage stage;
   private static MountedDirectory mounted;
 
-  /** Has local copies. The last tests share it: see {@link #secondMount}. */
+  /** Has a file cache. The last tests share it: see {@link #secondMount}. */
   private static @Nullable MountedDirectory second;
 
   @BeforeAll
@@ -131,7 +131,7 @@ class MountIT {
     }
   }
 
-  /** Mounts all mounts in place of a dead mount, with local copies on a small disk. */
+  /** Mounts all volumes in place of a dead mount, with a file cache on a small disk. */
   private static MountedDirectory secondMount() throws Exception {
     if (second == null) {
       Path directory = directory("second");
@@ -142,7 +142,7 @@ class MountIT {
           .isZero();
       second =
           MountedDirectory.mount(
-              "/", directory, stage.node(1), "--local-dir=" + disk, "--local-size=1GiB");
+              "/", directory, stage.node(1), "--file-cache-dir=" + disk, "--file-cache-size=1GiB");
     }
     return second;
   }
@@ -386,12 +386,12 @@ class MountIT {
         Files.readString(Path.of("/proc/kallsyms")).contains(" fuse_backing_open"),
         "this kernel has no FUSE passthrough");
     MountedDirectory mount = secondMount();
-    assertThat(mount.said()).contains("local copies are read by passthrough");
+    assertThat(mount.said()).contains("the file cache is read by passthrough");
     Ended ended =
         MountedDirectory.run(
             WITHIN.multipliedBy(4),
             "python3",
-            "src/test/resources/mount_copies.py",
+            "src/test/resources/mount_file_cache.py",
             "" + mount.path("models/" + WEIGHTS.path()),
             sha256(WEIGHTS),
             "" + directory("disk"),

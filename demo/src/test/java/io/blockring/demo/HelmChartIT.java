@@ -86,6 +86,15 @@ class HelmChartIT {
   }
 
   @Test
+  void local_copies_is_the_old_name_of_the_file_cache() throws Exception {
+    assumeInstalled("helm");
+    String old = "mount.fileCache=null,mount.localCopies.path=/nvme,mount.localCopies.size=500GiB";
+    assertThat(run(0, TEMPLATE + "--set " + old))
+        .contains("--file-cache-size=500GiB")
+        .isEqualTo(run(0, TEMPLATE));
+  }
+
+  @Test
   void wrong_values_are_refused_by_name() throws Exception {
     assumeInstalled("helm");
     assertThat(run(1, TEMPLATE + "--set mount.enable=true,stateDir=here"))

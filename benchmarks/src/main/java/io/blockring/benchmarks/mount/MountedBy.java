@@ -48,7 +48,7 @@ final class MountedBy implements AutoCloseable {
   }
 
   static MountedBy withCopies(Path work, LocalNode node) throws IOException, InterruptedException {
-    return blockring(work, node, "--local-dir", "CACHE", "--local-size", "1TiB");
+    return blockring(work, node, "--file-cache-dir", "CACHE", "--file-cache-size", "1TiB");
   }
 
   /** A program that does not see this process's settings for S3. */
@@ -98,7 +98,7 @@ final class MountedBy implements AutoCloseable {
 
   /** Returns when a file that was read is on the disk, if the program keeps files there. */
   void awaitCopy(String key) throws IOException, InterruptedException {
-    if (command.contains("--local-dir")) {
+    if (command.contains("--file-cache-dir")) {
       Await.until(
           "the copy is complete",
           START,

@@ -36,7 +36,7 @@ public final class CsiPlugin implements AutoCloseable {
 
   private final BlockingQueue<String> refusal = new ArrayBlockingQueue<>(1);
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-  private final Volumes volumes;
+  private final CsiVolumes volumes;
   private final Path socket;
   private final Server server;
 
@@ -47,7 +47,7 @@ public final class CsiPlugin implements AutoCloseable {
    * @throws IOException when the socket cannot be made
    */
   public CsiPlugin(MountPoint host, String nodeName, Path socket) throws IOException {
-    this.volumes = new Volumes(host);
+    this.volumes = new CsiVolumes(host);
     this.socket = socket;
     Files.deleteIfExists(socket);
     this.server =
@@ -77,7 +77,7 @@ public final class CsiPlugin implements AutoCloseable {
     return reason;
   }
 
-  /** Unregisters the plugin. Volumes stay mounted. */
+  /** Unregisters the plugin. CSI volumes stay mounted. */
   @Override
   public void close() {
     server.shutdownNow();

@@ -14,9 +14,9 @@ import java.nio.file.Path;
 /** Checks the kubelet's requests for volumes. The kubelet shows errors as events of the pod. */
 final class NodeService extends NodeGrpc.NodeImplBase {
   private final String nodeName;
-  private final Volumes volumes;
+  private final CsiVolumes volumes;
 
-  NodeService(String nodeName, Volumes volumes) {
+  NodeService(String nodeName, CsiVolumes volumes) {
     this.nodeName = nodeName;
     this.volumes = volumes;
   }

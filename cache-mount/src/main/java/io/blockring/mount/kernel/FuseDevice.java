@@ -119,7 +119,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
               .formatted(init.major(), init.minor(), Protocol.MAJOR, Protocol.OLDEST_MINOR));
     }
     agreed = init.flags() & (Protocol.WANTED | Protocol.HAS_RESEND);
-    answer(init.header().unique(), Answers.init(init, largestRead, readAhead, background));
+    answer(init.header().unique(), Replies.init(init, largestRead, readAhead, background));
   }
 
   @Override

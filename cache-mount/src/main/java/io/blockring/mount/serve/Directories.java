@@ -3,9 +3,9 @@ package io.blockring.mount.serve;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
-import io.blockring.mount.kernel.Answers;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
@@ -29,16 +29,16 @@ final class Directories {
   private final Listings listings;
   private final Lookups lookups;
   private final InodeTable inodes;
-  private final Answers answers;
+  private final Replies replies;
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
 
   Directories(
-      Namespace cluster, Listings listings, Lookups lookups, InodeTable inodes, Answers answers) {
+      Namespace cluster, Listings listings, Lookups lookups, InodeTable inodes, Replies replies) {
     this.cluster = cluster;
     this.listings = listings;
     this.lookups = lookups;
     this.inodes = inodes;
-    this.answers = answers;
+    this.replies = replies;
   }
 
   /** Answers LOOKUP. */
@@ -46,11 +46,11 @@ final class Directories {
       throws IOException {
     Children.Child child = found.child();
     if (child == null) {
-      pending.answer(Answers.noEntry(found.valid()));
+      pending.answer(Replies.noEntry(found.valid()));
       return;
     }
     Attributes.Entry entry = counted(parent, child, found.valid());
-    if (!pending.answer(answers.entry(entry))) {
+    if (!pending.answer(replies.entry(entry))) {
       inodes.forget(entry.id(), 1);
     }
   }
@@ -62,7 +62,7 @@ final class Directories {
       PendingRequest pending,
       ReadScope scope)
       throws ErrnoException, IOException {
-    Answers.Names names = answers.new Names(asked);
+    Replies.Names names = replies.new Names(asked);
     for (long dots = asked.offset() + 1; dots <= DirectoryStream.AFTER_DOTS; dots++) {
       names.add(".".repeat((int) dots), dots, shown(directory.attributes()));
     }

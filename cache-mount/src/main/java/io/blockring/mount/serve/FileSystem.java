@@ -4,10 +4,10 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
-import io.blockring.mount.kernel.Answers;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Ownership;
+import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
@@ -26,27 +26,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileSystem {
   private final Options settings;
-  private final Answers answers;
+  private final Replies replies;
   private final InodeTable inodes;
   private final Versions versions;
   private final Lookups lookups;
   private final Directories directories;
   private final SmallFiles smallFiles;
   private final FileReads reads;
-  private final @Nullable LocalFiles local;
+  private final @Nullable BackingFiles backing;
   private final Map<Long, FileReads.OpenFile> files = new ConcurrentHashMap<>();
 
   /**
-   * @param local null for a mount without local copies
+   * @param backing null for a mount without a file cache
    */
-  public FileSystem(Namespace cluster, Options settings, @Nullable LocalFiles local) {
-    this(cluster, settings, local, Timing.REAL);
+  public FileSystem(Namespace cluster, Options settings, @Nullable BackingFiles backing) {
+    this(cluster, settings, backing, Timing.REAL);
   }
 
-  FileSystem(Namespace cluster, Options settings, @Nullable LocalFiles local, Timing timing) {
-    this.local = local;
+  FileSystem(Namespace cluster, Options settings, @Nullable BackingFiles backing, Timing timing) {
+    this.backing = backing;
     this.settings = settings;
-    this.answers = new Answers(settings.owner());
+    this.replies = new Replies(settings.owner());
     Path state = settings.stateDirectory();
     this.inodes =
         new InodeTable(
@@ -54,7 +54,7 @@ public final class FileSystem {
     Listings listings = new Listings(cluster, settings.freshness(), timing.nanoTime());
     this.versions = new Versions(cluster, listings, timing.nanoTime());
     this.lookups = new Lookups(cluster, listings, versions, inodes, timing);
-    this.directories = new Directories(cluster, listings, lookups, inodes, answers);
+    this.directories = new Directories(cluster, listings, lookups, inodes, replies);
     this.smallFiles = new SmallFiles(cluster, listings, versions, inodes);
     this.reads =
         new FileReads(cluster, new Windows(cluster, settings.memoryBytes()), settings.aheadBytes());
@@ -63,7 +63,7 @@ public final class FileSystem {
   /** Whether it is answered without asking anyone. */
   static boolean isQuick(FuseRequest request) {
     return switch (request) {
-      case FuseRequest.GetXattr asked -> !LocalFiles.ATTRIBUTE.equals(asked.name());
+      case FuseRequest.GetXattr asked -> !BackingFiles.ATTRIBUTE.equals(asked.name());
       case FuseRequest.Lookup _,
           FuseRequest.Open _,
           FuseRequest.Read _,
@@ -101,7 +101,7 @@ public final class FileSystem {
           forgotten.inodes().forEach(one -> inodes.forget(one.inode(), one.lookups()));
       case FuseRequest.GetAttributes asked ->
           pending.answer(
-              answers.attributes(inode(asked).attributes(), Directories.ATTRIBUTES_VALID));
+              replies.attributes(inode(asked).attributes(), Directories.ATTRIBUTES_VALID));
       case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
       case FuseRequest.Open asked -> open(asked, pending);
       case FuseRequest.Read asked -> read(asked, pending);
@@ -110,14 +110,14 @@ public final class FileSystem {
         pending.answer();
       }
       case FuseRequest.OpenDirectory asked ->
-          pending.answer(Answers.openedDirectory(asked.header().id()));
+          pending.answer(Replies.openedDirectory(asked.header().id()));
       case FuseRequest.ReadDirectory asked ->
           directories.read(directory(asked), asked, pending, scope());
       case FuseRequest.ReleaseDirectory asked -> {
         directories.release(asked.handle());
         pending.answer();
       }
-      case FuseRequest.StatFs _ -> pending.answer(Answers.fileSystem());
+      case FuseRequest.StatFs _ -> pending.answer(Replies.fileSystem());
       case FuseRequest.Destroy _ -> pending.answer();
       case FuseRequest.Change _ -> pending.refuse(Errno.EROFS);
       case FuseRequest.DeviceControl _ -> pending.refuse(Errno.ENOTTY);
@@ -180,25 +180,26 @@ public final class FileSystem {
       throw stale(file);
     }
     long handle = pending.request().header().id();
-    int backingId = local == null ? 0 : local.open(file.id(), handle, current);
+    int backingId = backing == null ? 0 : backing.open(file.id(), handle, current);
     files.put(handle, new FileReads.OpenFile(current));
-    if (!pending.answer(Answers.opened(handle, backingId))) {
+    if (!pending.answer(Replies.opened(handle, backingId))) {
       release(file.id(), handle);
     }
   }
 
   private void release(long inode, long handle) {
     files.remove(handle);
-    if (local != null) {
-      local.release(inode, handle);
+    if (backing != null) {
+      backing.release(inode, handle);
     }
   }
 
   private ByteBuffer xattr(FuseRequest.GetXattr asked) throws ErrnoException {
-    if (local == null) {
+    if (backing == null) {
       throw new ErrnoException(Errno.ENOSYS, "the kernel need not ask again");
     }
-    if (!LocalFiles.ATTRIBUTE.equals(asked.name()) || !(inode(asked) instanceof Inode.File file)) {
+    if (!BackingFiles.ATTRIBUTE.equals(asked.name())
+        || !(inode(asked) instanceof Inode.File file)) {
       // After ENODATA, `ls -l` would ask for the labels of every other file too.
       throw new ErrnoException(Errno.EOPNOTSUPP, "no attribute " + asked.name());
     }
@@ -207,10 +208,10 @@ public final class FileSystem {
     OpenObject current =
         ErrnoException.retrying(
             scope, () -> versions.resolve(volume, file.key(), Namespace.Intent.STAT, scope));
-    ByteBuffer value = StandardCharsets.US_ASCII.encode("" + local.copies().percent(current));
+    ByteBuffer value = StandardCharsets.US_ASCII.encode("" + backing.fileCache().percent(current));
     if (asked.size() == 0) {
       // The value may grow before the program asks for it.
-      return Answers.valueLength("100".length());
+      return Replies.valueLength("100".length());
     }
     if (asked.size() < value.limit()) {
       throw new ErrnoException(Errno.ERANGE, "the value has " + value.limit() + " bytes");
@@ -245,9 +246,9 @@ public final class FileSystem {
       file = inherit(asked);
     }
     ReadScope scope = scope();
-    if (local == null
-        || !local
-            .copies()
+    if (backing == null
+        || !backing
+            .fileCache()
             .read(file.object(), asked.offset(), asked.size(), pending::answer, scope)) {
       reads.read(file, asked, pending, scope);
     }

@@ -32,10 +32,10 @@ final class Listings {
   private static final int MAX_AHEAD = 8;
 
   /** Without a lower bound, each open in a mount with {@code always} would list each folder. */
-  private static final Duration SHORTEST_LIFETIME = Duration.ofSeconds(5);
+  private static final Duration MIN_LIFETIME = Duration.ofSeconds(5);
 
   /** New keys appear in immutable mounts too. */
-  static final Duration LONGEST_LIFETIME = Duration.ofMinutes(1);
+  static final Duration MAX_LIFETIME = Duration.ofMinutes(1);
 
   private static final long OLD_INDEX_LIFETIME_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -70,9 +70,7 @@ final class Listings {
         ? freshness
         : Duration.ofMillis(
             Math.clamp(
-                volume.freshness().toMillis(),
-                SHORTEST_LIFETIME.toMillis(),
-                LONGEST_LIFETIME.toMillis()));
+                volume.freshness().toMillis(), MIN_LIFETIME.toMillis(), MAX_LIFETIME.toMillis()));
   }
 
   /** How much longer the names of a page are valid; zero when the page has expired. */

@@ -45,7 +45,7 @@ final class Versions {
     this.replaced =
         Caffeine.newBuilder()
             .maximumSize(MAX_REPLACED)
-            .expireAfterWrite(Listings.LONGEST_LIFETIME)
+            .expireAfterWrite(Listings.MAX_LIFETIME)
             .ticker(nanoTime::getAsLong)
             .executor(Runnable::run)
             .build();
@@ -76,8 +76,7 @@ final class Versions {
   /** A bucket may allow listing and deny reading, so one open per minute asks a resolver. */
   boolean isReadable(VolumeInfo volume) {
     Resolved last = lastResolved.get(volume.id());
-    return last != null
-        && nanoTime.getAsLong() - last.nanos() < Listings.LONGEST_LIFETIME.toNanos();
+    return last != null && nanoTime.getAsLong() - last.nanos() < Listings.MAX_LIFETIME.toNanos();
   }
 
   /** Whether a page is fresh and has a file's stamp. */

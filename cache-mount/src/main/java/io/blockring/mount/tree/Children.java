@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Children {
   /** In UTF-8. */
-  private static final int LONGEST_BYTES = 255;
+  private static final int MAX_NAME_BYTES = 255;
 
   private final String prefix;
 
@@ -55,8 +55,8 @@ public final class Children {
 
   public static boolean isTooLong(String part) {
     // Three bytes is the most that one char makes.
-    return part.length() > LONGEST_BYTES / 3
-        && part.getBytes(StandardCharsets.UTF_8).length > LONGEST_BYTES;
+    return part.length() > MAX_NAME_BYTES / 3
+        && part.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES;
   }
 
   /** The next page's names. */

@@ -79,7 +79,7 @@ class ProtocolTest {
             45,
             131_072,
             Protocol.MAX_PAGES | Protocol.ASYNC_READ | Protocol.INIT_EXT | 1 << 1);
-    ByteBuffer answer = Answers.init(asked, 1 << 20, 4 << 20, 64);
+    ByteBuffer answer = Replies.init(asked, 1 << 20, 4 << 20, 64);
     assertThat(answer.remaining()).isEqualTo(64);
     assertThat(answer.getInt(0)).isEqualTo(7);
     assertThat(answer.getInt(4)).isEqualTo(Protocol.MINOR);
@@ -96,7 +96,7 @@ class ProtocolTest {
   @Test
   void an_entry_has_its_layout() {
     ByteBuffer entry =
-        new Answers(new Ownership(1, 2, 0444))
+        new Replies(new Ownership(1, 2, 0444))
             .entry(new Attributes.Entry(42, FILE, Duration.ofMillis(1_500), Duration.ofSeconds(9)));
     assertThat(entry.remaining()).isEqualTo(128);
     assertThat(entry.getLong(0)).isEqualTo(42);
@@ -120,7 +120,7 @@ class ProtocolTest {
     FuseRequest.ReadDirectory asked =
         new FuseRequest.ReadDirectory(
             new FuseRequest.Header(RequestReader.READDIR, 1, 1, 1), 1, 0, 64, false);
-    Answers.Names names = new Answers(new Ownership(0, 0, 0444)).new Names(asked);
+    Replies.Names names = new Replies(new Ownership(0, 0, 0444)).new Names(asked);
     Attributes.Entry entry = new Attributes.Entry(0, FILE, Duration.ZERO, Duration.ZERO);
     names.add("abc", 7, entry);
     assertThat(names.hasRoomFor("12345678")).isTrue();

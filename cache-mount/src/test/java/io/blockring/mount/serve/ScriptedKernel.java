@@ -40,7 +40,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   private final BlockingQueue<FuseRequest> requests = new ArrayBlockingQueue<>(1_000);
-  private final ConcurrentHashMap<Long, BlockingQueue<Answer>> answers = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Long, BlockingQueue<Answer>> replies = new ConcurrentHashMap<>();
   private final AtomicLong unique = new AtomicLong(1);
   private final KernelSession session;
 
@@ -72,13 +72,13 @@ final class ScriptedKernel implements KernelChannel {
 
   /** Asks without waiting. */
   void send(FuseRequest request) {
-    answers.put(request.header().unique(), new ArrayBlockingQueue<>(1));
+    replies.put(request.header().unique(), new ArrayBlockingQueue<>(1));
     requests.add(request);
   }
 
   Answer await(FuseRequest request) throws InterruptedException {
     Answer answer =
-        Objects.requireNonNull(answers.get(request.header().unique()))
+        Objects.requireNonNull(replies.get(request.header().unique()))
             .poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     if (answer == null) {
       throw new IllegalStateException("no answer to " + request);
@@ -132,7 +132,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   private boolean give(long to, Answer answer) {
-    BlockingQueue<Answer> waiting = answers.get(to);
+    BlockingQueue<Answer> waiting = replies.get(to);
     return waiting != null && waiting.offer(answer);
   }
 

@@ -3,6 +3,6 @@
  * ADR 0036. Nothing here knows the kernel's requests.
  */
 @NullMarked
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import org.jspecify.annotations.NullMarked;

@@ -7,10 +7,10 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
+import io.blockring.mount.filecache.CacheDirectory;
+import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.Passthrough;
-import io.blockring.mount.local.FileCopies;
-import io.blockring.mount.local.LocalDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * id, or none. So the first open decides until the last close. The next daemon must know these
  * decisions: each handle is an empty file in the state directory, made before the open is answered.
  */
-public final class LocalFiles implements AutoCloseable {
+public final class BackingFiles implements AutoCloseable {
   /** The extended attribute with the percentage of a file that is on the local disk. */
   static final String ATTRIBUTE = "user.blockring.local";
 
-  private static final Logger log = LoggerFactory.getLogger(LocalFiles.class);
+  private static final Logger log = LoggerFactory.getLogger(BackingFiles.class);
   private static final int NO_BACKING = 0;
 
   /** How many of the newest ids a new daemon checks for leaks. */
@@ -43,7 +43,7 @@ public final class LocalFiles implements AutoCloseable {
 
   private record OpenInode(Digest version, int backingId, Set<Long> handles) {}
 
-  private final FileCopies copies;
+  private final FileCache fileCache;
   private final Passthrough kernel;
   private final @Nullable Path saved;
   private final boolean hasPassthrough;
@@ -59,16 +59,16 @@ public final class LocalFiles implements AutoCloseable {
    *
    * @param stateDirectory null when no other daemon will take over
    */
-  public LocalFiles(
+  public BackingFiles(
       Namespace cluster,
-      FileCopies.Options options,
+      FileCache.Options options,
       Passthrough kernel,
       @Nullable Path stateDirectory)
       throws IOException {
     this.kernel = kernel;
     this.saved =
         stateDirectory == null ? null : Files.createDirectories(stateDirectory.resolve("handles"));
-    this.copies = new FileCopies(cluster, options, this::dropPages);
+    this.fileCache = new FileCache(cluster, options, this::dropPages);
     if (saved != null) {
       restore(saved);
     }
@@ -78,12 +78,12 @@ public final class LocalFiles implements AutoCloseable {
   /** How complete copies are read, for the operator. */
   public String describe() {
     return hasPassthrough
-        ? "local copies are read by passthrough"
-        : "local copies are read through the page cache: passthrough needs Linux 6.9, and --local-dir not on overlayfs";
+        ? "the file cache is read by passthrough"
+        : "the file cache is read through the page cache: passthrough needs Linux 6.9, and --file-cache-dir not on overlayfs";
   }
 
-  FileCopies copies() {
-    return copies;
+  FileCache fileCache() {
+    return fileCache;
   }
 
   /**
@@ -92,17 +92,17 @@ public final class LocalFiles implements AutoCloseable {
    */
   int open(long inode, long handle, OpenObject object) throws ErrnoException {
     Version version = Objects.requireNonNull(object.version());
-    copies.prefetchModel(object);
-    if (version.size() < FileCopies.SMALLEST_BYTES) {
+    fileCache.prefetchModel(object);
+    if (version.size() < FileCache.MIN_FILE_BYTES) {
       return NO_BACKING;
     }
-    copies.hold(version.digest());
+    fileCache.hold(version.digest());
     try {
-      return register(inode, handle, version.digest(), copies.use(version));
+      return register(inode, handle, version.digest(), fileCache.use(version));
     } catch (IOException e) {
       throw new ErrnoException(Errno.EIO, "the handle of " + version + " cannot be saved: " + e);
     } finally {
-      copies.release(version.digest());
+      fileCache.release(version.digest());
     }
   }
 
@@ -134,16 +134,17 @@ public final class LocalFiles implements AutoCloseable {
         kernel.closeBacking(open.backingId());
       }
     } catch (IOException e) {
-      log.warn("the copy {} takes space until the mount ends: {}", open.version(), e.toString());
+      log.warn(
+          "the cached file {} takes space until the mount ends: {}", open.version(), e.toString());
     }
     if (open.handles().isEmpty()) {
       inodes.remove(inode);
-      copies.release(open.version());
+      fileCache.release(open.version());
     }
   }
 
   private OpenInode hold(Digest version, int backingId) {
-    copies.hold(version);
+    fileCache.hold(version);
     return new OpenInode(version, backingId, new HashSet<>());
   }
 
@@ -195,7 +196,7 @@ public final class LocalFiles implements AutoCloseable {
 
   /** Also closes the ids that a killed daemon had made but not saved. */
   @GuardedBy("this")
-  private boolean probe(LocalDirectory directory) {
+  private boolean probe(CacheDirectory directory) {
     try {
       int newest = kernel.openBacking(directory.probeFile());
       Set<Integer> used =
@@ -214,6 +215,6 @@ public final class LocalFiles implements AutoCloseable {
 
   @Override
   public void close() {
-    copies.close();
+    fileCache.close();
   }
 }

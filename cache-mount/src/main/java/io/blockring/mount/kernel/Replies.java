@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /** Encodes what follows the header of an answer. */
-public record Answers(Ownership owner) {
+public record Replies(Ownership owner) {
   static final int ENTRY_BYTES = 128;
   static final int ATTRIBUTES_BYTES = 88;
   static final int DIRENT_BYTES = 24;

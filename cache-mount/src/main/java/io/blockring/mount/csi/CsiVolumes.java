@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * The volumes of this host's pods. Each is a bind mount, and read-only because the host's mount is.
  * The kernel's table of mounts is the only record of them. Safe for many threads.
  */
-final class Volumes {
-  private static final Logger LOG = LoggerFactory.getLogger(Volumes.class);
+final class CsiVolumes {
+  private static final Logger LOG = LoggerFactory.getLogger(CsiVolumes.class);
 
   /** A look-up in a mount that hangs cannot be broken off, and keeps its thread. */
   static final int MAX_LOOKUPS = 32;
@@ -35,10 +35,12 @@ final class Volumes {
   private final Semaphore lookups = new Semaphore(MAX_LOOKUPS);
   private final Set<MountPoint> changing = ConcurrentHashMap.newKeySet();
 
-  /** Volumes whose failed repair is in the log. Only the thread of {@link #repair} uses the set. */
+  /**
+   * CSI volumes whose failed repair is in the log. Only the thread of {@link #repair} uses the set.
+   */
   private final Set<Mounted> reported = new HashSet<>();
 
-  Volumes(MountPoint host) {
+  CsiVolumes(MountPoint host) {
     this.host = host;
   }
 

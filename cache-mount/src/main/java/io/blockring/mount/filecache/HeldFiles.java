@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.names.Digest;
@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * The versions that programs or workers use. A version that is held is not evicted, and the files
  * of its copy stay open. Safe for many threads. Lock order: a version's use, then the directory.
  */
-final class OpenCopies {
-  private static final Logger log = LoggerFactory.getLogger(OpenCopies.class);
+final class HeldFiles {
+  private static final Logger log = LoggerFactory.getLogger(HeldFiles.class);
   private static final long MIN_READ_BYTES = 256 * 1024;
 
   private static final class Use {
@@ -29,15 +29,15 @@ final class OpenCopies {
     // Written under this object's lock.
     long bytesRead;
     boolean isDecided;
-    volatile @Nullable Copy copy;
+    volatile @Nullable CachedFile cached;
   }
 
-  private final LocalDirectory directory;
+  private final CacheDirectory directory;
   private final ToIntBiFunction<Version, Integer> ownerOf;
   private final Map<Digest, Use> uses = new ConcurrentHashMap<>();
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
-  OpenCopies(LocalDirectory directory, ToIntBiFunction<Version, Integer> ownerOf) {
+  HeldFiles(CacheDirectory directory, ToIntBiFunction<Version, Integer> ownerOf) {
     this.directory = directory;
     this.ownerOf = ownerOf;
   }
@@ -55,12 +55,12 @@ final class OpenCopies {
   void release(Digest digest) {
     Use use = Objects.requireNonNull(uses.get(digest));
     boolean isLast = uses.computeIfPresent(digest, (_, _) -> --use.holds == 0 ? null : use) == null;
-    Copy copy = use.copy;
-    if (isLast && copy != null) {
+    CachedFile cached = use.cached;
+    if (isLast && cached != null) {
       try {
-        copy.file.close();
+        cached.file.close();
       } catch (IOException e) {
-        warn(copy.version, e);
+        warn(cached.version, e);
       }
     }
   }
@@ -71,7 +71,7 @@ final class OpenCopies {
    *
    * @return null when the version has no copy
    */
-  @Nullable Copy afterRead(OpenObject object, long bytes) {
+  @Nullable CachedFile afterRead(OpenObject object, long bytes) {
     Version version = Objects.requireNonNull(object.version());
     Use use = Objects.requireNonNull(uses.get(version.digest()));
     synchronized (use) {
@@ -80,27 +80,27 @@ final class OpenCopies {
       if (!use.isDecided
           && (exists || use.bytesRead >= Math.max(MIN_READ_BYTES, version.size() / 1024))) {
         use.isDecided = true;
-        use.copy = open(object, version);
+        use.cached = open(object, version);
       }
     }
     return current(version.digest());
   }
 
   /** The open copy of a held version, or null. Never waits for the disk. */
-  @Nullable Copy current(Digest digest) {
-    Copy copy = Objects.requireNonNull(uses.get(digest)).copy;
-    return copy == null || copy.isDiscarded() ? null : copy;
+  @Nullable CachedFile current(Digest digest) {
+    CachedFile cached = Objects.requireNonNull(uses.get(digest)).cached;
+    return cached == null || cached.isDiscarded() ? null : cached;
   }
 
-  private @Nullable Copy open(OpenObject object, Version version) {
+  private @Nullable CachedFile open(OpenObject object, Version version) {
     try {
       BlockOrder order =
           new BlockOrder(
               version.blockCount(),
               block -> ownerOf.applyAsInt(version, block),
               new SplittableRandom());
-      CopyFile file = directory.open(version, uses::containsKey);
-      return new Copy(object, file, order, directory.complete(version) != null);
+      ChecksummedFile file = directory.open(version, uses::containsKey);
+      return new CachedFile(object, file, order, directory.complete(version) != null);
     } catch (IOException e) {
       warn(version, e);
       return null;
@@ -108,32 +108,35 @@ final class OpenCopies {
   }
 
   /** Marks a copy that has all of its blocks complete; false when the disk failed. */
-  boolean commit(Copy copy) {
+  boolean commit(CachedFile cached) {
     try {
-      copy.file.force();
-      directory.commit(copy.version.digest());
+      cached.file.force();
+      directory.commit(cached.version.digest());
       return true;
     } catch (IOException e) {
-      discard(copy, e);
+      discard(cached, e);
       return false;
     }
   }
 
   /** Deletes a copy whose disk failed. The version gets no other copy while it is held. */
-  void discard(Copy copy, IOException cause) {
-    if (copy.discard()) {
-      warn(copy.version, cause);
+  void discard(CachedFile cached, IOException cause) {
+    if (cached.discard()) {
+      warn(cached.version, cause);
       try {
-        directory.delete(copy.version.digest());
+        directory.delete(cached.version.digest());
       } catch (IOException e) {
-        log.warn("the local copy of {} cannot be deleted: {}", copy.version, e.toString());
+        log.warn("the cached file of {} cannot be deleted: {}", cached.version, e.toString());
       }
     }
   }
 
   private void warn(Version version, IOException cause) {
     if (warnings.isDue()) {
-      log.warn("{} has no local copy and is read from the cluster: {}", version, cause.toString());
+      log.warn(
+          "{} is not in the file cache and is read from the cluster: {}",
+          version,
+          cause.toString());
     }
   }
 }

@@ -1,6 +1,6 @@
-"""Follows one file's local copy through the real kernel. MountIT runs it and bounds its time.
+"""Follows one file through the file cache, with the real kernel. MountIT runs it and bounds its time.
 
-Arguments: the mounted file, its SHA-256, --local-dir (a small tmpfs), the supervisor's process id.
+Arguments: the mounted file, its SHA-256, --file-cache-dir (a small tmpfs), the supervisor's process id.
 """
 import glob, hashlib, mmap, os, signal, subprocess, sys, time
 

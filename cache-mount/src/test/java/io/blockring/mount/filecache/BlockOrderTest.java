@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

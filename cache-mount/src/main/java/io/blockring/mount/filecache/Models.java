@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
@@ -32,7 +32,7 @@ final class Models implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Models.class);
   private static final int SHARDS_AHEAD = 2;
   private static final int MAX_REMEMBERED = 4096;
-  private static final int LARGEST_INDEX_BYTES = 32 << 20;
+  private static final int MAX_INDEX_BYTES = 32 << 20;
   private static final int HEADER_BYTES = 9;
   private static final String INDEX = ".index.json";
   private static final Pattern NUMBERED = Pattern.compile("(.*-)(\\d{1,6})(-of-(\\d{1,6})\\.\\w+)");
@@ -67,7 +67,7 @@ final class Models implements AutoCloseable {
     String key = object.name().key();
     Version version = object.version();
     boolean hasModelName =
-        object.size() >= FileCopies.SMALLEST_BYTES
+        object.size() >= FileCache.MIN_FILE_BYTES
             && (key.endsWith(".safetensors") || key.endsWith(".gguf"));
     if (version != null
         && (hasModelName || key.endsWith(INDEX) || following.getIfPresent(object.name()) != null)
@@ -123,7 +123,7 @@ final class Models implements AutoCloseable {
    */
   private List<String> readIndex(OpenObject index, ReadScope scope)
       throws ReadException, IOException {
-    String text = new String(head(index, LARGEST_INDEX_BYTES, scope), StandardCharsets.UTF_8);
+    String text = new String(head(index, MAX_INDEX_BYTES, scope), StandardCharsets.UTF_8);
     int start = text.indexOf("\"weight_map\"");
     int end = text.indexOf('}', start);
     if (start < 0 || end < 0) {
@@ -150,9 +150,9 @@ final class Models implements AutoCloseable {
     return List.copyOf(shards.subList(first, Math.min(shards.size(), first + SHARDS_AHEAD)));
   }
 
-  private byte[] head(OpenObject object, int most, ReadScope scope)
+  private byte[] head(OpenObject object, int maxBytes, ReadScope scope)
       throws ReadException, IOException {
-    byte[] bytes = new byte[(int) Math.min(most, object.size())];
+    byte[] bytes = new byte[(int) Math.min(maxBytes, object.size())];
     cluster.read(object, 0, bytes.length, new ByteSink.IntoBuffer(ByteBuffer.wrap(bytes)), scope);
     return bytes;
   }

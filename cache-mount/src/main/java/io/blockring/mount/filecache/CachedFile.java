@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Version;
@@ -16,7 +16,7 @@ import java.util.concurrent.Future;
  * A copy that is in use: which blocks are there, which are on their way, and which come next. The
  * caller that takes a block fetches it and calls {@link #finish}. Safe for many threads.
  */
-final class Copy {
+final class CachedFile {
   private static final int MAX_WANTED = 256;
 
   /** Failed fetches in a row, after which only readers go on asking. */
@@ -24,7 +24,7 @@ final class Copy {
 
   final OpenObject object;
   final Version version;
-  final CopyFile file;
+  final ChecksummedFile file;
 
   @GuardedBy("this")
   private final BlockOrder order;
@@ -47,7 +47,7 @@ final class Copy {
   @GuardedBy("this")
   private boolean isDiscarded;
 
-  Copy(OpenObject object, CopyFile file, BlockOrder order, boolean isComplete) {
+  CachedFile(OpenObject object, ChecksummedFile file, BlockOrder order, boolean isComplete) {
     this.object = object;
     this.version = Objects.requireNonNull(object.version());
     this.file = file;

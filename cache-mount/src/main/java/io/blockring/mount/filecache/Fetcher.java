@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.WorkerPool;
@@ -40,10 +40,10 @@ final class Fetcher implements AutoCloseable {
   private static final ThreadLocal<ByteBuffer> BUFFER =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(512 * 1024));
 
-  private record Job(Copy copy, int block) {}
+  private record Job(CachedFile cached, int block) {}
 
   private final Namespace cluster;
-  private final OpenCopies copies;
+  private final HeldFiles held;
   private final Duration deadline;
   private final Consumer<Version> onComplete;
   private final ExecutorService demand = workers("copy-demand-", DEMAND_WORKERS);
@@ -52,14 +52,14 @@ final class Fetcher implements AutoCloseable {
 
   // Oldest first; each copy is held.
   @GuardedBy("this")
-  private final Set<Copy> filling = new LinkedHashSet<>();
+  private final Set<CachedFile> filling = new LinkedHashSet<>();
 
   @GuardedBy("this")
   private boolean isClosed;
 
-  Fetcher(Namespace cluster, OpenCopies copies, Duration deadline, Consumer<Version> onComplete) {
+  Fetcher(Namespace cluster, HeldFiles held, Duration deadline, Consumer<Version> onComplete) {
     this.cluster = cluster;
-    this.copies = copies;
+    this.held = held;
     this.deadline = deadline;
     this.onComplete = onComplete;
     for (int i = 0; i < PREFETCH_WORKERS; i++) {
@@ -77,19 +77,19 @@ final class Fetcher implements AutoCloseable {
   }
 
   /** Starts to fetch a block for a waiting program; false when the block is there or on its way. */
-  boolean demand(Copy copy, int block, ReadScope scope) {
-    boolean isTaken = copy.take(block);
+  boolean demand(CachedFile cached, int block, ReadScope scope) {
+    boolean isTaken = cached.take(block);
     if (isTaken) {
-      copies.hold(copy.version.digest());
-      demand.execute(() -> fetchAndRelease(copy, block, scope));
+      held.hold(cached.version.digest());
+      demand.execute(() -> fetchAndRelease(cached, block, scope));
     }
     return isTaken;
   }
 
   /** Fetches the rest of a held copy in the background, also after its file is closed. */
-  synchronized void fill(Copy copy) {
-    if (copy.isFilling() && filling.size() < MAX_FILLING && filling.add(copy)) {
-      copies.hold(copy.version.digest());
+  synchronized void fill(CachedFile cached) {
+    if (cached.isFilling() && filling.size() < MAX_FILLING && filling.add(cached)) {
+      held.hold(cached.version.digest());
       notifyAll();
     }
   }
@@ -97,7 +97,7 @@ final class Fetcher implements AutoCloseable {
   private void prefetchUntilClosed(boolean followsReaders) {
     try {
       for (Job job = next(followsReaders); job != null; job = next(followsReaders)) {
-        if (!fetchAndRelease(job.copy(), job.block(), scopeAhead(deadline))) {
+        if (!fetchAndRelease(job.cached(), job.block(), scopeAhead(deadline))) {
           pause();
         }
       }
@@ -119,8 +119,8 @@ final class Fetcher implements AutoCloseable {
 
   private synchronized @Nullable Job next(boolean followsReaders) throws InterruptedException {
     while (!isClosed) {
-      Job job = followsReaders ? first(Copy::takeWanted) : null;
-      job = job != null ? job : first(Copy::takeNext);
+      Job job = followsReaders ? first(CachedFile::takeWanted) : null;
+      job = job != null ? job : first(CachedFile::takeNext);
       if (job != null) {
         return job;
       }
@@ -130,60 +130,60 @@ final class Fetcher implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  private @Nullable Job first(ToIntFunction<Copy> take) {
-    for (Copy copy : filling) {
-      int block = take.applyAsInt(copy);
+  private @Nullable Job first(ToIntFunction<CachedFile> take) {
+    for (CachedFile cached : filling) {
+      int block = take.applyAsInt(cached);
       if (block >= 0) {
-        copies.hold(copy.version.digest());
-        return new Job(copy, block);
+        held.hold(cached.version.digest());
+        return new Job(cached, block);
       }
     }
     return null;
   }
 
-  private boolean fetchAndRelease(Copy copy, int block, ReadScope scope) {
+  private boolean fetchAndRelease(CachedFile cached, int block, ReadScope scope) {
     boolean isPresent = false;
     try {
-      if (!copy.file.has(block, BUFFER.get())) {
-        long start = (long) block * copy.version.blockBytes();
-        int length = copy.version.blockLength(block);
+      if (!cached.file.has(block, BUFFER.get())) {
+        long start = (long) block * cached.version.blockBytes();
+        int length = cached.version.blockLength(block);
         cluster.read(
-            copy.object, start, length, copy.file.writer(start, length, BUFFER.get()), scope);
+            cached.object, start, length, cached.file.writer(start, length, BUFFER.get()), scope);
       }
       isPresent = true;
     } catch (ReadException e) {
       // A program that needs the block asks the cluster itself, and gets the error.
-      log.debug("block {} of {} was not copied", block, copy.version, e);
+      log.debug("block {} of {} was not copied", block, cached.version, e);
     } catch (IOException e) {
-      copies.discard(copy, e);
+      held.discard(cached, e);
     } catch (RuntimeException e) {
-      log.error("copying block {} of {} failed here", block, copy.version, e);
+      log.error("copying block {} of {} failed here", block, cached.version, e);
     } finally {
-      boolean isLast = copy.finish(block, isPresent);
-      review(copy);
+      boolean isLast = cached.finish(block, isPresent);
+      review(cached);
       if (isLast) {
-        sync.execute(() -> commitAndRelease(copy));
+        sync.execute(() -> commitAndRelease(cached));
       } else {
-        copies.release(copy.version.digest());
+        held.release(cached.version.digest());
       }
     }
     return isPresent;
   }
 
   /** Call after a copy has changed: it may have ended, or have a block to fetch again. */
-  synchronized void review(Copy copy) {
-    if (copy.isFilling()) {
+  synchronized void review(CachedFile cached) {
+    if (cached.isFilling()) {
       notifyAll();
-    } else if (filling.remove(copy)) {
-      copies.release(copy.version.digest());
+    } else if (filling.remove(cached)) {
+      held.release(cached.version.digest());
     }
   }
 
-  private void commitAndRelease(Copy copy) {
-    boolean isComplete = copies.commit(copy);
-    copies.release(copy.version.digest());
+  private void commitAndRelease(CachedFile cached) {
+    boolean isComplete = held.commit(cached);
+    held.release(cached.version.digest());
     if (isComplete) {
-      onComplete.accept(copy.version);
+      onComplete.accept(cached.version);
     }
   }
 
@@ -192,7 +192,7 @@ final class Fetcher implements AutoCloseable {
   public void close() {
     synchronized (this) {
       isClosed = true;
-      filling.forEach(copy -> copies.release(copy.version.digest()));
+      filling.forEach(cached -> held.release(cached.version.digest()));
       filling.clear();
       notifyAll();
     }

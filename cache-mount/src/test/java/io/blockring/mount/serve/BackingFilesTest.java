@@ -8,9 +8,9 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.filecache.CacheDirectory;
+import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.Passthrough;
-import io.blockring.mount.local.FileCopies;
-import io.blockring.mount.local.LocalDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -40,14 +40,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Copies on a real disk. Closing saves nothing, so a restart here finds what a kill leaves. */
-class LocalFilesTest {
+class BackingFilesTest {
   private static final int SIZE = 3 * BLOCK + 777;
 
   private final FakeCluster cluster = new FakeCluster();
   private final FakePassthrough kernel = new FakePassthrough();
   @TempDir private Path home;
-  private LocalDirectory directory;
-  private LocalFiles local;
+  private CacheDirectory directory;
+  private BackingFiles local;
   private long limitBytes = 100L * BLOCK;
 
   private static final class FakePassthrough implements Passthrough {
@@ -78,9 +78,9 @@ class LocalFilesTest {
 
   @BeforeEach
   void start() throws Exception {
-    directory = new LocalDirectory(home, limitBytes);
-    var options = new FileCopies.Options(directory, (_, _) -> 0, 2L * BLOCK, Duration.ofMinutes(5));
-    local = new LocalFiles(cluster, options, kernel, home.resolve("state"));
+    directory = new CacheDirectory(home, limitBytes);
+    var options = new FileCache.Options(directory, (_, _) -> 0, 2L * BLOCK, Duration.ofMinutes(5));
+    local = new BackingFiles(cluster, options, kernel, home.resolve("state"));
   }
 
   @AfterEach
@@ -114,7 +114,7 @@ class LocalFilesTest {
     OpenObject file = put("f", SIZE);
     assertThat(read(file, 0, 16_384)).isFalse();
     assertThat(path(file, "part")).doesNotExist();
-    assertThat(local.copies().percent(file)).isZero();
+    assertThat(local.fileCache().percent(file)).isZero();
   }
 
   @Test
@@ -161,7 +161,7 @@ class LocalFilesTest {
     zero(path(file, "part"), 2 * BLOCK - 4_096);
     zero(path(file, "sums"), 3 * BLOCK / 1024);
     cluster.fetches.clear();
-    assertThat(local.copies().percent(file)).isEqualTo(75);
+    assertThat(local.fileCache().percent(file)).isEqualTo(75);
     assertThat(local.open(1, 1, file)).isZero();
     assertThat(path(copy(file), "data")).hasBinaryContent(bytes(file, 0, SIZE));
     assertThat(fetchedBlocks()).containsExactly(1L, 3L);
@@ -184,7 +184,8 @@ class LocalFilesTest {
     OpenObject other = put("other", SIZE);
     // An eviction that hangs holds this lock.
     synchronized (directory) {
-      assertThat(local.copies().read(other, 0, BLOCK, _ -> {}, ReadScope.forReader(20))).isFalse();
+      assertThat(local.fileCache().read(other, 0, BLOCK, _ -> {}, ReadScope.forReader(20)))
+          .isFalse();
       assertThat(local.open(1, 1, file)).isZero();
       assertThat(read(file, 0, BLOCK)).isFalse();
       local.release(1, 1);
@@ -198,7 +199,7 @@ class LocalFilesTest {
     Path scratch = Files.createDirectory(home.resolve("scratch"));
     Path victim = Files.createDirectory(home.resolve("victim"));
     Files.createSymbolicLink(scratch.resolve("copies"), victim);
-    assertThatThrownBy(() -> new LocalDirectory(scratch, limitBytes))
+    assertThatThrownBy(() -> new CacheDirectory(scratch, limitBytes))
         .hasMessageContaining("must be a directory of user");
     assertThat(victim).isEmptyDirectory();
   }
@@ -228,7 +229,7 @@ class LocalFilesTest {
     local.open(2, 2, files.get(1));
     local.release(2, 2);
     copy(put("new", BLOCK));
-    assertThat(files).map(local.copies()::percent).containsExactly(100, 100, 0);
+    assertThat(files).map(local.fileCache()::percent).containsExactly(100, 100, 0);
   }
 
   @Test
@@ -243,7 +244,7 @@ class LocalFilesTest {
     long other =
         LongStream.range(0, 16).filter(block -> !taken.contains(block)).max().orElseThrow();
     assertThat(read(file, other * BLOCK, 4_096)).isTrue();
-    assertThat(local.copies().percent(file)).isEqualTo(12);
+    assertThat(local.fileCache().percent(file)).isEqualTo(12);
     local.release(1, 1);
     cluster.hangAhead.countDown();
     await(() -> kernel.dropped.contains(1L));
@@ -307,7 +308,8 @@ class LocalFilesTest {
   /** Whether the copy answered; fails on a wrong byte. */
   private boolean read(OpenObject file, long offset, int count) {
     ByteBuffer got = ByteBuffer.allocate(count);
-    boolean isHit = local.copies().read(file, offset, count, got::put, ReadScope.forReader(60_000));
+    boolean isHit =
+        local.fileCache().read(file, offset, count, got::put, ReadScope.forReader(60_000));
     assertThat(got.flip()).isEqualTo(ByteBuffer.wrap(bytes(file, offset, isHit ? count : 0)));
     return isHit;
   }
@@ -319,7 +321,7 @@ class LocalFilesTest {
   }
 
   private void awaitComplete(OpenObject file) throws InterruptedException {
-    await(() -> local.copies().percent(file) == 100);
+    await(() -> local.fileCache().percent(file) == 100);
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {

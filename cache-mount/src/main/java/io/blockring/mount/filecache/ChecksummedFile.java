@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Version;
@@ -16,14 +16,14 @@ import java.util.zip.CRC32C;
  * cell counts only if its checksum matches, so the writes may reach the disk in any order, or not
  * at all. Ranges start at a cell and end at a cell or at the end. Safe for many threads.
  */
-final class CopyFile implements AutoCloseable {
+final class ChecksummedFile implements AutoCloseable {
   private static final int CELL = Blocks.CELL_BYTES;
 
   private final Version version;
   private final FileChannel data;
   private final FileChannel sums;
 
-  CopyFile(Version version, Path data, Path sums) throws IOException {
+  ChecksummedFile(Version version, Path data, Path sums) throws IOException {
     this.version = version;
     this.data = FileChannel.open(data, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
@@ -97,7 +97,7 @@ final class CopyFile implements AutoCloseable {
           long at = offset + written;
           ByteBuffer checksums = sumsOf(at, buffer.slice(0, buffered));
           // The file system lets one writer in at a time; the others would spin in the kernel.
-          synchronized (CopyFile.this) {
+          synchronized (ChecksummedFile.this) {
             writeFully(data, at, buffer.slice(0, buffered));
             writeFully(sums, sumOffset(at), checksums);
           }

@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * .part} while it is filled or {@code .data} when it is complete, and {@code .sums}. The names are
  * the only index, and the modification time is the last use. Safe for many threads.
  */
-public final class LocalDirectory implements AutoCloseable {
+public final class CacheDirectory implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
   private static final int LOCK_ATTEMPTS = 50;
   private static final long LOCK_PAUSE_MILLIS = 100;
@@ -56,7 +56,7 @@ public final class LocalDirectory implements AutoCloseable {
    * @throws IOException also when another process uses the directory, or another user has prepared
    *     it
    */
-  public LocalDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
+  public CacheDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
     this.folder = Files.createDirectories(directory.resolve("copies"));
     this.limitBytes = limitBytes;
     // Another owner could plant wrong copies here, or links to files that this process overwrites.
@@ -105,24 +105,24 @@ public final class LocalDirectory implements AutoCloseable {
    * @param isOpen names the copies that must not be evicted
    * @throws IOException also when there is no room; nothing was evicted then
    */
-  synchronized CopyFile open(Version version, Predicate<Digest> isOpen) throws IOException {
+  synchronized ChecksummedFile open(Version version, Predicate<Digest> isOpen) throws IOException {
     Digest digest = version.digest();
     Path complete = complete(version);
     if (complete != null) {
-      return new CopyFile(version, complete, path(digest, "sums"));
+      return new ChecksummedFile(version, complete, path(digest, "sums"));
     }
     Path part = path(digest, "part");
     if (part.toFile().length() != version.size()) {
       scanOnce();
       delete(digest);
-      long bytes = CopyFile.bytesWithSums(version.size());
+      long bytes = ChecksummedFile.bytesWithSums(version.size());
       makeRoom(bytes, isOpen);
       add(digest, bytes);
       try (RandomAccessFile sparse = new RandomAccessFile(part.toFile(), "rw")) {
         sparse.setLength(version.size());
       }
     }
-    return new CopyFile(version, part, path(digest, "sums"));
+    return new ChecksummedFile(version, part, path(digest, "sums"));
   }
 
   /** Marks a copy complete. All of its bytes must have been forced to the disk. */
@@ -142,7 +142,7 @@ public final class LocalDirectory implements AutoCloseable {
   int percent(Version version) {
     return complete(version) != null
         ? 100
-        : Math.min(99, CopyFile.percentWritten(version, path(version.digest(), "sums")));
+        : Math.min(99, ChecksummedFile.percentWritten(version, path(version.digest(), "sums")));
   }
 
   @GuardedBy("this")
@@ -150,11 +150,11 @@ public final class LocalDirectory implements AutoCloseable {
     long freeOnDisk = folder.toFile().getUsableSpace();
     long room = Math.min(limitBytes - usedBytes, freeOnDisk);
     List<Digest> victims = new ArrayList<>();
-    for (var copies = sizes.entrySet().iterator(); room < bytes && copies.hasNext(); ) {
-      Map.Entry<Digest, Long> copy = copies.next();
-      if (!isOpen.test(copy.getKey())) {
-        victims.add(copy.getKey());
-        room += copy.getValue();
+    for (var entries = sizes.entrySet().iterator(); room < bytes && entries.hasNext(); ) {
+      Map.Entry<Digest, Long> cached = entries.next();
+      if (!isOpen.test(cached.getKey())) {
+        victims.add(cached.getKey());
+        room += cached.getValue();
       }
     }
     if (room < bytes) {
@@ -186,8 +186,9 @@ public final class LocalDirectory implements AutoCloseable {
         }
       }
     }
-    found.sort(Comparator.comparing(copy -> copy.file().lastModifiedTime()));
-    found.forEach(copy -> add(copy.digest(), CopyFile.bytesWithSums(copy.file().size())));
+    found.sort(Comparator.comparing(cached -> cached.file().lastModifiedTime()));
+    found.forEach(
+        cached -> add(cached.digest(), ChecksummedFile.bytesWithSums(cached.file().size())));
     isScanned = true;
   }
 

@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Digest;
@@ -28,15 +28,15 @@ import org.jspecify.annotations.Nullable;
  * Whole-file copies of the files that programs read. A fault of the disk is a miss: the caller then
  * reads from the cluster. Safe for many threads.
  */
-public final class FileCopies implements AutoCloseable {
+public final class FileCache implements AutoCloseable {
   /** Smaller files get no copy. */
-  public static final long SMALLEST_BYTES = 1 << 20;
+  public static final long MIN_FILE_BYTES = 1 << 20;
 
   private static final int CELL = Blocks.CELL_BYTES;
-  private static final int LARGEST_READ = 1 << 20;
+  private static final int MAX_READ_BYTES = 1 << 20;
   private static final long PROMOTE_AFTER_MILLIS = 200;
   private static final ThreadLocal<ByteBuffer> BUFFER =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(LARGEST_READ + CELL));
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(MAX_READ_BYTES + CELL));
 
   /**
    * Where copies are kept and how they are fetched.
@@ -46,7 +46,7 @@ public final class FileCopies implements AutoCloseable {
    * @param deadline of one fetch in the background; a call to the disk gets a quarter of it
    */
   public record Options(
-      LocalDirectory directory,
+      CacheDirectory directory,
       ToIntBiFunction<Version, Integer> ownerOf,
       long aheadBytes,
       Duration deadline) {}
@@ -58,7 +58,7 @@ public final class FileCopies implements AutoCloseable {
 
   private final Namespace cluster;
   private final Options options;
-  private final OpenCopies open;
+  private final HeldFiles held;
   private final Fetcher fetcher;
   private final Models models;
   private final DiskCalls disk = new DiskCalls();
@@ -66,22 +66,22 @@ public final class FileCopies implements AutoCloseable {
   /**
    * @param onComplete is called on a worker for each copy that becomes complete
    */
-  public FileCopies(Namespace cluster, Options options, Consumer<Version> onComplete) {
+  public FileCache(Namespace cluster, Options options, Consumer<Version> onComplete) {
     this.cluster = cluster;
     this.options = options;
-    this.open = new OpenCopies(options.directory(), options.ownerOf());
-    this.fetcher = new Fetcher(cluster, open, options.deadline(), onComplete);
+    this.held = new HeldFiles(options.directory(), options.ownerOf());
+    this.fetcher = new Fetcher(cluster, held, options.deadline(), onComplete);
     this.models = new Models(cluster, options.deadline(), this::prefetch);
   }
 
   /** Protects a version's copy from eviction until {@link #release}. */
   public void hold(Digest version) {
-    open.hold(version);
+    held.hold(version);
   }
 
   /** Ends one {@link #hold}. */
   public void release(Digest version) {
-    open.release(version);
+    held.release(version);
   }
 
   /** If the object is part of a model, fetches it and the next shards in the background. */
@@ -91,7 +91,7 @@ public final class FileCopies implements AutoCloseable {
 
   /** Notes a use of a held version, and returns its copy if that is complete. */
   public @Nullable Path use(Version version) {
-    LocalDirectory directory = options.directory();
+    CacheDirectory directory = options.directory();
     return disk.within(
         diskMillis(), () -> directory.touch(version.digest()) ? directory.complete(version) : null);
   }
@@ -99,7 +99,7 @@ public final class FileCopies implements AutoCloseable {
   /** How much of an object is on the disk; 100 only when the copy is complete. */
   public int percent(OpenObject object) {
     Version version = object.version();
-    return version == null || version.size() < SMALLEST_BYTES
+    return version == null || version.size() < MIN_FILE_BYTES
         ? 0
         : Objects.requireNonNullElse(
             disk.within(diskMillis(), () -> options.directory().percent(version)), 0);
@@ -113,27 +113,30 @@ public final class FileCopies implements AutoCloseable {
    * @return false when the receiver did not get the bytes; a slow disk may still deliver them later
    */
   public boolean read(
-      OpenObject object, long offset, int most, Receiver receiver, ReadScope scope) {
-    int count = Math.clamp(object.size() - offset, 0, most);
+      OpenObject object, long offset, int maxBytes, Receiver receiver, ReadScope scope) {
+    int count = Math.clamp(object.size() - offset, 0, maxBytes);
     Version version = object.version();
-    if (version == null || version.size() < SMALLEST_BYTES || count <= 0 || count > LARGEST_READ) {
+    if (version == null
+        || version.size() < MIN_FILE_BYTES
+        || count <= 0
+        || count > MAX_READ_BYTES) {
       return false;
     }
-    ReadScope local =
+    ReadScope shorter =
         new ReadScope(
             scope.traceId(),
             TrafficClass.READ,
             scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 4));
-    open.hold(version.digest());
+    held.hold(version.digest());
     try {
-      Copy known = open.current(version.digest());
-      Copy copy =
-          known != null ? known : onDisk(version, local, () -> open.afterRead(object, count));
-      return copy != null
+      CachedFile known = held.current(version.digest());
+      CachedFile cached =
+          known != null ? known : onDisk(version, shorter, () -> held.afterRead(object, count));
+      return cached != null
           && !disk.isHanging()
-          && awaitBlocks(copy, offset, count, local)
+          && awaitBlocks(cached, offset, count, shorter)
           && Objects.requireNonNullElse(
-              onDisk(version, local, () -> deliver(copy, offset, count, receiver)), false);
+              onDisk(version, shorter, () -> deliver(cached, offset, count, receiver)), false);
     } catch (TimeoutException | ReadException e) {
       return false;
     } catch (InterruptedException e) {
@@ -142,7 +145,7 @@ public final class FileCopies implements AutoCloseable {
     } catch (ExecutionException | IOException e) {
       throw new IllegalStateException("bytes of " + version + " were refused", e);
     } finally {
-      open.release(version.digest());
+      held.release(version.digest());
     }
   }
 
@@ -151,11 +154,11 @@ public final class FileCopies implements AutoCloseable {
     return disk.within(
         Math.min(diskMillis(), scope.remainingMillis()),
         () -> {
-          open.hold(version.digest());
+          held.hold(version.digest());
           try {
             return call.call();
           } finally {
-            open.release(version.digest());
+            held.release(version.digest());
           }
         });
   }
@@ -164,24 +167,24 @@ public final class FileCopies implements AutoCloseable {
     return options.deadline().toMillis() / 4;
   }
 
-  private boolean awaitBlocks(Copy copy, long offset, int count, ReadScope scope)
+  private boolean awaitBlocks(CachedFile cached, long offset, int count, ReadScope scope)
       throws InterruptedException,
           ExecutionException,
           TimeoutException,
           ReadException,
           IOException {
-    int blockBytes = copy.version.blockBytes();
+    int blockBytes = cached.version.blockBytes();
     for (int block = (int) (offset / blockBytes);
         block <= (offset + count - 1) / blockBytes;
         block++) {
-      boolean isDemanded = fetcher.demand(copy, block, scope);
-      copy.want(block + 1, (int) (options.aheadBytes() / blockBytes));
-      fetcher.fill(copy);
-      Future<Boolean> arrival = copy.arrival(block);
+      boolean isDemanded = fetcher.demand(cached, block, scope);
+      cached.want(block + 1, (int) (options.aheadBytes() / blockBytes));
+      fetcher.fill(cached);
+      Future<Boolean> arrival = cached.arrival(block);
       if (!isDemanded && isLate(arrival)) {
         // A reader's request for one byte lifts the owner's fill above all prefetching there.
         ByteSink nowhere = new ByteSink.IntoBuffer(ByteBuffer.allocate(1));
-        cluster.read(copy.object, (long) block * blockBytes, 1, nowhere, scope);
+        cluster.read(cached.object, (long) block * blockBytes, 1, nowhere, scope);
       }
       if (!arrival.get(scope.remainingMillis(), TimeUnit.MILLISECONDS)) {
         return false;
@@ -200,21 +203,22 @@ public final class FileCopies implements AutoCloseable {
     }
   }
 
-  private boolean deliver(Copy copy, long offset, int count, Receiver receiver) throws IOException {
+  private boolean deliver(CachedFile cached, long offset, int count, Receiver receiver)
+      throws IOException {
     int before = (int) (offset % CELL);
     long start = offset - before;
     int length =
-        (int) Math.min((long) Blocks.cells(before + count) * CELL, copy.version.size() - start);
+        (int) Math.min((long) Blocks.cells(before + count) * CELL, cached.version.size() - start);
     ByteBuffer cells = BUFFER.get().slice(0, length);
     try {
-      if (!copy.file.read(start, cells)) {
+      if (!cached.file.read(start, cells)) {
         throw new IOException("bytes " + start + "+" + length + " do not match their checksums");
       }
     } catch (ClosedChannelException e) {
       return false; // The reader gave up, and the file was closed.
     } catch (IOException e) {
-      open.discard(copy, e);
-      fetcher.review(copy);
+      held.discard(cached, e);
+      fetcher.review(cached);
       return false;
     }
     receiver.accept(cells.slice(before, count));
@@ -223,17 +227,17 @@ public final class FileCopies implements AutoCloseable {
 
   private void prefetch(OpenObject object) {
     Version version = object.version();
-    if (version == null || version.size() < SMALLEST_BYTES || use(version) != null) {
+    if (version == null || version.size() < MIN_FILE_BYTES || use(version) != null) {
       return;
     }
-    open.hold(version.digest());
+    held.hold(version.digest());
     try {
-      Copy copy = open.afterRead(object, version.size());
-      if (copy != null) {
-        fetcher.fill(copy);
+      CachedFile cached = held.afterRead(object, version.size());
+      if (cached != null) {
+        fetcher.fill(cached);
       }
     } finally {
-      open.release(version.digest());
+      held.release(version.digest());
     }
   }
 

@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.blockring.mount.local;
+package io.blockring.mount.filecache;
 
 import io.blockring.client.flow.WorkerPool;
 import java.util.Set;
@@ -45,7 +45,7 @@ final class DiskCalls implements AutoCloseable {
       return call.get(millis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       if (!isHanging()) {
-        log.warn("--local-dir gave no answer within {} ms; reads go to the cluster", millis);
+        log.warn("--file-cache-dir gave no answer within {} ms; reads go to the cluster", millis);
       }
       late.add(call);
       return null;
@@ -53,7 +53,7 @@ final class DiskCalls implements AutoCloseable {
       Thread.currentThread().interrupt();
       return null;
     } catch (ExecutionException e) {
-      throw new IllegalStateException("work on a local copy failed", e);
+      throw new IllegalStateException("work on the file cache failed", e);
     }
   }
 
