@@ -16,11 +16,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A value made of files, made again when one of them has changed: an operator who rotates a secret
- * replaces the file and nothing else. Files that cannot be used any more leave the value as it was,
- * with a warning, and are read again at every look until they can: what was wrong may be nothing
- * that the files themselves show the change. They are looked at once a second, on a virtual thread
- * of their own which ends when nobody has this any more; who asks for the value never waits for a
- * disk. Safe for many threads.
+ * replaces the file and nothing else. If the files cannot be used, the value stays and a warning is
+ * logged. They are then read again at every check, because the cause may end without a change to
+ * the files. A virtual thread checks them once a second, until this object is unreachable, so a
+ * caller never waits for a disk. Safe for many threads.
  */
 public final class WatchedFiles<T> implements Supplier<T> {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);

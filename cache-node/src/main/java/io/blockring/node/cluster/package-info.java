@@ -1,8 +1,13 @@
 /**
- * How the members of a cluster find and call each other. The subpackages keep the shared state,
- * decide who is a member, and hand blocks over to new owners.
+ * Makes nodes into a cluster. Each of the three packages uses only those before it.
  *
- * <p>Must not live here: what answers a call ({@code node.serve}), and the read path.
+ * <ul>
+ *   <li>{@code state} keeps a small set of records equal on all members.
+ *   <li>{@code membership} knows who the members are, who is alive, and which ring they make.
+ *   <li>{@code handoff} moves blocks to their new owners when the ring changes.
+ * </ul>
+ *
+ * <p>Nothing here reads an origin or serves a reader.
  */
 @NullMarked
 package io.blockring.node.cluster;

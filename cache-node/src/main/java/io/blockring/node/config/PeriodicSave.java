@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries what a part of a node knows over restarts: writes it every few seconds while it changes,
- * and when the node stops.
+ * Keeps the state of one part of a node across restarts. It writes the state every few seconds
+ * while it changes, and when the node stops.
  */
 public final class PeriodicSave implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeriodicSave.class);
@@ -19,13 +19,13 @@ public final class PeriodicSave implements AutoCloseable {
   /** A larger file is written less often: 256 KiB a second at most. */
   private static final int BYTES_PER_SECOND = 256 << 10;
 
-  /** Takes up what a file has; throws when it cannot, with nothing taken. */
+  /** Loads the state from a file. If it throws, it has loaded nothing. */
   @FunctionalInterface
   public interface Restoring {
     void restore(Path file) throws IOException;
   }
 
-  /** The bytes of a file; null when nothing has changed since the last time. */
+  /** Returns the bytes to write, or null when nothing has changed since the last time. */
   @FunctionalInterface
   public interface Snapshots {
     byte @Nullable [] take() throws IOException;
@@ -37,7 +37,7 @@ public final class PeriodicSave implements AutoCloseable {
   private volatile int written;
 
   /**
-   * @param loss what it means that a file cannot be used
+   * @param loss the consequence that the warning names when the file cannot be used
    */
   public PeriodicSave(Path file, Restoring restoring, Snapshots snapshots, String loss) {
     this.snapshots = snapshots;

@@ -33,7 +33,9 @@ import org.roaringbitmap.RoaringBitmap;
  * it. Safe for many threads.
  */
 public final class LocalCopies implements AutoCloseable {
-  /** Heap for the ranges of partly read blocks: enough for several thousand blocks. */
+  /**
+   * The ranges of partly read blocks may take this much heap, enough for several thousand blocks.
+   */
   private static final long RANGES_BYTES = 8 << 20;
 
   private static final int MAX_CONCURRENT = 4;
@@ -65,7 +67,7 @@ public final class LocalCopies implements AutoCloseable {
           .asMap();
 
   /**
-   * @param owners asked for what memory lacks; it must never cause a request to a bucket
+   * @param owners the source of what memory lacks; it must never cause a request to a bucket
    */
   public LocalCopies(
       BlockStore store,
@@ -86,7 +88,7 @@ public final class LocalCopies implements AutoCloseable {
     return 256 + 64 * ranges.getContainerCount() + ranges.getSizeInBytes();
   }
 
-  /** A reader of this node has received a range of a block that other members own. */
+  /** Notes that a reader of this node has received a range of a block that other members own. */
   void onRead(BlockRange range) {
     if (completesBlock(range) && pending.add(range.key())) {
       long now = nanoTime.getAsLong();
@@ -144,12 +146,12 @@ public final class LocalCopies implements AutoCloseable {
     return memory.read(owners, block, sink, ReadScope.of(TrafficClass.REPAIR, TIMEOUT));
   }
 
-  /** Blocks that wait to be copied or are being copied. */
+  /** The number of blocks that wait to be copied or are being copied. */
   public int pending() {
     return pending.size();
   }
 
-  /** Blocks that were read completely and could not be copied. */
+  /** The number of blocks that were read completely and could not be copied. */
   public long skipped() {
     return skipped.sum();
   }

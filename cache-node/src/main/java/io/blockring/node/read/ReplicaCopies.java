@@ -21,17 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the other members that keep a block copy it, once the first of them has filled it: each reads
- * it from here, after readers. What does not fit its member's queue, or fails, is copied when
- * somebody reads it there, or when the members change next. Safe for many threads.
+ * Asks the other owners of a block to copy it, once the first owner has filled it. Each reads it
+ * from here, with a lower priority than readers. A block that does not fit a member's queue, or
+ * whose copy fails, is copied when somebody reads it there or when the members change next. Safe
+ * for many threads.
  */
 public final class ReplicaCopies implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCopies.class);
 
-  /** Blocks that wait for one member: 4 GiB of 4 MiB. */
+  /** This many blocks may wait for one member: 4 GiB, with blocks of 4 MiB. */
   private static final int MAX_WAITING = 1024;
 
-  /** Of one member. */
+  /** One member is asked for this many blocks concurrently. */
   private static final int MAX_CONCURRENT = 4;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -54,7 +55,7 @@ public final class ReplicaCopies implements AutoCloseable {
   private final Routes routes;
   private final Asking asking;
 
-  /** By member: one that hangs holds up none but its own. */
+  /** Each member has its own queue, so one that hangs delays no other. */
   private final Map<String, WorkerPool> queues = new ConcurrentHashMap<>();
 
   private final LongAdder asked = new LongAdder();
@@ -67,7 +68,7 @@ public final class ReplicaCopies implements AutoCloseable {
     this.asking = asking;
   }
 
-  /** A block came in here. */
+  /** Call this when this node has filled a block. */
   public void filled(BlockRange block) {
     List<Routes.Member> owners = owners(block);
     if (owners.size() < 2 || !owners.getFirst().isSelf()) {
@@ -90,12 +91,12 @@ public final class ReplicaCopies implements AutoCloseable {
             .toList();
   }
 
-  /** Copies that members were asked to make. */
+  /** The number of copies that members were asked to make. */
   public long asked() {
     return asked.sum();
   }
 
-  /** Copies nobody was asked for, or that were refused: they are made when they are read. */
+  /** The number of copies that were not asked for, or failed. A later read makes them. */
   public long dropped() {
     return dropped.sum();
   }

@@ -52,7 +52,7 @@ public final class CacheOnWrite implements AutoCloseable {
    *
    * @param etag from the bucket's answer, without quotes
    * @param versionId from the same answer; empty when it has none
-   * @param bodies what was spooled of the object, in order
+   * @param bodies the spooled parts of the object, in order
    */
   public record Written(
       VolumeInfo volume, String key, String etag, String versionId, List<UploadSpool.Body> bodies) {
@@ -104,7 +104,7 @@ public final class CacheOnWrite implements AutoCloseable {
     }
   }
 
-  /** Written objects that did not become resident. */
+  /** The number of written objects that did not become resident. */
   public long failures() {
     return failures.sum();
   }

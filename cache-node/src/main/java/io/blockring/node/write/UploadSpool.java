@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class UploadSpool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(UploadSpool.class);
 
-  /** Left free on the disk, which also has the node's state. */
+  /** This much stays free on the disk, which also has the node's state. */
   private static final long SPARE_BYTES = 1L << 30;
 
   private static final int MAX_PARTS = 20_000;
@@ -68,7 +68,7 @@ public final class UploadSpool implements AutoCloseable {
   /**
    * Deletes what an earlier process left in the folder.
    *
-   * @param maxBytes of all bodies together
+   * @param maxBytes the limit for all bodies together
    */
   public UploadSpool(Path folder, long maxBytes) throws StartException {
     this.folder = folder;
@@ -120,7 +120,7 @@ public final class UploadSpool implements AutoCloseable {
     return some.map(parts.asMap()::remove).filter(Objects::nonNull).toList();
   }
 
-  /** The room that bodies have taken. */
+  /** Returns the room that bodies have taken. */
   public long bytes() {
     return bytes.get();
   }

@@ -15,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Has every live member mark the keys of a write: any member may become a key's resolver, and each
- * answers listings. See {@link KnownVersions#mark} and ADR 0041.
+ * Asks every live member to mark the keys of a write, because any member may become a key's
+ * resolver, and each answers listings. See {@link KnownVersions#mark} and ADR 0041.
  *
- * @param versions of this node
- * @param deadline for a member's answer
+ * @param versions the versions that this node knows
+ * @param deadline the timeout for a member's answer
  */
 public record WriteMarks(
     Supplier<ClusterView> view, MemberClient control, KnownVersions versions, Duration deadline) {
@@ -56,7 +56,8 @@ public record WriteMarks(
     }
 
     /**
-     * Call it before the last bytes of a body leave: a long upload may outlast marks and members.
+     * Renews the mark. Call it before the last bytes of a body leave, because a long upload may
+     * outlast marks and members.
      *
      * @throws IOException as {@link #begin}
      */
@@ -66,7 +67,7 @@ public record WriteMarks(
       }
     }
 
-    /** The bucket has done the write, or never will. */
+    /** Ends the mark. Call it when the bucket has done the write, or never will. */
     public void end() {
       message.setHasEnded(true);
       try {
@@ -77,7 +78,7 @@ public record WriteMarks(
       }
     }
 
-    /** Also works on an interrupted thread, whose client has left. */
+    /** This also works on an interrupted thread, whose client has left. */
     private void send() throws IOException {
       if (names.isEmpty()) {
         return;

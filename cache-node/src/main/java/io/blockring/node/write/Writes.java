@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record Writes(
     Supplier<List<BucketVolume>> volumes, WriteMarks marks, UploadSpool spool, CacheOnWrite cache) {
 
-  /** Null when no volume of a bucket has this name. */
+  /** Returns null when no volume of a bucket has this name. */
   public @Nullable BucketVolume volume(String name) {
     return volumes.get().stream()
         .filter(volume -> volume.name().equals(name))
@@ -28,7 +28,7 @@ public record Writes(
         .orElse(null);
   }
 
-  /** The names of these keys in every volume that shows them: volumes may overlap. */
+  /** Returns the names of these keys in every volume that shows them: volumes may overlap. */
   public List<ObjectName> names(BucketVolume written, List<String> keys) {
     List<ObjectName> names = new ArrayList<>();
     for (BucketVolume volume : volumes.get().stream().filter(written::sharesBucket).toList()) {
@@ -47,7 +47,9 @@ public record Writes(
     return names;
   }
 
-  /** Listings that never come from an index that may lack a write, not even in an outage. */
+  /**
+   * Returns listings that never come from an index that may lack a write, not even in an outage.
+   */
   public VolumeTable.Listings listings(VolumeTable.Listings indexed, KnownVersions versions) {
     return (volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos) -> {
       ListPage page = indexed.list(volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos);

@@ -1,6 +1,6 @@
 /**
- * What a write means to the cluster: members mark its keys, and owners may keep its bytes. The S3
- * protocol of writes is in {@code http.s3}.
+ * Does the cluster's part of a write: members mark its keys, and owners may keep its bytes. The S3
+ * protocol of writes does not belong here, but in {@code serve.s3}.
  */
 @NullMarked
 package io.blockring.node.write;

@@ -33,13 +33,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hands blocks over to their owners: blocks that this node no longer owns, and missing replicas.
- * After each change of the members it walks its store and offers, until a walk finds nothing to
- * give; then it says in the cluster state that the slots are handed over. A block that all its
- * owners have confirmed stays as a local copy. A local copy that the ring gives to this node
+ * After each change of the members it walks the store and offers blocks, until a walk finds nothing
+ * to give. Then it records in the cluster state that the slots are handed over. A block that all
+ * its owners have confirmed stays as a local copy. A local copy that the ring gives to this node
  * becomes owned.
  *
- * <p>One thread of its own. Which slots are held is in the cluster state, so that a restart goes
- * on.
+ * <p>It runs on a thread of its own. The cluster state says which slots this node still holds, so
+ * the handoff continues after a restart.
  */
 public final class Handoff implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Handoff.class);
@@ -52,28 +52,29 @@ public final class Handoff implements AutoCloseable {
   /** Offers blocks to the member that should have them. */
   @FunctionalInterface
   public interface Offers {
-    /** As {@link io.blockring.client.cluster.ControlClient#offer}. */
+    /** See {@link io.blockring.client.cluster.ControlClient#offer}. */
     BlockOfferReply offer(Member member, List<OfferedBlock> blocks) throws ControlException;
   }
 
   /**
-   * How it goes about it.
+   * The pace of a handoff.
    *
-   * @param bytesPerSecond on average, unless the member's record says otherwise
-   * @param settling between a change of the members and the first offer: the others hear of it too
-   * @param retry between a walk that left something and the next one, when nothing changes
+   * @param bytesPerSecond the average rate, unless the member's record names another
+   * @param settling the pause between a change of the members and the first offer, in which the
+   *     others learn of the change
+   * @param retry the pause after a walk that left blocks behind
    */
   public record Limits(long bytesPerSecond, Duration settling, Duration retry) {
-    /** Usual pauses. */
+    /** Returns limits with the usual pauses. */
     public static Limits of(long bytesPerSecond) {
       return new Limits(bytesPerSecond, Duration.ofSeconds(2), Duration.ofSeconds(10));
     }
   }
 
   /**
-   * What a walk depends on.
+   * The facts that a walk depends on. When one changes, the handoff starts over.
    *
-   * @param isDraining and the ring knows it: that follows the record within half a second
+   * @param isDraining whether this node drains and the ring already gives it no slots
    */
   private record Situation(
       long epoch, boolean isDraining, boolean isIsolated, Map<String, Integer> replicas) {
@@ -111,8 +112,8 @@ public final class Handoff implements AutoCloseable {
   private @Nullable Long retryAtNanos;
 
   /**
-   * By this one all had what this node keeps of theirs; taken for granted at the start: others may
-   * have evicted copies since, and a restart is to move nothing.
+   * The last view in which all owners had their blocks from this node. The view at the start counts
+   * as settled: others may have evicted replicas since, but a restart must move nothing.
    */
   private volatile ClusterView settled;
 
@@ -120,7 +121,7 @@ public final class Handoff implements AutoCloseable {
   private volatile Account account = new Account(0);
 
   /**
-   * @param volumes this node's
+   * @param volumes the volumes of this node
    * @param versions sends the known versions of keys to their new resolvers
    */
   public Handoff(
@@ -140,7 +141,7 @@ public final class Handoff implements AutoCloseable {
     this.rate = new TokenBucket(this::bytesPerSecond, CREDIT, System::nanoTime);
   }
 
-  /** Begins to follow the cluster; to be called once, after it was started. */
+  /** Begins to follow the cluster. Call it once, after the cluster has started. */
   public void start() {
     cluster.onChange(view -> task.wake());
     task.startNow();
@@ -159,8 +160,8 @@ public final class Handoff implements AutoCloseable {
   }
 
   /**
-   * Takes these bytes' part of the rate and returns when they may move. The wait goes by the rate
-   * of each moment: that of a drain ends with it.
+   * Waits until these bytes may move. It reads the rate again while it waits, because a drain's
+   * rate ends with the drain.
    */
   void throttle(long bytes) throws InterruptedException {
     for (long pause = rate.pauseNanos(0); pause > 0 && !isStopped(); pause = rate.pauseNanos(0)) {
@@ -169,7 +170,7 @@ public final class Handoff implements AutoCloseable {
     rate.take(bytes);
   }
 
-  /** Whether somebody keeps the slot now who did not when all had what is theirs. */
+  /** Whether the slot has an owner that it did not have in the last settled view. */
   boolean hasNewOwner(Ring now, int slot, int replicas) {
     Ring before = settled.ring();
     return before != now
@@ -251,14 +252,14 @@ public final class Handoff implements AutoCloseable {
     return settled.ring() != view().ring() && !volumes.replicated().isEmpty();
   }
 
-  /** Nothing is taken from an isolated member. */
+  /** An isolated member offers nothing, because nobody may read from it. */
   private boolean isStopped() {
     ClusterView view = view();
     return isClosed || view.member(view.selfId()).map(Member::isIsolated).orElse(true);
   }
 
   private Phase handOver(Situation now) throws InterruptedException {
-    // One that has just started with empty disks holds nothing for anybody, and says so at once.
+    // A node with empty disks has nothing to give, so it need not wait.
     if (phase == Phase.IDLE && store.statistics().blocks() > 0) {
       TimeUnit.NANOSECONDS.sleep(limits.settling().toNanos());
       versions.accept(view());
@@ -275,8 +276,8 @@ public final class Handoff implements AutoCloseable {
       if (isClosed || !now.equals(Situation.of(view(), volumes))) {
         return Phase.MOVING;
       }
-      // Blocks may have come in behind it: by readers who did not know the new ring yet. But full
-      // receivers evict what they have for what they get, so that this would go on for ever.
+      // Readers with an old ring may have filled blocks behind the walk, so it is repeated. The
+      // repeats are bounded, because full receivers evict one block for the next.
       isLast = walk.movedBlocks() == 0 || ++walks == MAX_WALKS;
       if (isLast && walk.knowsAll()) {
         settled = walk.leftBlocks() == 0 ? begun : settled;
@@ -297,7 +298,10 @@ public final class Handoff implements AutoCloseable {
     return now.isDraining() ? Phase.SAFE_TO_STOP : Phase.IDLE;
   }
 
-  /** As if the blocks lay evenly over the slots that this node holds and owns. */
+  /**
+   * Estimates the bytes to hand over, as if the blocks lay evenly over the slots that this node
+   * holds and owns.
+   */
   private long expectedBytes() {
     ClusterView view = view();
     long held = cluster.heldSlots().getLongCardinality();
@@ -308,7 +312,7 @@ public final class Handoff implements AutoCloseable {
     return held + own == 0 ? bytes : Math.round((double) bytes * held / (held + own));
   }
 
-  /** Begins no further walk and gives the one that runs up. */
+  /** Abandons the running walk and begins no other. */
   @Override
   public void close() {
     isClosed = true;
@@ -316,7 +320,7 @@ public final class Handoff implements AutoCloseable {
     task.awaitEnd(CLOSE_TIMEOUT);
   }
 
-  /** What the walks since the last change came to. */
+  /** The progress of all walks since the last change. */
   private static final class Account {
     private final long estimate;
     private final long startNanos = System.nanoTime();
@@ -389,30 +393,30 @@ public final class Handoff implements AutoCloseable {
       return progress.build();
     }
 
-    /** Later walks meet what the first one gave. */
+    /** Later walks find the first one's blocks at their owners, so only their moves count. */
     @GuardedBy("this")
     private long done(HandoffWalk last) {
       return walks == 1 ? last.doneBytes() : doneBefore + last.movedBytes();
     }
   }
 
-  /** What moved since the process started. Only grows. */
+  /** Counts what has moved since the process started. */
   public static final class Counters {
     /** Blocks that others took over from this node. */
     public final LongAdder givenBlocks = new LongAdder();
 
     public final LongAdder givenBytes = new LongAdder();
 
-    /** Offers of blocks that the other one had already. */
+    /** Offered blocks that the receiver had already. */
     public final LongAdder hadBlocks = new LongAdder();
 
-    /** Offers that the other one had no room for. */
+    /** Offered blocks that the receiver had no room for. */
     public final LongAdder refusedBlocks = new LongAdder();
 
-    /** Offers that came to nothing and are made again. */
+    /** Offered blocks that did not move and are offered again. */
     public final LongAdder failedBlocks = new LongAdder();
 
-    /** Of blocks that this node took over from others. */
+    /** The bytes that this node took over from others. */
     public final LongAdder takenBytes = new LongAdder();
   }
 }

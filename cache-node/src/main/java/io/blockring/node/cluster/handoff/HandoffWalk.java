@@ -29,16 +29,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One walk over what this node keeps: offers each block that is not its own, and waits until all
- * offers are answered. Each batch goes by the members as they are when it is made. One thread
- * walks; offers are made on threads of their own.
+ * One walk over this node's store. It offers each block that another member should have, and waits
+ * until all offers are answered. Each batch uses the view of its moment. One thread walks, and each
+ * offer has a thread of its own.
  */
 final class HandoffWalk {
   private static final Logger LOG = LoggerFactory.getLogger(HandoffWalk.class);
   private static final int BATCH_BLOCKS = Takeover.MAX_BLOCKS;
   private static final long BATCH_BYTES = 16L << 20;
 
-  /** To all members together. */
+  /** This limit holds for all members together. */
   private static final int CONCURRENT_OFFERS = 4;
 
   private final Handoff handoff;
@@ -47,7 +47,7 @@ final class HandoffWalk {
   private final Map<String, Batch> batches = new HashMap<>();
   private final Semaphore permits = new Semaphore(CONCURRENT_OFFERS);
 
-  /** Members that answered badly: not asked again in this walk. */
+  /** Members whose offer failed. This walk does not ask them again. */
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
   /**
@@ -88,7 +88,7 @@ final class HandoffWalk {
     this.epoch = handoff.view().epoch();
   }
 
-  /** Returns early when it is stopped. */
+  /** Offers the blocks. Returns early when the walk is stopped. */
   void run(BlockWalk blocks, BooleanSupplier isStopped) throws InterruptedException {
     for (BlockWalk.KeptBlock block = blocks.next();
         block != null && !isStopped.getAsBoolean();
@@ -112,7 +112,7 @@ final class HandoffWalk {
     return isWhole;
   }
 
-  /** That others have now, had they it before or not. */
+  /** Returns the bytes that their owners have now, whether they moved or were there already. */
   long doneBytes() {
     return doneBytes.get();
   }
@@ -142,7 +142,7 @@ final class HandoffWalk {
     return trouble;
   }
 
-  /** Takes out of some slots those that blocks are left of. */
+  /** Returns these slots without those in which blocks were left behind. */
   RoaringBitmap withoutLeft(RoaringBitmap slots) {
     synchronized (leftSlots) {
       return RoaringBitmap.andNot(slots, leftSlots);
@@ -180,8 +180,8 @@ final class HandoffWalk {
   }
 
   /**
-   * What was handed over long ago is not offered again: only what others lack by the cluster state,
-   * or may lack because the ring has changed; and everything of a member that leaves.
+   * A block is offered only if this node holds its slot, the slot has a new owner, or this node is
+   * leaving. So what was handed over long ago is not offered again.
    */
   private boolean isDue(ClusterView view, int slot, int replicas) {
     return held.contains(slot)
@@ -244,7 +244,7 @@ final class HandoffWalk {
       isAnySettled |= isThere(outcome) || isOfRemovedVolume(block, outcome);
     }
     if (!isAnySettled) {
-      // It has no time, no buffers or another ring; at the next walk it may.
+      // The receiver lacks time or buffers, or has another ring. The next walk tries again.
       failing.add(batch.target.id());
     }
     return moved;

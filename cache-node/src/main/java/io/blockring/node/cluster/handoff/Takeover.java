@@ -30,18 +30,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Takes blocks over that their previous owners offer: what this node should have and lacks it reads
- * from the previous owner's block port, and keeps under the same key. Asks nobody else, so nothing
- * loops, and has a lower priority than readers. Safe for many threads; calls block.
+ * The receiving end of a handoff. It reads each offered block that this node should have and lacks
+ * from the previous owner's block port. It asks nobody else, so requests cannot loop, and it has a
+ * lower priority than readers. Safe for many threads; calls block.
  */
 public final class Takeover {
-  /** Of one offer. */
+  /** The most blocks that one offer may name. */
   static final int MAX_BLOCKS = 256;
 
-  /** Offers that are worked on at once; others wait in order. */
+  /** This many offers are worked on concurrently. The others wait in order. */
   private static final int MAX_CONCURRENT = 8;
 
-  /** Of an offer's time at most: who waits longer has none left to take anything. */
+  /** An offer waits for at most a third of its time, so that it has time left to take blocks. */
   private static final int WAITING_PART = 3;
 
   private static final long PAUSE_MILLIS = 10;
@@ -64,12 +64,12 @@ public final class Takeover {
   private final Duration timeout;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
 
-  /** On their way in: several members may offer one block, and its bytes should come once. */
+  /** The blocks that are being copied. Several members may offer one, but it is read once. */
   private final Set<BlockKey> arriving = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param volumes this node's
-   * @param timeout for one offer; less than its previous owner has
+   * @param volumes the volumes of this node
+   * @param timeout the time for one offer, which must be shorter than its sender waits
    */
   public Takeover(
       Supplier<ClusterView> view,
@@ -91,7 +91,7 @@ public final class Takeover {
   /**
    * Takes the blocks that this node owns and lacks.
    *
-   * @throws IllegalArgumentException when there are too many, or nobody knows who offers them
+   * @throws IllegalArgumentException when there are too many blocks, or the sender is unknown
    */
   public BlockOfferReply take(String fromMember, List<OfferedBlock> blocks) {
     if (blocks.size() > MAX_BLOCKS) {

@@ -11,17 +11,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Who should have a block. The previous owner asks when it offers, the other one when it is
- * offered.
- */
+/** Decides who should have a block. The sender and the receiver of an offer both use it. */
 final class Targets {
   private Targets() {}
 
-  /**
-   * Whether this node keeps the block for itself: as one of its owners, or while one of them is
-   * away.
-   */
+  /** Whether this node keeps the block: as an owner, or in place of an owner that is away. */
   static boolean isOwn(ClusterView view, long placementHash, int replicas) {
     return isOwnByRing(view, placementHash, replicas)
         || view.owners(placementHash, replicas).stream().anyMatch(Member::isSelf);
@@ -33,9 +27,8 @@ final class Targets {
   }
 
   /**
-   * To whom this node offers a block; none while nobody may be asked. What belongs to an away
-   * member waits for its return, unless this node is about to leave: then the next candidate takes
-   * it.
+   * Returns the members to which this node offers a block. A block of a member that is away waits
+   * for its return. Only if this node is leaving does the next candidate take it.
    */
   static List<Member> of(ClusterView view, long placementHash, int replicas) {
     List<String> owners = owners(view.ring(), view.ring().slotOf(placementHash), replicas);
@@ -45,22 +38,22 @@ final class Targets {
         .toList();
   }
 
-  /** The ids of the members that keep a slot's blocks, be they away, the first owner first. */
+  /** Returns the ids of a slot's owners in the ring's order, including those that are away. */
   static List<String> owners(Ring ring, int slot, int replicas) {
     return replicas == 1
         ? ring.ownerOf(slot).map(RingMember::id).stream().toList()
         : ring.owners(slot, replicas).stream().map(RingMember::id).toList();
   }
 
-  /** Whether this node is drained: what it has may soon be nowhere else. */
+  /** Whether this node drains, so that its blocks may soon be gone. */
   static boolean isLeaving(ClusterView view) {
     return view.member(view.selfId()).map(Member::isDraining).orElse(false);
   }
 
-  /** This node's volumes, as far as blocks on their way know them. */
+  /** This node's volumes. An offered block names its volume by the first 8 bytes of the id. */
   record Volumes(Supplier<List<VolumeInfo>> all) {
 
-    /** By the first 8 bytes of its id; null when this node has no such volume. */
+    /** Returns null when this node has no such volume. */
     @Nullable VolumeInfo of(long firstBytes) {
       for (VolumeInfo volume : all.get()) {
         if (volume.id().digest().high() == firstBytes) {
@@ -70,13 +63,13 @@ final class Targets {
       return null;
     }
 
-    /** How many members keep a block of it; 1 when this node has no such volume. */
+    /** Returns how many members keep each block, or 1 when this node has no such volume. */
     int replicasOf(long firstBytes) {
       VolumeInfo volume = of(firstBytes);
       return volume == null ? 1 : volume.replicas();
     }
 
-    /** The replicas of the volumes that have more than one, by name. */
+    /** Returns the replica count of each volume that has more than one, by name. */
     Map<String, Integer> replicated() {
       return all.get().stream()
           .filter(volume -> volume.replicas() > 1)

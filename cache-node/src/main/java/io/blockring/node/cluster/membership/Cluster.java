@@ -36,9 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link ClusterView} current from the cluster state, the group and the exchanges, and
- * writes what operators decide into the cluster state. Serves from the cluster state on disk before
- * any other node is heard of.
+ * Keeps the {@link ClusterView} current, from the cluster state and from what is known of who is
+ * alive. It also writes the decisions of operators into the cluster state. Until another node
+ * answers, the view comes from the cluster state on disk.
  *
  * <p>One thread updates the view; operators' calls update it themselves before they return. Both
  * hold {@code updateLock}; the cluster state's own lock is taken inside it, never the other way
@@ -51,7 +51,7 @@ public final class Cluster implements AutoCloseable {
   private static final Duration MERGES_APART = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-  /** They take about a fifth of {@link ClusterState#MAX_BYTES}. */
+  /** This many tombstones take about a fifth of {@link ClusterState#MAX_BYTES}. */
   static final int MAX_TOMBSTONES = 10_000;
 
   private final String nodeId;
@@ -80,15 +80,15 @@ public final class Cluster implements AutoCloseable {
   private volatile ClusterView view;
 
   /**
-   * @param clusterState this node's; nobody else may write records of kind member, held and bypass
-   * @param membership not started; belongs to the cluster from now on
+   * @param clusterState this node's state; nobody else may write records of kind member, held and
+   *     bypass
+   * @param membership a group that is not started yet; this cluster starts and closes it
    * @param courier carries the cluster state to peers
    * @param seeds control addresses to try besides those of known members; asked every 2 s
-   * @param callDeadline of each exchange
-   * @param hasBlocks whether anything is stored here. A node without a block holds no slots: one
-   *     that starts with an empty cluster state takes itself for the only owner until it has heard
-   *     of the others
-   * @param wallMillis only says when maintenance and bypasses end: operators gave a time of day
+   * @param callDeadline the timeout of each exchange
+   * @param hasBlocks whether anything is stored here. A node without blocks holds no slots,
+   *     although a new node takes itself for the only owner until it hears of the others
+   * @param wallMillis the time of day, which is used only for the ends of maintenance and bypasses
    */
   public Cluster(
       ClusterSettings settings,
@@ -130,9 +130,10 @@ public final class Cluster implements AutoCloseable {
 
   /**
    * Becomes a member: writes this node's record if it changed, joins the group in the background,
-   * begins to exchange the cluster state. To be called once, when the control port answers.
+   * begins to exchange the cluster state. Call it once, when the control port answers.
    *
-   * @param weight share of the ring unless an operator pinned one; asked again every few seconds
+   * @param weight this node's share of the ring unless an operator pinned one; asked again every
+   *     few seconds
    */
   public void start(IntSupplier weight, String zone, MemberAddress address) {
     join(weight, zone, address);
@@ -145,7 +146,7 @@ public final class Cluster implements AutoCloseable {
     updates.start();
   }
 
-  /** The part of {@link #start} that needs no threads. */
+  /** Does the part of {@link #start} that needs no threads. */
   void join(IntSupplier weight, String zone, MemberAddress address) {
     synchronized (updateLock) {
       ownRecord = new LocalRecord(clusterState, nodeId, weight, zone, address);
@@ -153,7 +154,7 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
-  /** What the threads would do by now: for tests with a clock of their own. */
+  /** Does one step of the background threads, for tests with a clock of their own. */
   void tick(boolean isExchanging) {
     update();
     if (isExchanging) {
@@ -162,9 +163,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Asks the others for their cluster states: something was seen that this one does not explain.
-   * Cheap, and of many calls one a second has an effect, so every request that saw another ring may
-   * call it.
+   * Asks the others for their cluster states, because this one may be behind. At most one call a
+   * second has an effect, so every request that sees another ring may call it.
    */
   public void mergeSoon() {
     long now = nanoTime.getAsLong();
@@ -179,7 +179,7 @@ public final class Cluster implements AutoCloseable {
     exchanger.poke();
   }
 
-  /** The cluster now. Never blocks. */
+  /** Returns the current view. Never blocks. */
   public ClusterView view() {
     return view;
   }
@@ -189,7 +189,7 @@ public final class Cluster implements AutoCloseable {
     listeners.add(listener);
   }
 
-  /** Milliseconds since a member was last heard of; 0 for this node. */
+  /** Returns the milliseconds since a member was last heard of; 0 for this node. */
   public long unseenMillis(String memberId) {
     long now = nanoTime.getAsLong();
     return memberId.equals(nodeId)
@@ -210,8 +210,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * The seeds that have not answered since the start and were never members, each with its last
-   * error.
+   * Returns the seeds that have not answered since the start and were never members, each with its
+   * last error.
    */
   public Map<ControlAddress, String> silentSeeds() {
     Map<ControlAddress, String> silent = exchanger.neverAnswered(seeds.get());
@@ -222,20 +222,20 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * The {@link #silentSeeds}, or none while the known members outnumber them: {@code cluster.join}
-   * may name servers that are not installed yet.
+   * Returns the {@link #silentSeeds}, or none while the known members outnumber them: {@code
+   * cluster.join} may name servers that are not installed yet.
    */
   public Map<ControlAddress, String> unreachableSeeds() {
     Map<ControlAddress, String> silent = silentSeeds();
     return silent.size() < view.members().size() ? Map.of() : silent;
   }
 
-  /** Talks about the cluster state that ended well. */
+  /** The number of exchanges of the cluster state that succeeded. */
   public long exchanges() {
     return exchanger.exchanges();
   }
 
-  /** Talks about the cluster state that failed. */
+  /** The number of exchanges of the cluster state that failed. */
   public long failedExchanges() {
     return exchanger.failures();
   }
@@ -273,9 +273,9 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Lets a member own nothing, so that it gives its blocks away, or own its weight again.
+   * Starts or ends a drain. A draining member owns nothing, so it gives its blocks away.
    *
-   * @param rateBytes how fast, a second; 0: as its settings say
+   * @param rateBytes the bytes per second, or 0 for the rate of its settings
    * @return false when there is no such member
    */
   public boolean setDraining(String memberId, boolean isDraining, long rateBytes) {
@@ -312,7 +312,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Lets nobody read from a member, which keeps its slots and blocks, or lets them again.
+   * Starts or ends an isolation. Nobody reads from an isolated member, but it keeps its slots and
+   * blocks.
    *
    * @param because the operator's reason; may be empty
    * @return false when there is no such member
@@ -322,10 +323,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Waits no longer for members that are away or gone, however many vanished together: they are
-   * removed once they are gone.
+   * Stops waiting for the members that are away or gone, however many vanished together. Each is
+   * removed once it is gone.
    *
-   * @return who they are
+   * @return the ids of these members
    */
   public List<String> startRepair() {
     List<String> missing =
@@ -334,17 +335,17 @@ public final class Cluster implements AutoCloseable {
     return missing;
   }
 
-  /** Slots that this node may have blocks of and does not own; the caller's own. */
+  /** Returns a copy of the slots that this node does not own but may have blocks of. */
   public RoaringBitmap heldSlots() {
     return held.of(nodeId);
   }
 
   /**
-   * Nothing of these slots is left here that their owners lack: others need not ask this node for
-   * them any more.
+   * Records that the owners of these slots have all their blocks from this node, so others need not
+   * ask here any more.
    *
-   * @param epoch of the view under which they were handed over; once the ring has changed, a slot
-   *     may have come and gone again, and nothing is done
+   * @param epoch the epoch of the handoff. If the ring has changed since, a slot may have come and
+   *     gone again, so nothing is recorded
    */
   public void handedOver(RoaringBitmap slots, long epoch) {
     synchronized (updateLock) {
@@ -442,12 +443,12 @@ public final class Cluster implements AutoCloseable {
         !record.getNotAwaited());
   }
 
-  /** By the wall clock: an operator set the end. */
+  /** Maintenance ends by the wall clock, because an operator gave a time of day. */
   private boolean isExcused(MemberRecord record) {
     return record.getMaintenanceUntilEpochMillis() > wallMillis.getAsLong();
   }
 
-  /** Of a gone member's record one node takes care; should two, both write the same. */
+  /** One node removes a gone member's record. If two do, both write the same. */
   private boolean removeGone(
       SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
     boolean isChanged = false;
@@ -465,8 +466,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Lets go of tombstones when every member has them: who is away might have missed one, and would
-   * bring back what it removed.
+   * Deletes the tombstones once every member has them. A member that is away might have missed one,
+   * and would bring the removed record back.
    */
   private void clearState(
       SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
@@ -529,7 +530,7 @@ public final class Cluster implements AutoCloseable {
     return members;
   }
 
-  /** Control addresses of all known members and of the seeds. */
+  /** Returns the control addresses of all known members and of the seeds. */
   private Collection<ControlAddress> peers() {
     Set<ControlAddress> peers = new LinkedHashSet<>(seeds.get());
     records

@@ -9,11 +9,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The cluster as the read path asks for it.
+ * Presents the cluster's view to the read path.
  *
- * <p>While a member is away the next candidate fills its blocks. So for a while after its start a
- * member takes the next two for previous owners: what was fetched in its absence need not be
- * fetched again.
+ * <p>While a member is away the next candidate fills its blocks. So for a while after its start, a
+ * member treats the next two candidates as previous owners. What they fetched in its absence is
+ * then not fetched again.
  */
 public final class ClusterRoutes implements Routes {
   /** The next candidate may have been away at the same time. */
@@ -25,8 +25,8 @@ public final class ClusterRoutes implements Routes {
   private final long startNanos;
 
   /**
-   * @param view the present one
-   * @param afterStart how long the members that filled in this member's absence are peeked at
+   * @param view supplies the current view
+   * @param afterStart how long this member peeks at those that filled in its absence
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public ClusterRoutes(Supplier<ClusterView> view, Duration afterStart, LongSupplier nanoTime) {

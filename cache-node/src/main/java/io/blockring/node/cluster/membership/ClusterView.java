@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * The cluster at one moment, as this node sees it: the ring that the members' records make, with
- * who is alive laid over it. Immutable; take one per request and keep to it.
+ * The cluster at one moment, as this node sees it: the ring that the members' records make, and who
+ * is alive. It is immutable. A request takes one view and keeps it.
  */
 public final class ClusterView {
   private final String selfId;
@@ -48,7 +48,7 @@ public final class ClusterView {
     return ring;
   }
 
-  /** Counts this process's rings; other nodes count differently. */
+  /** Returns the number of this ring in this process. Other nodes count differently. */
   public long epoch() {
     return epoch;
   }
@@ -57,12 +57,12 @@ public final class ClusterView {
     return selfId;
   }
 
-  /** All members with a record, by id. */
+  /** Returns all members that have a record, ordered by id. */
   public List<Member> members() {
     return List.copyOf(members.values());
   }
 
-  /** This node's weight among all members', 0 to 1; 1 while there is no weight at all. */
+  /** Returns this node's share of all weight, from 0 to 1. It is 1 while nobody has weight. */
   public double shareOfSelf() {
     long all = 0;
     long own = 0;
@@ -73,15 +73,14 @@ public final class ClusterView {
     return all == 0 ? 1 : (double) own / all;
   }
 
-  /** A member by id. */
   public Optional<Member> member(String id) {
     return Optional.ofNullable(members.get(id));
   }
 
   /**
-   * Whom to send a {@code read} to, best first: the slot's owner, then along its failover walk;
-   * members that are away or isolated are left out. At most {@link Routes#MAX_CANDIDATES}; none
-   * when nobody with weight is alive.
+   * Returns the members to send a {@code read} to: the slot's owner, then its failover walk.
+   * Members that are away or isolated are left out, so the list may be empty. It has at most {@link
+   * Routes#MAX_CANDIDATES} members.
    *
    * @param placementHash see {@link io.blockring.client.names.ObjectName.Placement#hash}
    */
@@ -100,8 +99,8 @@ public final class ClusterView {
   }
 
   /**
-   * Like {@link #candidates(long)} for a volume of which several members keep each block: those in
-   * front, the one that fills first, as {@link Ring#owners} names them.
+   * Returns the candidates for a volume with replicas. The {@link Ring#owners} come first, and the
+   * first of them fills the block.
    */
   public List<Member> candidates(long placementHash, int replicas) {
     if (replicas == 1) {
@@ -118,7 +117,7 @@ public final class ClusterView {
     return candidates.stream().limit(Routes.MAX_CANDIDATES).toList();
   }
 
-  /** Whether the slot's owner by the ring is another member, be it away. */
+  /** Whether the slot's owner by the ring is another member, even one that is away. */
   public boolean belongsToAnother(long placementHash) {
     Optional<RingMember> first = ring.ownerOf(ring.slotOf(placementHash));
     return first.isPresent() && !first.get().id().equals(selfId);
@@ -130,7 +129,7 @@ public final class ClusterView {
     return self == null || self.zone().equals(member.zone());
   }
 
-  /** The first of {@link #candidates}: who fills this block and answers for this key now. */
+  /** Returns the first candidate, which fills this block or answers for this key now. */
   public Optional<Member> owner(long placementHash) {
     Optional<RingMember> first = ring.ownerOf(ring.slotOf(placementHash));
     Member owner = first.isEmpty() ? null : members.get(first.get().id());
@@ -152,9 +151,9 @@ public final class ClusterView {
   }
 
   /**
-   * Whom to {@code peek} at before the bucket is asked: members that say that they hold blocks of
-   * the slot and do not own it, then those that owned it seconds ago and may not have published
-   * that yet. Alive, not this node.
+   * Returns the live members, other than this node, to {@code peek} at before the origin is asked.
+   * First come those that say they still hold the slot. Then come those that owned it seconds ago
+   * and may not have said so yet.
    */
   public List<Member> previousOwners(long placementHash) {
     Set<Member> previousOwners = new LinkedHashSet<>();
@@ -178,17 +177,17 @@ public final class ClusterView {
     }
   }
 
-  /** Slots that members may have blocks of and do not own, by member; read only. */
+  /** Returns the slots that each member does not own but may have blocks of. Do not change them. */
   public Map<String, RoaringBitmap> heldSlots() {
     return held;
   }
 
-  /** Volumes whose reads go straight to the bucket, with the wall-clock time until which. */
+  /** Returns the volumes whose reads bypass the cache, each with the time of day when that ends. */
   public Map<String, Long> bypasses() {
     return bypasses;
   }
 
-  /** Ids of the members that may be asked for blocks, this node's among them. */
+  /** Returns the ids of the members that may be asked for blocks, including this node. */
   public Set<String> asked() {
     return members.values().stream()
         .filter(Member::isAsked)

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * prove the role member. Hazelcast reads nothing at either end before that call has succeeded.
  */
 final class HazelcastGate implements MemberSocketInterceptor {
-  /** Connections that wait for their proof. One more ends the oldest. */
+  /** This many connections may wait to be admitted. One more closes the oldest. */
   static final int MAX_WAITING = 32;
 
   private static final Duration DEADLINE = Duration.ofSeconds(3);
@@ -34,7 +34,7 @@ final class HazelcastGate implements MemberSocketInterceptor {
   private final Supplier<Map<String, MemberAddress>> members;
   private final MemberClient control;
 
-  /** By challenge, oldest first. */
+  /** The waiting connections by challenge, oldest first. */
   @GuardedBy("this")
   private final SequencedMap<String, CompletableFuture<Boolean>> waiting = new LinkedHashMap<>();
 
@@ -44,7 +44,7 @@ final class HazelcastGate implements MemberSocketInterceptor {
     this.control = control;
   }
 
-  /** The Hazelcast ports of the other members. Blocks while names are looked up. */
+  /** Returns the Hazelcast ports of the other members. Blocks while names are looked up. */
   List<InetSocketAddress> others() {
     return members.get().entrySet().stream()
         .filter(member -> !member.getKey().equals(nodeId) && member.getValue().clusterPort() > 0)
@@ -102,7 +102,7 @@ final class HazelcastGate implements MemberSocketInterceptor {
     socket.setSoTimeout((int) DEADLINE.toMillis());
     DataInputStream in = new DataInputStream(socket.getInputStream());
     MemberAddress member = members.get().get(in.readUTF());
-    // A stranger on a dead member's port could pass on the challenge that a live member gave him.
+    // A stranger on a dead member's port could pass on the challenge that a live member gave it.
     if (member == null || !hazelcastPort(member).equals(socket.getRemoteSocketAddress())) {
       throw new IOException(socket.getRemoteSocketAddress() + " is not the member that it names");
     }

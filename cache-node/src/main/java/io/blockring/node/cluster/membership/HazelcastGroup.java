@@ -29,17 +29,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * How this node's Hazelcast is set up: small, quiet, member to member only.
+ * The configuration of this node's Hazelcast: few threads, few logs, and no port for clients.
  *
  * @param cluster the cluster's name; Hazelcast's own minor version is added, because its minors
  *     refuse each other and two groups must be able to live side by side during an upgrade
  * @param bindHost the one address to listen on
- * @param advertisedHost what others connect to
+ * @param advertisedHost the address that others connect to
  */
 public record HazelcastGroup(String cluster, String bindHost, String advertisedHost, int port) {
   static final String NODE_ID = "blockring.node";
 
-  /** Measured: a hang is seen after 5.2 to 5.6 s with these; Hazelcast's own defaults take 63 s. */
+  /** With these values a hang is noticed after 5.2 to 5.6 s. Hazelcast's defaults take 63 s. */
   private static final Map<String, String> PROPERTIES =
       Map.ofEntries(
           Map.entry("hazelcast.phone.home.enabled", "false"),
@@ -95,8 +95,8 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
     config.setInstanceName(nodeId + "@" + port);
     PROPERTIES.forEach(config::setProperty);
     config.setProperty("hazelcast.socket.bind.any", "" + isEveryInterface());
-    // Not as an "interface" of the endpoint: that must be one that the system lists, which neither
-    // 0.0.0.0 nor most of 127.0.0.0/8 is.
+    // The endpoint's "interface" cannot be used for this. It accepts only addresses that the system
+    // lists, which excludes 0.0.0.0 and most of 127.0.0.0/8.
     config.setProperty("hazelcast.local.localAddress", bindAddress().getHostAddress());
     // Each connection waits at the gate on a thread of this pool; idle threads end.
     config

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Membership by a Hazelcast group without data. Hazelcast starts in the background, and only when
- * the cluster state has a second member.
+ * A membership that uses a Hazelcast group, in which no data is stored. Hazelcast starts in the
+ * background, and only when the cluster state has a second member.
  */
 public final class HazelcastMembership implements Membership {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastMembership.class);
@@ -38,7 +38,7 @@ public final class HazelcastMembership implements Membership {
   private volatile Set<String> present = Set.of();
 
   /**
-   * @param group where to listen, under which name
+   * @param group the group's name and the address to listen on
    * @param control vouches for this node's connections; belongs to the caller
    */
   public HazelcastMembership(HazelcastGroup group, MemberClient control) {

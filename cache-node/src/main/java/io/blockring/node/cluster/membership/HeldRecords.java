@@ -22,18 +22,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The records of the cluster state that say which slots members may have blocks of and do not own.
- * Each member writes its own, so that an owner that knows no earlier ring learns whom to peek at,
- * and several changes in a row lose nothing.
+ * Each member writes its own. So an owner that knows no earlier ring still learns whom to peek at,
+ * even after several changes in a row.
  *
- * <p>One writer; {@link #of} is for any thread.
+ * <p>Only one thread may write at a time. Any thread may call {@link #of}.
  */
 final class HeldRecords {
   static final String HELD = "held";
 
-  /** Slots of a record: 32 KiB at worst, half of what a body may have. */
+  /** One record covers this many slots. They take at most 32 KiB, half of a body's limit. */
   private static final int PART_SLOTS = 1 << 18;
 
-  /** Of the largest ring. */
+  /** The largest ring needs this many records. */
   private static final int MAX_PARTS = 64;
 
   private static final Logger LOG = LoggerFactory.getLogger(HeldRecords.class);
@@ -56,7 +56,7 @@ final class HeldRecords {
     this.ringFile = clusterState.beside(".ring");
   }
 
-  /** By member; members that hold none are left out. The same object while nothing changes. */
+  /** Returns the held slots by member. The result is the same object while nothing changes. */
   SortedMap<String, RoaringBitmap> all() {
     List<StateRecord> now = clusterState.living(HELD);
     if (!now.equals(records)) {
@@ -66,12 +66,12 @@ final class HeldRecords {
     return byMember;
   }
 
-  /** What a member holds, as of the last {@link #all}; the caller's own. */
+  /** Returns a copy of a member's held slots, as of the last call of {@link #all}. */
   RoaringBitmap of(String memberId) {
     return byMember.getOrDefault(memberId, new RoaringBitmap()).clone();
   }
 
-  /** What this node owned it holds now, but for what it owns again. */
+  /** Adds the slots that this node has lost to its held slots, and removes those that it owns. */
   void ringChanged(Ring before, Ring after) {
     all();
     RoaringBitmap own = after.slotsOf(nodeId);
@@ -106,7 +106,7 @@ final class HeldRecords {
     return slots.isEmpty() ? ByteString.EMPTY : ControlWire.wire(slots);
   }
 
-  /** Whose slots a record is about. */
+  /** Returns the member whose slots a record names. */
   static String member(StateRecord record) {
     String id = record.key().id();
     return id.substring(0, Math.max(0, id.lastIndexOf('/')));
@@ -121,7 +121,7 @@ final class HeldRecords {
     return byMember;
   }
 
-  /** None when there is no file, or it is damaged. */
+  /** Returns no members when the file is missing or damaged. */
   private List<RingMember> loadRing() {
     if (!Files.exists(ringFile)) {
       return List.of();
@@ -151,8 +151,8 @@ final class HeldRecords {
   }
 
   /**
-   * By which ring this node's blocks lie, also after a kill: otherwise blocks of slots that moved
-   * at that moment would be unknown to others.
+   * Returns the ring by which this node's blocks were stored. After a kill it may be older than the
+   * current ring, and others must still learn of the slots that moved.
    */
   Ring ringBefore(Ring now) {
     List<RingMember> members = loadRing();

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The control addresses behind {@code cluster.join}, looked up again and again on a thread of its
- * own (look-ups may hang). An entry that cannot be looked up keeps the addresses it had.
+ * Finds the control addresses that {@code cluster.join} names. It looks them up periodically on a
+ * thread of its own, because a lookup may hang. An entry that cannot be looked up keeps the
+ * addresses it had.
  */
 public final class JoinList implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JoinList.class);
@@ -48,12 +49,12 @@ public final class JoinList implements AutoCloseable {
     }
   }
 
-  /** Begins to look up. */
+  /** Starts the periodic lookups. */
   public void start() {
     task.startNow();
   }
 
-  /** What was found last. Never blocks. */
+  /** Returns the addresses that were found last. Never blocks. */
   public List<ControlAddress> seeds() {
     Set<ControlAddress> all = new LinkedHashSet<>();
     entries.forEach(entry -> all.addAll(found.getOrDefault(entry, Set.of())));

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's own record true: its addresses and zone are what this process has, its weight
- * is the operator's if pinned, else its own. One caller at a time.
+ * Keeps this node's own record true: it has the addresses and the zone of this process, and the
+ * node's own weight unless an operator pinned one. Only one thread may use it at a time.
  */
 final class LocalRecord {
   private static final Logger LOG = LoggerFactory.getLogger(LocalRecord.class);
@@ -39,7 +39,7 @@ final class LocalRecord {
     this.address = address;
   }
 
-  /** Writes the record if what stands is not right; nothing otherwise. */
+  /** Writes the record if the stored one is wrong. */
   void assertIt(long nowNanos) {
     if (wasFought && nowNanos - foughtNanos < FIGHT_PAUSE_NANOS) {
       return;
@@ -73,7 +73,7 @@ final class LocalRecord {
     return content;
   }
 
-  /** Somebody else wrote our addresses while we run: only a process with our id does that. */
+  /** Only another process with this node's id overwrites its addresses while it runs. */
   private void reportFight(MemberRecord was, long nowNanos) {
     if (wasFought) {
       LOG.error(

@@ -7,14 +7,16 @@ import java.util.Locale;
 /**
  * One member as this node sees it.
  *
- * @param weight as pinned by an operator or by its own capacity, see {@link #ringWeight}
- * @param isWeightPinned set by an operator
- * @param isDraining gives its blocks away: it owns nothing, and its weight waits for its return
- * @param drainRateBytes how fast, a second; 0: as its settings say
- * @param isIsolated nobody reads from it; it keeps its slots and blocks
- * @param isolatedBecause in an operator's words; may be empty
- * @param maintenanceUntilEpochMillis wall clock; expected to be away until then; 0: not
- * @param isHeld vanished unannounced, together with many others, and is not removed automatically
+ * @param weight the weight that an operator pinned, or else that of its disks; see {@link
+ *     #ringWeight}
+ * @param isWeightPinned whether an operator set the weight
+ * @param isDraining whether it gives its blocks away. It then owns nothing, but keeps its weight
+ *     for later
+ * @param drainRateBytes the drain's bytes per second, or 0 for the rate of its settings
+ * @param isIsolated whether nobody may read from it. It keeps its slots and blocks
+ * @param isolatedBecause the operator's reason, which may be empty
+ * @param maintenanceUntilEpochMillis the time of day until which it may be away, or 0
+ * @param isHeld whether it vanished together with many others, and so is not removed automatically
  */
 public record Member(
     String id,
@@ -31,7 +33,7 @@ public record Member(
     boolean isHeld,
     boolean isSelf) {
 
-  /** As the read path knows it. */
+  /** Returns this member as the read path knows it. */
   public Routes.Member route() {
     return route(true);
   }
@@ -41,12 +43,12 @@ public record Member(
         id, address.host(), address.blockPort(), address.controlPort(), isSelf, isNear);
   }
 
-  /** Where it is asked; of this node itself, without a network. */
+  /** Returns its control address. This node calls itself without a network. */
   public ControlAddress control() {
     return isSelf ? ControlAddress.SELF : address.control();
   }
 
-  /** Why there is no use in asking it, like {@code away}; empty when there is. */
+  /** Returns why it cannot answer, such as {@code away}, or an empty text if it is alive. */
   public String absence() {
     return isAlive() ? "" : liveness.name().toLowerCase(Locale.ROOT);
   }
@@ -60,7 +62,7 @@ public record Member(
     return isAlive() && !isIsolated;
   }
 
-  /** What the ring is made of. */
+  /** Returns its weight in the ring, which is 0 during a drain. */
   public int ringWeight() {
     return isDraining ? 0 : weight;
   }
@@ -68,9 +70,11 @@ public record Member(
   /** Whether others count on a member. */
   public enum Liveness {
     ALIVE,
-    /** Unseen for less than the cluster's grace, or as long as its maintenance lasts. */
+    /**
+     * It has been unseen for less than the cluster's grace, or as long as its maintenance lasts.
+     */
     AWAY,
-    /** Unseen for longer. */
+    /** It has been unseen for longer. */
     GONE
   }
 }

@@ -24,14 +24,14 @@ record MemberRecords(ClusterState clusterState) {
   static final String MEMBER = "member";
   static final String BYPASS = "bypass";
 
-  /** Why a tombstone was written. */
+  /** This and {@link #OPERATOR} are the reasons that a member's tombstone can give. */
   static final String GONE = "gone";
 
   static final String OPERATOR = "operator";
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberRecords.class);
 
-  /** Members that are not removed, by id. */
+  /** Returns the members that are not removed, by id. */
   SortedMap<String, MemberRecord> living() {
     SortedMap<String, MemberRecord> members = new TreeMap<>();
     for (StateRecord record : clusterState.living(MEMBER)) {
@@ -43,7 +43,7 @@ record MemberRecords(ClusterState clusterState) {
     return members;
   }
 
-  /** Of all members, removed ones included. */
+  /** Returns the addresses of all members, including removed ones. */
   Set<ControlAddress> controlAddresses() {
     Set<ControlAddress> addresses = new HashSet<>();
     for (StateRecord record : clusterState.all(MEMBER)) {
@@ -88,8 +88,8 @@ record MemberRecords(ClusterState clusterState) {
   }
 
   /**
-   * Whether nobody needs a record any more once all members have it: tombstones, and what members
-   * held that were removed.
+   * Whether a record can be deleted once all members have it. That holds for tombstones, and for
+   * the held slots of removed members.
    */
   static boolean isDoneWith(StateRecord record, Set<String> members) {
     return record.isTombstone()
@@ -97,7 +97,7 @@ record MemberRecords(ClusterState clusterState) {
             && !members.contains(HeldRecords.member(record)));
   }
 
-  /** Volumes with the wall-clock time until which they are bypassed; ended ones are left out. */
+  /** Returns the volumes that are bypassed now, each with the time of day when that ends. */
   Map<String, Long> bypasses(long nowEpochMillis) {
     SortedMap<String, Long> bypasses = new TreeMap<>();
     for (StateRecord record : clusterState.living(BYPASS)) {
@@ -132,7 +132,7 @@ record MemberRecords(ClusterState clusterState) {
     }
   }
 
-  /** The part that the ring is made of. */
+  /** Returns the part of a record that the ring is made of. */
   static RingMember ringMember(String id, MemberRecord record) {
     return new RingMember(id, record.getDraining() ? 0 : weight(record), record.getZone());
   }

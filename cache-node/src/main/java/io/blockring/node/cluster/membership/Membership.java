@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A group of processes that notices quickly who comes and goes. A hint: a member it misses may well
- * be alive, and nothing is stored in it.
+ * A group of processes that notices quickly who comes and goes. Its word is only a hint: a member
+ * that it misses may be alive. Nothing is stored in it.
  */
 public interface Membership extends AutoCloseable {
 
@@ -17,7 +17,7 @@ public interface Membership extends AutoCloseable {
    */
   void start(String nodeId, Supplier<Map<String, MemberAddress>> members);
 
-  /** The node ids in the group, this node's included once it has joined. Never blocks. */
+  /** Returns the node ids in the group, including this node's once it has joined. Never blocks. */
   Set<String> present();
 
   /** Lets in the connection that a member vouched for; false when none has this challenge. */
@@ -26,7 +26,7 @@ public interface Membership extends AutoCloseable {
   /** Calls back after {@link #present} has changed; must not block. */
   void onChange(Runnable listener);
 
-  /** Leaves; others notice at once. */
+  /** Leaves the group. The others notice at once. */
   @Override
   void close();
 }

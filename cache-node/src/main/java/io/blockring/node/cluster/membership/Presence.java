@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides who is alive, away or gone from what was last seen of each member. Pure but for what it
- * remembers; times are on {@link System#nanoTime}'s clock and given by the caller. One writer.
+ * Decides who is alive, away or gone from what was last seen of each member. The caller gives all
+ * times, on {@link System#nanoTime}'s clock. Only one thread may update it at a time.
  *
  * <p>A mass loss is two or more members, with more than a tenth of the weight, that vanish within a
  * minute. A cut-off switch is then more likely than their deaths, so these members are held: they
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * mass loss, the grace of the rest begins anew. See ADR 0033.
  */
 final class Presence {
-  /** A member that is not heard for this long is away. Below 6 s, so that a hang is seen in 6 s. */
+  /** A member that is not heard for this long is away. So a hang is noticed within 6 s. */
   static final Duration SILENCE = Duration.ofMillis(5500);
 
   // Losses are noticed some seconds after they happen.
@@ -32,9 +32,9 @@ final class Presence {
    * What is known of a member now.
    *
    * @param isPresent whether the group has it (or it is this node)
-   * @param heardNanos its last cluster state exchange; meaningless unless {@code wasHeard}
-   * @param isExcused in maintenance: away for longer is no reason to call it gone
-   * @param isAwaited not given up by an operator: it may be held
+   * @param heardNanos the time of its last exchange, which is valid only if {@code wasHeard}
+   * @param isExcused whether it is in maintenance, and so never counts as gone
+   * @param isAwaited whether it may be held, because no operator has given it up
    */
   record Sighting(
       String id,
@@ -62,7 +62,7 @@ final class Presence {
     this.graceNanos = grace.toNanos();
   }
 
-  /** Takes in what is known of all members; others are forgotten. */
+  /** Decides about all these members, and forgets all others. */
   Map<String, State> update(Collection<Sighting> sightings, long nowNanos) {
     states.keySet().retainAll(sightings.stream().map(Sighting::id).collect(Collectors.toSet()));
     firstNanos.keySet().retainAll(states.keySet());
@@ -77,7 +77,7 @@ final class Presence {
     return Map.copyOf(states);
   }
 
-  /** The last decision about a member, from any thread. */
+  /** Returns the last decision about a member. Any thread may call it. */
   State of(String id, long nowNanos) {
     return states.getOrDefault(id, new State(Member.Liveness.AWAY, false, nowNanos));
   }

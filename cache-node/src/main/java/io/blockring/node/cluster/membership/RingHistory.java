@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The ring in use and the last few before it. Rings follow each other at least half a second apart,
- * so that ten nodes that join together make two rings and not ten. One writer.
+ * so that ten nodes that join together make two rings and not ten. Only one thread may use it at a
+ * time.
  */
 final class RingHistory {
   static final Duration APART = Duration.ofMillis(500);
@@ -23,14 +24,15 @@ final class RingHistory {
   private static final int KEPT = 3;
 
   /**
-   * By then members have published in the cluster state which slots they hold and no longer own.
+   * After this time, members have published in the cluster state which slots they hold and no
+   * longer own.
    */
   private static final Duration KEPT_FOR = Duration.ofSeconds(10);
 
   private final String selfId;
   private final Deque<Replaced> previous = new ArrayDeque<>();
 
-  /** A ring of before, and when it was replaced. */
+  /** An earlier ring, and when it was replaced. */
   private record Replaced(Ring ring, long atNanos) {}
 
   private Ring ring;
@@ -39,7 +41,7 @@ final class RingHistory {
   private long builtNanos;
 
   /**
-   * @param selfId this node: before it met the others, they had a ring without it
+   * @param selfId the id of this node
    */
   RingHistory(
       String selfId, RingParameters parameters, Collection<RingMember> members, long nowNanos) {
@@ -75,12 +77,14 @@ final class RingHistory {
     return true;
   }
 
-  /** Whether nobody else has weight in the ring in use: that of a node that has just been born. */
+  /** Whether the ring in use has no other member, as on a new node. */
   private boolean isAlone() {
     return ring.members().stream().allMatch(member -> member.id().equals(selfId));
   }
 
-  /** What the others had before, and have their blocks by. */
+  /**
+   * Returns the ring that the others had before this node joined. Their blocks lie by that ring.
+   */
   private Ring withoutSelf(Ring joined) {
     return joined.with(
         joined.members().stream().filter(member -> !member.id().equals(selfId)).toList());
@@ -101,7 +105,7 @@ final class RingHistory {
     return epoch;
   }
 
-  /** Those replaced seconds ago, latest first. */
+  /** Returns the rings that were replaced seconds ago, latest first. */
   List<Ring> previous(long nowNanos) {
     return previous.stream()
         .filter(replaced -> nowNanos - replaced.atNanos < KEPT_FOR.toNanos())

@@ -5,8 +5,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * No group at all, for networks that Hazelcast may not be on: who is alive is known from cluster
- * state exchanges alone, so a member that dies is noticed after seconds instead of at once.
+ * A membership without a group, for networks that do not allow Hazelcast. Only the exchanges of the
+ * cluster state show who is alive, so a member that dies is noticed after seconds instead of at
+ * once.
  */
 public final class StateAlone implements Membership {
 

@@ -1,8 +1,7 @@
 /**
- * Who is in the cluster and which ring they make. Hazelcast, which says who is alive, is known to
- * {@link io.blockring.node.cluster.membership.HazelcastMembership} and nobody else; what it says is
- * a hint beside the cluster state. {@link io.blockring.node.cluster.membership.ClusterView} is what
- * the rest of the node routes by. Nothing in here moves blocks.
+ * Knows who is in the cluster and which ring they make. The rest of the node routes by the {@link
+ * io.blockring.node.cluster.membership.ClusterView}. Hazelcast gives a hint of who is alive, and
+ * only the classes named after it may use it. Nothing here moves blocks.
  */
 @NullMarked
 package io.blockring.node.cluster.membership;

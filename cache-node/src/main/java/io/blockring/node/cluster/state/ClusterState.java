@@ -30,14 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The small replicated set of cluster records as this node knows it, kept on its disk. Losing it
- * never yields wrong bytes: peers give it back. Safe for many threads; reads take no lock.
+ * The small replicated set of cluster records as this node knows it, kept on its disk. If it is
+ * lost, peers send it again, and no read gets wrong bytes. Safe for many threads; reads take no
+ * lock.
  *
  * <p>Writes hold one lock over merge and file, so that a record is written before a peer receives
  * it.
  */
 public final class ClusterState implements AutoCloseable {
-  /** What all records together may take, by {@link StateRecord#bytes}; further ones are refused. */
+  /** The limit for the {@link StateRecord#bytes} of all records. Further records are refused. */
   public static final int MAX_BYTES = 16 << 20;
 
   /**
@@ -46,8 +47,8 @@ public final class ClusterState implements AutoCloseable {
   private static final int MEMBER_RESERVE_BYTES = 2 << 20;
 
   /**
-   * Whose version is the time at which tombstones were let go last. Of two cluster states the one
-   * in which it is later stands: see {@link #merge(Collection, Collection)}.
+   * The version of this record is the time when tombstones were last deleted. Between two cluster
+   * states, the one with the later time wins: see {@link #merge(Collection, Collection)}.
    */
   static final RecordKey CLEARED = new RecordKey("cluster-state", "cleared");
 
@@ -64,7 +65,7 @@ public final class ClusterState implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final Object writeLock = new Object();
 
-  /** When this process wrote what, oldest first, for {@link #NEWS_NANOS}. */
+  /** The times of this process's writes within the last {@link #NEWS_NANOS}, oldest first. */
   @GuardedBy("writeLock")
   private final Map<RecordKey, Long> news = new LinkedHashMap<>();
 
@@ -74,18 +75,18 @@ public final class ClusterState implements AutoCloseable {
   private final OncePerMinute warnings;
   private volatile Contents contents;
 
-  /** Everything at one moment. */
+  /** An immutable snapshot of all records. */
   private record Contents(
       SortedMap<RecordKey, StateRecord> records, int tombstones, long bytes, String fingerprint) {}
 
-  /** What an edit leaves behind. */
+  /** The result of an edit. */
   public record Content(boolean isTombstone, ByteString body) {}
 
   /** Decides what replaces a record. */
   @FunctionalInterface
   public interface Edit {
     /**
-     * @param before the state that stands, tombstones included; null when there is none
+     * @param before the current record, which may be a tombstone, or null
      * @return null to leave it as it is
      */
     @Nullable Content apply(@Nullable StateRecord before);
@@ -121,73 +122,73 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Who this process is in records: the node's id, a tilde, 8 hex digits that differ at every
-   * start. So a node that lost its cluster state cannot write a second state of a version it wrote
-   * before.
+   * Returns this process's name in records: the node's id, a tilde, and 8 hex digits that differ at
+   * every start. So a node that lost its cluster state never writes two different records with the
+   * same version and author.
    */
   public String author() {
     return author;
   }
 
-  /** The node whose cluster state it is: the first part of {@link #author}. */
+  /** Returns this node's id, the first part of {@link #author}. */
   public String nodeId() {
     return author.substring(0, author.lastIndexOf('~'));
   }
 
-  /** Where this node may keep more about the cluster: a file beside the cluster state's. */
+  /** Returns the path of another file beside the cluster state's own. */
   public Path beside(String ending) {
     return file.path().resolveSibling(file.path().getFileName() + ending);
   }
 
-  /** The state that stands, tombstones included; null when there is none. */
+  /** Returns the current record, which may be a tombstone, or null when there is none. */
   public @Nullable StateRecord get(RecordKey key) {
     return contents.records.get(key);
   }
 
-  /** All records of a kind that are not removed, by id. */
+  /** Returns the records of a kind that are not removed, ordered by id. */
   public List<StateRecord> living(String kind) {
     return all(kind).stream().filter(record -> !record.isTombstone()).toList();
   }
 
-  /** All records of a kind, tombstones included, by id. */
+  /** Returns all records of a kind, including tombstones, ordered by id. */
   public List<StateRecord> all(String kind) {
     return contents.records.values().stream()
         .filter(record -> record.key().kind().equals(kind))
         .toList();
   }
 
-  /** What the records take of {@link #MAX_BYTES}. */
+  /** Returns how much the records take of {@link #MAX_BYTES}. */
   public long bytes() {
     return contents.bytes;
   }
 
-  /** How many records there are, tombstones included. */
+  /** The number of records, including tombstones. */
   public int size() {
     return contents.records.size();
   }
 
-  /** How many of them are tombstones. */
+  /** The number of tombstones. */
   public int tombstones() {
     return contents.tombstones;
   }
 
-  /** When tombstones were let go last, by the clock of who did it; 0 when they never were. */
+  /** Returns when tombstones were last deleted, by the clock of the node that did it, or 0. */
   public long clearedEpochMillis() {
     StateRecord cleared = contents.records.get(CLEARED);
     return cleared == null ? 0 : cleared.version();
   }
 
-  /** Equal on two nodes exactly when every record stands at the same version and author. */
+  /** Returns a hash that is equal on two nodes exactly when all their records' stamps are. */
   public String fingerprint() {
     return contents.fingerprint;
   }
 
-  /** Records refused because they were malformed or one too many. */
+  /** The number of records that were refused because they were malformed or did not fit. */
   public long refusedRecords() {
     return refusedRecords.sum();
   }
 
-  /** Times the file could not be written. */
+  /** The number of times that the file could not be written. */
   public long failedSaves() {
     return failedSaves.sum();
   }
@@ -201,7 +202,7 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Writes a record over whatever stands.
+   * Writes a record, in place of any earlier one.
    *
    * @throws IllegalStateException when there is no room for it
    */
@@ -212,7 +213,7 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Replaces a record in one step, out-versioning what stands.
+   * Replaces a record atomically, with the next version.
    *
    * @return whether anything changed; false also when there is no room
    * @throws IllegalArgumentException when the record is not valid for its kind
@@ -236,7 +237,7 @@ public final class ClusterState implements AutoCloseable {
     return true;
   }
 
-  /** Leaves a tombstone where a record stands; no matter if there is none. */
+  /** Replaces a record with a tombstone. Does nothing if there is no such record. */
   public void remove(RecordKey key) {
     edit(
         key,
@@ -253,12 +254,13 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Lets go of records for good, tombstones above all. Only for a cluster state that all members
-   * have, word for word: a member that was away adopts this state when it returns.
+   * Deletes records, such as tombstones, for good. Call it only when all members have exactly this
+   * cluster state. A node that was away adopts the result when it returns.
    *
-   * @param fingerprint of that cluster state; nothing happens when this one is another by now
-   * @param isReleased also of what nobody will ever write again
-   * @return how many went
+   * @param fingerprint the fingerprint of that state; nothing happens if the state has changed
+   *     since
+   * @param isReleased selects the records to delete
+   * @return how many records were deleted
    */
   public int clear(String fingerprint, Predicate<StateRecord> isReleased, long nowEpochMillis) {
     int before;
@@ -278,7 +280,7 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Takes over every state that stands above what is known here.
+   * Adopts every record that supersedes the one that is known here.
    *
    * @return the records that changed
    */
@@ -292,13 +294,13 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * The same with what a peer sent, who may have let go of tombstones that are here, or the other
-   * way round. Versions of before and after that cannot be compared: a record may have been
-   * removed, forgotten and begun anew. So nothing is taken from a peer whose cluster state was
-   * cleared earlier; and where it was cleared later, only what it has too stays here, until it has
-   * sent its own state of it, and what this process wrote a moment ago.
+   * Merges what a peer sent, when either side may have deleted tombstones. Versions from before and
+   * after such a clearing cannot be compared, because a record may have been removed, forgotten and
+   * created again. So nothing is taken from a peer with an earlier clearing. If the peer's clearing
+   * is later, this node keeps only its own recent writes and the records that the peer has too, and
+   * the latter only until the peer sends its own.
    *
-   * @param digest of all that the peer has
+   * @param digest the stamps of all the peer's records
    */
   Set<RecordKey> merge(Collection<StateRecord.Stamp> digest, Collection<StateRecord> others) {
     Map<RecordKey, StateRecord.Stamp> theirs = new HashMap<>();
@@ -402,8 +404,8 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Lets go of the file: what a talk that still runs brings stays in memory, and is heard again
-   * after the next start.
+   * Stops writing the file. What a running exchange still brings stays in memory, and peers send it
+   * again after the next start.
    */
   @Override
   public void close() {
@@ -425,12 +427,12 @@ public final class ClusterState implements AutoCloseable {
     }
   }
 
-  /** Every record's stamp. */
+  /** Returns every record's stamp. */
   List<StateRecord.Stamp> digest() {
     return contents.records.values().stream().map(StateRecord::stamp).toList();
   }
 
-  /** What somebody lacks who has these stamps; at most about {@code maxBytes} of bodies. */
+  /** Returns the records that a peer with these stamps lacks, up to about {@code maxBytes}. */
   List<StateRecord> lackedBy(Collection<StateRecord.Stamp> digest, int maxBytes) {
     SortedMap<RecordKey, StateRecord> missing = new TreeMap<>(contents.records);
     for (StateRecord.Stamp stamp : digest) {

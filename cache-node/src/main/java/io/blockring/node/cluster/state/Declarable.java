@@ -7,35 +7,37 @@ import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** One kind of things that can be declared, each by a name and the texts of its settings. */
+/**
+ * A kind of thing that operators declare, such as volumes. Each has a name and settings as text.
+ */
 public interface Declarable {
 
-  /** All that there are now, by name. */
+  /** Returns the settings of each declared thing, by name. */
   SortedMap<String, Map<String, String>> all();
 
   /**
-   * Refuses what cannot be.
+   * Refuses settings that are not valid.
    *
    * @throws SettingsException naming every problem
    */
   void check(String name, Map<String, String> settings) throws SettingsException;
 
   /**
-   * What the second means that the first does not; both were checked, by this version or another.
+   * Returns the settings whose meaning differs. Both were checked, maybe by another release.
    *
-   * @param before null for what was not there
+   * @param before null if the thing is new
    */
   List<Difference> differences(
       String name, @Nullable Map<String, String> before, Map<String, String> after);
 
-  /** One of {@link #differences}. */
+  /** Makes one of the {@link #differences}. */
   static Difference difference(String key, String before, String after) {
     return Difference.newBuilder().setKey(key).setBefore(before).setAfter(after).build();
   }
 
-  /** Makes or replaces one that was checked. */
+  /** Creates or replaces a thing whose settings were checked. */
   void put(String name, Map<String, String> settings);
 
-  /** Removes one; no matter if there is none. */
+  /** Removes a thing, if it exists. */
   void remove(String name);
 }

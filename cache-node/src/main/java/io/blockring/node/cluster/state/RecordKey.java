@@ -5,8 +5,9 @@ import java.util.Comparator;
 /**
  * Names one record.
  *
- * @param kind what the body is: {@code member}, {@code held}, {@code bypass}, {@code volume}
- * @param id unique in its kind
+ * @param kind what the body is: {@code member}, {@code held}, {@code bypass}, {@code mount} (a
+ *     volume), and others
+ * @param id a name that is unique within its kind
  */
 public record RecordKey(String kind, String id) implements Comparable<RecordKey> {
   static final int MAX_LENGTH = 512;

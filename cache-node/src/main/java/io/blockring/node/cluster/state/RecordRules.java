@@ -16,7 +16,7 @@ import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
 import org.roaringbitmap.RoaringBitmap;
 
-/** What a record must be before it is stored or passed on, wherever it comes from. */
+/** The checks that a record must pass before it is stored or passed on, wherever it comes from. */
 final class RecordRules {
   private static final int MAX_PORT = 65_535;
   private static final int LAST_SLOT = (1 << 24) - 1;

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * interval whether its cluster state differs, and then exchanges what each lacks. An exchange also
  * proves that the other lives.
  *
- * <p>One thread wakes; each peer is talked to on a virtual thread of its own, one talk at a time,
- * so that a hanging peer delays nobody else.
+ * <p>One thread starts the rounds. Each peer has its own virtual thread and one talk at a time, so
+ * a hanging peer delays nobody else.
  */
 public final class StateExchanger implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateExchanger.class);
@@ -34,20 +34,20 @@ public final class StateExchanger implements AutoCloseable {
   private static final int MAX_ROUNDS = 16;
   private static final Duration FIRST_TALKS = Duration.ofSeconds(3);
 
-  /** Between rounds when nothing changes. */
+  /** The pause between rounds when nothing changes. */
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-  /** Changes come in bursts: one round for all of them. */
+  /** Changes come in bursts, and one round serves a whole burst. */
   private static final Duration ROUNDS_APART = Duration.ofMillis(20);
 
-  /** Members whose keep-alives are kept; more do not fit one cluster. */
+  /** The time of the last exchange is kept for this many members, more than a cluster has. */
   private static final int MAX_HEARD = 10_000;
 
   private static final long RINGS_SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long NOT_AGAIN_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final ClusterState clusterState;
-  private final StateService answers;
+  private final StateMessages messages;
   private final String nodeId;
   private final Supplier<Collection<ControlAddress>> peers;
   private final Courier courier;
@@ -65,19 +65,19 @@ public final class StateExchanger implements AutoCloseable {
       PeriodicTask.onPlatformThread("cluster-state-exchange", INTERVAL, this::startRound)
           .gatheringWakeUps(ROUNDS_APART);
 
-  /** By peer: empty once it has answered, its last error until then. */
+  /** Each peer's last error, or an empty text once it has answered. */
   private final Map<ControlAddress, String> firstContact = new ConcurrentHashMap<>();
 
-  /** On the real clock, because callers sleep until then. */
+  /** This time is on the real clock, because callers sleep until then. */
   private volatile long firstTalksEndNanos = System.nanoTime() + FIRST_TALKS.toNanos();
 
   private volatile boolean isClosed;
 
   /**
-   * @param ringFingerprint of the ring this node uses now; a lasting difference with a peer whose
-   *     cluster state is equal is logged
+   * @param ringFingerprint identifies the ring that this node uses now; a lasting difference with a
+   *     peer whose cluster state is equal is logged
    * @param peers whom to talk to; asked at every round. This node itself may be among them
-   * @param deadline of each call
+   * @param deadline the timeout of each call
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public StateExchanger(
@@ -90,7 +90,7 @@ public final class StateExchanger implements AutoCloseable {
       LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.clusterState = clusterState;
-    this.answers = new StateService(clusterState, cluster, ringFingerprint);
+    this.messages = new StateMessages(clusterState, cluster, ringFingerprint);
     this.ringFingerprint = ringFingerprint;
     this.nodeId = clusterState.nodeId();
     this.peers = peers;
@@ -119,7 +119,7 @@ public final class StateExchanger implements AutoCloseable {
     return isEarly;
   }
 
-  /** Those of these peers that have never answered, each with its last error; the caller's own. */
+  /** Returns a new map of the given peers that never answered, each with its last error. */
   public Map<ControlAddress, String> neverAnswered(Collection<ControlAddress> asked) {
     Map<ControlAddress, String> errors = new LinkedHashMap<>();
     asked.forEach(peer -> errors.put(peer, firstContact.getOrDefault(peer, "no answer yet")));
@@ -149,8 +149,8 @@ public final class StateExchanger implements AutoCloseable {
   }
 
   /**
-   * When a member last took part in an exchange, on {@link System#nanoTime}'s clock; null when it
-   * never did.
+   * Returns when a member last took part in an exchange, on {@link System#nanoTime}'s clock; null
+   * when it never did.
    */
   public @Nullable Long heardNanos(String memberId) {
     return heardNanos.get(memberId);
@@ -164,12 +164,12 @@ public final class StateExchanger implements AutoCloseable {
     return fingerprint.equals(equalState.get(memberId));
   }
 
-  /** Talks with peers that ended well. */
+  /** The number of talks that succeeded. */
   public long exchanges() {
     return exchanges.sum();
   }
 
-  /** Talks with peers that failed. */
+  /** The number of talks that failed. */
   public long failures() {
     return failures.sum();
   }
@@ -180,7 +180,7 @@ public final class StateExchanger implements AutoCloseable {
    * @throws IllegalArgumentException when it comes from another cluster
    */
   public StateExchange answer(StateExchange request) {
-    StateExchange answer = answers.answer(request);
+    StateExchange answer = messages.answer(request);
     heard(request);
     return answer;
   }
@@ -243,12 +243,12 @@ public final class StateExchanger implements AutoCloseable {
   private void talk(ControlAddress peer) throws IOException {
     String before = "";
     for (int round = 0; round < MAX_ROUNDS; round++) {
-      StateExchange theirs = ask(peer, answers.question());
+      StateExchange theirs = ask(peer, messages.question());
       if (theirs.getFromMember().equals(nodeId)) {
         return;
       }
       if (theirs.getStateFingerprint().equals(clusterState.fingerprint())) {
-        if (heardNanos.containsKey(theirs.getFromMember())) { // So these are as few.
+        if (heardNanos.containsKey(theirs.getFromMember())) { // This bounds the map.
           equalState.put(theirs.getFromMember(), theirs.getStateFingerprint());
         }
         compareRings(theirs);
@@ -259,14 +259,14 @@ public final class StateExchanger implements AutoCloseable {
         return; // One side refuses what the other has.
       }
       before = both;
-      ask(peer, answers.offer(theirs));
+      ask(peer, messages.offer(theirs));
     }
   }
 
   private StateExchange ask(ControlAddress peer, StateExchange message) throws IOException {
     StateExchange answer = courier.exchange(peer, message, deadline);
     try {
-      answers.accept(answer);
+      messages.accept(answer);
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }

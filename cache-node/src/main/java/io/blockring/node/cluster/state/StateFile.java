@@ -19,14 +19,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The cluster state on disk: 8 bytes "BRSTATE1", length and CRC32C of what follows (big-endian
- * ints), then the records as one protobuf message. Replaced as a whole.
+ * ints), then the records as one protobuf message. The file is always replaced as a whole.
  */
 record StateFile(Path path) {
   private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
   private static final byte[] MAGIC = "BRSTATE1".getBytes(StandardCharsets.US_ASCII);
   private static final int HEADER = MAGIC.length + 2 * Integer.BYTES;
 
-  /** The records; none when there is no file or it is damaged: peers have them. */
+  /** Returns the records, or none when the file is missing or damaged. Peers send them again. */
   List<StateRecord> load() {
     if (!Files.exists(path)) {
       return List.of();

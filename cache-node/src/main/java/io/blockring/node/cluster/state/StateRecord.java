@@ -6,20 +6,20 @@ import io.blockring.wire.v1.RecordStamp;
 import java.util.Comparator;
 
 /**
- * One state of one record. Of two states the one with the higher (version, author) stands, on every
- * node, whatever the order of arrival.
+ * One state of one record. The state with the higher (version, author) wins on every node, whatever
+ * the order of arrival.
  *
  * @param version 1 for the first state, one more for each that replaces another
  * @param author who wrote this state: one process of one node, see {@link ClusterState#author}
  * @param isTombstone whether the record is removed; tombstones travel like any state
- * @param body as its kind says, at most {@link #MAX_BODY} bytes
+ * @param body the message of its kind, at most {@link #MAX_BODY} bytes
  */
 public record StateRecord(
     RecordKey key, long version, String author, boolean isTombstone, ByteString body) {
-  /** Bytes a body may have. */
+  /** The largest body, in bytes. */
   public static final int MAX_BODY = 64 << 10;
 
-  /** Beyond what anybody counts to: a record above it could never be replaced. */
+  /** Versions are bounded, because a record with the largest long could never be replaced. */
   static final long MAX_VERSION = 1L << 62;
 
   private static final int MAX_AUTHOR = 128;
@@ -56,19 +56,19 @@ public record StateRecord(
   }
 
   /**
-   * About what this state takes of the heap. The stamp counts twice, so the digest of a full
+   * Estimates how much heap this state takes. The stamp counts twice, so the digest of a full
    * cluster state fits one message.
    */
   int bytes() {
     return 256 + 2 * stamp().toWire().getSerializedSize() + body.size();
   }
 
-  /** Whether this state stands when both are known. */
+  /** Whether this state wins over the other. */
   boolean supersedes(StateRecord other) {
     return STANDING.compare(this, other) > 0;
   }
 
-  /** The same with a stamp below that of any state that somebody wrote. */
+  /** Returns this state with a stamp that every written state supersedes. */
   StateRecord belowAll() {
     return new StateRecord(key, 1, "!", isTombstone, body);
   }

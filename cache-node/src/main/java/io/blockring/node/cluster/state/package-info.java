@@ -1,8 +1,8 @@
 /**
- * The cluster state: the small replicated set of cluster records, its file, its exchange with
- * peers. Knows how records travel and merge, not what they mean: that is up to who owns a kind of
- * record. No gRPC in here: messages are carried by an implementation of {@link
- * io.blockring.node.cluster.state.StateExchanger.Courier}.
+ * The cluster state: a small replicated set of records, its file, and its exchange with peers. This
+ * package checks, stores and merges records. What a record means is up to the package that owns its
+ * kind. It has no gRPC: a {@link io.blockring.node.cluster.state.StateExchanger.Courier} carries
+ * the messages.
  */
 @NullMarked
 package io.blockring.node.cluster.state;

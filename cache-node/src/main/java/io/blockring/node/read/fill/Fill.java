@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One block on its way in. The filler and every follower hold it; its buffer goes back when the
- * last lets go.
+ * One block on its way in. The filler and every follower hold a reference to it. Its buffer is
+ * returned when the last reference is released.
  */
 final class Fill {
   private final BlockRange block;
@@ -35,7 +35,7 @@ final class Fill {
   private final List<Tier> fillers;
   private volatile ByteBudget.@Nullable Loan loan;
   private volatile BlockStore.@Nullable Reservation reservation;
-  // Written by the filling thread alone.
+  // Only the filling thread writes these two.
   private volatile boolean cameFromMember;
   private volatile boolean cameFromElsewhere;
 
@@ -43,7 +43,7 @@ final class Fill {
    * The caller has the first reference.
    *
    * @param first the byte that arrives first
-   * @param begunFor whom
+   * @param begunFor the traffic class of the first reader
    * @param fillers the members that are asked to bring it in first
    * @param lag how far behind the end of the fill a follower may read from its buffer
    */
@@ -64,22 +64,22 @@ final class Fill {
     return arriving;
   }
 
-  /** For the most important of all who wait for it. */
+  /** Returns the most important traffic class among those who wait for this fill. */
   TrafficClass trafficClass() {
     return trafficClass.get();
   }
 
-  /** Somebody else waits for it too: what it still asks for, it asks for that one's sake. */
+  /** Notes another reader. Further requests use its traffic class, if that is more important. */
   void servesToo(TrafficClass other) {
     trafficClass.accumulateAndGet(other, TrafficClass::before);
   }
 
-  /** The members that are asked first. A fill that has some may wait for them. */
+  /** Returns the members that are asked first. A fill that has some may wait for them. */
   List<Tier> fillers() {
     return fillers;
   }
 
-  /** A source brought bytes in. A member has counted and reported where it got them. */
+  /** Notes that a source delivered bytes. A member has counted and reported where it got them. */
   void brought(boolean isMember) {
     cameFromMember |= isMember;
     cameFromElsewhere |= !isMember;
@@ -90,12 +90,12 @@ final class Fill {
     return !fillers.isEmpty() && cameFromElsewhere;
   }
 
-  /** The deepest tier that this node itself went to. */
+  /** Returns the deepest tier that this node itself asked. */
   TierName ownTier() {
     return cameFromMember && !cameFromElsewhere ? TierName.PEER : arriving.tier();
   }
 
-  /** Done when the block has arrived, or not, and the store has taken it, or not. */
+  /** Completes when the transfer and the write to the store have both ended, well or not. */
   CompletableFuture<FillEnd> end() {
     return end;
   }
@@ -111,16 +111,11 @@ final class Fill {
     return reservation;
   }
 
-  /** One more reference, or null when the last one was released and the bytes may be gone. */
+  /**
+   * Returns one more reference, or null when the last one was released and the bytes may be gone.
+   */
   @Nullable View follow() {
-    int now = references.get();
-    while (now > 0) {
-      if (references.compareAndSet(now, now + 1)) {
-        return new View();
-      }
-      now = references.get();
-    }
-    return null;
+    return references.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0 ? null : new View();
   }
 
   void release() {
@@ -132,7 +127,7 @@ final class Fill {
     }
   }
 
-  /** A follower's hold. */
+  /** A follower's reference to the fill. */
   final class View implements Filling {
     private final List<Runnable> mine = new CopyOnWriteArrayList<>();
 
@@ -156,7 +151,9 @@ final class Fill {
       reported = tier;
     }
 
-    /** Another hold, which lasts however long its reader lags; null when this one is closed. */
+    /**
+     * Returns a reference that lasts however long its reader lags, or null if this one is closed.
+     */
     synchronized @Nullable View hold() {
       return isClosed ? null : follow();
     }
@@ -166,7 +163,7 @@ final class Fill {
       return end;
     }
 
-    /** For followers in this process that wait on their own thread. */
+    /** Returns the block for followers in this process that wait on their own thread. */
     ArrivingBlock arriving() {
       return arriving;
     }

@@ -2,7 +2,7 @@ package io.blockring.node.read.fill;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What fills did since the process started. Only grows. */
+/** Counts what fills did since the process started. */
 public final class FillCounters {
   private final TierCounts fetched = new TierCounts();
 
@@ -33,7 +33,7 @@ public final class FillCounters {
   /** Fills from the bucket while the block's first candidate is alive but was skipped. */
   public final LongAdder besideOwner = new LongAdder();
 
-  /** Bytes brought in, kept or not, by the deepest tier of their block. */
+  /** Returns the bytes that were fetched, stored or not, by the deepest tier of their block. */
   public TierCounts fetched() {
     return fetched;
   }

@@ -7,10 +7,10 @@ import java.util.List;
 /** Where a node looks for a block that it has to bring in, nearest first. */
 public interface FillTiers {
 
-  /** The other members that should fill a block before this node does; often none. */
+  /** Returns the other members, often none, that should fill a block before this node does. */
   List<Tier> fillers(BlockRange block);
 
-  /** Where this node looks itself. None of them waits for another member. */
+  /** Returns the tiers that this node asks itself. None of them waits for another member. */
   List<Tier> own(BlockRange block);
 
   /** Whether this node is the first that should fill a block. */

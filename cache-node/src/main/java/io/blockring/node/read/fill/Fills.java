@@ -37,17 +37,17 @@ import org.jspecify.annotations.Nullable;
  * virtual thread of its own under the origin's deadline, not the reader's: a reader that gives up
  * does not stop what others wait for.
  *
- * <p>Bounded twice: by the byte budget, whose buffers fills arrive in, and by how many may wait for
- * one.
+ * <p>Two limits bound them: the byte budget, which lends the buffers, and the number of fills that
+ * may run or wait for a buffer.
  */
 public final class Fills {
   /**
    * Limits of filling.
    *
-   * @param maxFills running and waiting together, of those that wait for other members and of the
-   *     rest; one more is refused as busy
+   * @param maxFills how many fills may run or wait; one more is refused as busy. Fills that wait
+   *     for other members are counted apart from the rest
    * @param bufferWait how long a fill waits for a buffer
-   * @param deadline for all of one block
+   * @param deadline the timeout for one whole block
    * @param lag how long after its end a follower may still read from a fill's buffer when it can
    *     read from the extent as well
    */
@@ -107,7 +107,7 @@ public final class Fills {
   /**
    * Joins the fill of a block or starts it. Returns at once. The caller closes what it gets.
    *
-   * @param wanted what of it is read first
+   * @param wanted the part of the block that is read first
    * @param kind {@code READ}: other members may be asked to fill the block first; {@code FILL}:
    *     nobody waits for another member
    */
@@ -115,7 +115,7 @@ public final class Fills {
     return follow(wanted, scope, kind);
   }
 
-  /** Brings a block in for its own sake; done when the store has it, or has refused it. */
+  /** Fills a block without a reader. The future completes when the store has it or refused it. */
   public CompletableFuture<FillEnd> bringIn(Version version, int blockIndex, ReadScope scope) {
     try (Fill.View view = follow(BlockRange.whole(version, blockIndex), scope, Kind.READ)) {
       return view.end();
@@ -123,8 +123,8 @@ public final class Fills {
   }
 
   /**
-   * A fill as a tier: brings the block in and streams the range as it arrives; to a reader who
-   * lags, the rest from the extent.
+   * Returns a tier that fills the block and streams the range as it arrives. A reader that lags
+   * gets the rest from the extent.
    *
    * @param ssd this node's own SSD
    * @param kind as for {@link #fill}
@@ -238,7 +238,7 @@ public final class Fills {
     return relayed.containsKey(key) || running.containsKey(key);
   }
 
-  /** Absent when the reader lagged so far that the rest is to be read from the extent. */
+  /** Answers Absent when the reader lagged so far that the rest is to be read from the extent. */
   private Answer stream(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     try (view) {
@@ -265,8 +265,8 @@ public final class Fills {
   }
 
   /**
-   * The tier to report for a read of a resident block. The first read of a block that came in with
-   * an open reports the bucket. Otherwise a cold small object would look like a hit.
+   * Returns the tier to report for a read of a resident block. The first read of a block that came
+   * in with an open reports the bucket. Otherwise a cold small object would look like a hit.
    */
   public TierName tierOfResident(BlockKey key) {
     // Every hit comes here, and only the removal takes a lock.
@@ -275,10 +275,10 @@ public final class Fills {
   }
 
   /**
-   * Goes on with a body whose first bytes are a version's block 0: what a cold open has in hand.
-   * Takes the body over. If the body breaks off, the rest comes as in any other fill.
+   * Fills block 0 from the body that a cold open has received. Takes the body over. If the body
+   * breaks off, the rest comes as in any other fill.
    *
-   * @param tier where it comes from
+   * @param tier where the body comes from
    */
   public void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope) {
     BlockRange block = BlockRange.whole(version, 0);
@@ -288,7 +288,7 @@ public final class Fills {
       body.close();
       return;
     }
-    // What a warm-up opened is there before any reader: to them it is a hit.
+    // A block that a warm-up opened is there before any reader, so its first read is a hit.
     if (scope.trafficClass() == TrafficClass.READ) {
       unread.put(block.key(), tier);
     }
@@ -309,12 +309,12 @@ public final class Fills {
     }
   }
 
-  /** How many fills of others than readers may run at once, so that readers find a buffer. */
+  /** Returns how many background fills may run concurrently, so that readers find a buffer. */
   public int forOthersThanReaders() {
     return Math.max(1, budget.buffers() / 2);
   }
 
-  /** Fills running or waiting for a buffer. */
+  /** The number of fills that run or wait for a buffer. */
   public int inFlight() {
     return running.size() + relayed.size();
   }
@@ -414,7 +414,7 @@ public final class Fills {
       try {
         notifyListeners(fill, answer);
       } finally {
-        keep(fill, answer, fill.reservation());
+        keep(fill, answer);
       }
     }
   }
@@ -431,7 +431,7 @@ public final class Fills {
     return loan != null;
   }
 
-  /** Before the first byte is asked for: what the store will not take is not waited for later. */
+  /** Reserves room before the first byte is requested, so that no fill waits for room later. */
   private BlockStore.@Nullable Reservation reserve(Fill fill) {
     BlockRange block = fill.block();
     VolumeId volume = block.version().name().volume();
@@ -447,7 +447,7 @@ public final class Fills {
     }
   }
 
-  /** Before the block is stored: what the store has now, it had while the bucket was asked. */
+  /** This runs before the block is stored, so a block in the store was there all along. */
   private void countDetour(Fill fill) {
     if (fill.ownTier().compareTo(TierName.ORIGIN) >= 0) {
       if (store.contains(fill.block().key())) {
@@ -458,7 +458,7 @@ public final class Fills {
     }
   }
 
-  /** In the order in which the block arrives. */
+  /** Reads the block from the first wanted byte to its end, and then its front. */
   private Answer bring(Fill fill, @Nullable BlockSource open, ReadScope scope) {
     BlockRange block = fill.block();
     int first = fill.arriving().first();
@@ -492,8 +492,8 @@ public final class Fills {
   }
 
   /**
-   * What no member brought in: members may have had this node fill it meanwhile, and the bucket is
-   * not asked twice. Returns when the block is stored.
+   * Fetches what no member delivered, through a fill of the other kind. A member may have started
+   * that fill meanwhile, so the bucket is not asked twice. Returns when the block is stored.
    */
   private Answer copyFromRunning(BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
@@ -506,7 +506,7 @@ public final class Fills {
     }
   }
 
-  /** The tier, and a note in the fill when it brought bytes. */
+  /** Wraps a tier so that the fill learns when it delivered bytes. */
   private static Tier noting(Tier tier, Fill fill) {
     return new Tier(
         tier.name(),
@@ -539,7 +539,8 @@ public final class Fills {
    * Hands the block to the store; until that is done the fill is found by its key, so nobody
    * fetches it again.
    */
-  private void keep(Fill fill, Answer answer, BlockStore.@Nullable Reservation reservation) {
+  private void keep(Fill fill, Answer answer) {
+    BlockStore.Reservation reservation = fill.reservation();
     boolean isWorthKeeping =
         answer instanceof Answer.Complete
             && !fill.isDuplicate()

@@ -1,6 +1,7 @@
 /**
- * Bringing blocks in: one fill per block at a time, followers that read it while it runs, and its
- * way into the store.
+ * Fills blocks: each block is fetched once at a time, any number of readers follow it while it
+ * arrives, and then it goes into the store. Which tiers are asked is decided in {@code read}, not
+ * here.
  */
 @NullMarked
 package io.blockring.node.read.fill;

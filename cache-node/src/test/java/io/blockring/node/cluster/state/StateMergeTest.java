@@ -149,8 +149,8 @@ class StateMergeTest {
     }
   }
 
-  private static StateService answers(ClusterState clusterState) {
-    return new StateService(clusterState, "test", () -> "ring");
+  private static StateMessages answers(ClusterState clusterState) {
+    return new StateMessages(clusterState, "test", () -> "ring");
   }
 
   private ClusterState emptyState() {

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Both halves of a talk about the cluster state: what to send, what to make of what came. No
- * network.
+ * Builds and reads the messages of an exchange of the cluster state, for both of its sides. It does
+ * not use the network.
  */
-record StateService(ClusterState clusterState, String cluster, Supplier<String> ringFingerprint) {
-  /** Of record bodies in one message; a large difference takes several exchanges. */
+record StateMessages(ClusterState clusterState, String cluster, Supplier<String> ringFingerprint) {
+  /** One message carries this many bytes of records. A large difference takes several exchanges. */
   private static final int MAX_RECORD_BYTES = 2 << 20;
 
   /** Asks whether the cluster states differ. */
