@@ -18,6 +18,7 @@ public final class DeclaredVolume {
 
   /** A document with this volume only. */
   private record Document(Map<String, VolumeSettings> volumes) {
+    @SuppressWarnings("UnusedMethod") // The binder of settings calls it.
     Document {
       volumes.keySet().forEach(VolumeSettings::checkName);
     }

@@ -112,6 +112,7 @@ public final class VersionHandover implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The set is a concurrent one.
   private void catchUp() {
     Set<String> reachable = new HashSet<>();
     for (String id : behind) {

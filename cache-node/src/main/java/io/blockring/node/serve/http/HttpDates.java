@@ -15,6 +15,7 @@ public final class HttpDates {
   private HttpDates() {}
 
   /** A date as HTTP's headers have it, in whole seconds: {@code Wed, 21 Oct 2026 07:28:00 GMT}. */
+  @SuppressWarnings("JavaUtilDate") // Netty's formatter takes a Date.
   public static String date(long epochMillis) {
     long second = Math.floorDiv(epochMillis, 1000);
     int index = Math.floorMod(second, RECENT.length);

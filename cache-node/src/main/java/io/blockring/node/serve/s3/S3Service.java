@@ -131,6 +131,7 @@ final class S3Service {
     return asker;
   }
 
+  @SuppressWarnings("ReferenceEquality") // ANYONE is a marker, not a value.
   private VolumeInfo allowedVolume(S3Request request, ApiKey asker) throws S3Exception {
     if (asker != ApiKey.ANYONE) {
       requireAllowed(request, asker);
