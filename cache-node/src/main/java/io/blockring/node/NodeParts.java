@@ -31,6 +31,7 @@ import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.metrics.ClusterMeters;
 import io.blockring.node.admin.metrics.EdgeMeters;
 import io.blockring.node.admin.metrics.Metrics;
+import io.blockring.node.admin.metrics.OriginMeters;
 import io.blockring.node.admin.metrics.PeerMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
 import io.blockring.node.admin.metrics.StoreMeters;
@@ -88,7 +89,8 @@ import io.blockring.node.volumes.Budgets;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.LiveVolumes;
 import io.blockring.node.volumes.Mirrors;
-import io.blockring.node.volumes.VolumeBindings;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
 import io.blockring.node.warm.ChecksumComparison;
@@ -240,15 +242,15 @@ final class NodeParts implements AutoCloseable {
   }
 
   /** The buckets, and what they may be asked for. */
-  private record Mounted(Budgets budgets, VolumeBindings bindings, VolumeTable table) {}
+  private record Mounted(Budgets budgets, VolumeFactory bindings, VolumeTable table) {}
 
   private Mounted volumes(Base base) throws StartException {
     Cluster cluster = base.cluster;
     Budgets budgets =
         closing(
             new Budgets(base.state.path().resolve("budgets"), () -> cluster.view().shareOfSelf()));
-    VolumeBindings bindings = closing(new VolumeBindings(settings, budgets, metrics));
-    VolumeTable table = bindings.table();
+    VolumeFactory bindings = new VolumeFactory(settings, budgets, base.largestBlock);
+    VolumeTable table = new VolumeTable(List.of());
     table.bypass(cluster.view().bypasses());
     cluster.onChange(view -> table.bypass(view.bypasses()));
     return new Mounted(budgets, bindings, table);
@@ -364,7 +366,7 @@ final class NodeParts implements AutoCloseable {
             blocks,
             resolver.versions(),
             cluster::view,
-            VolumeTable.Bound::list);
+            Volume::list);
     return new Reading(
         counters, blocks, resolver, handoff, background, versions, indexes, keys, held, namespace);
   }
@@ -383,7 +385,7 @@ final class NodeParts implements AutoCloseable {
     return new Resolver(
         versions,
         name -> indexes.known(name.volume(), name.key(), "", "", 1),
-        fills,
+        fills::adopt,
         settings.timeouts().read(),
         name -> mayBeHeld(cluster.view(), name),
         System::nanoTime);
@@ -392,7 +394,7 @@ final class NodeParts implements AutoCloseable {
   /** What people do with the cluster, and what it says of itself. */
   private record Operating(
       Mirrors mirrors,
-      LiveVolumes volumes,
+      VolumeTable table,
       LocalStats stats,
       OwnerClient owners,
       Warmups warmups,
@@ -406,19 +408,19 @@ final class NodeParts implements AutoCloseable {
       throws StartException {
     String nodeId = base.state.nodeId();
     Cluster cluster = base.cluster;
-    Mirrors mirrors = new Mirrors(cluster, base.clusterState);
+    Mirrors mirrors =
+        new Mirrors(cluster, base.clusterState, mounted.bindings::writer, reading.namespace);
     LiveVolumes live =
         closing(
             new LiveVolumes(
                 nodeId,
-                settings,
                 base.declared,
                 mounted.bindings,
-                base.largestBlock,
+                mounted.table,
+                mirrors,
                 all -> base.store.keep(LocalStore.keepings(all)),
-                new LiveVolumes.Mirroring(mirrors, reading.namespace, metrics)));
-    closing(mirrors);
-    closing(live.follow());
+                new OriginMeters(metrics, mounted.table, mounted.budgets, mirrors)::show));
+    live.start();
     long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
     SampleHistory history =
         closing(
@@ -447,8 +449,7 @@ final class NodeParts implements AutoCloseable {
     OwnerClient forGates = owners.with(reading.namespace.with(reading.indexes::listAnew));
     Warmups warmups = closing(new Warmups(cluster, base.control, warmSets, owners, forGates));
     WarmupMeters.bind(metrics, warmups);
-    Imports imports =
-        closing(new Imports(reading.indexes, mounted.table, cluster, live::settingsOf));
+    Imports imports = closing(new Imports(reading.indexes, mounted.table, cluster));
 
     WarmupMeters.bindListings(metrics, reading.indexes, imports, reading.versions);
     DeclaredObjects declared =
@@ -462,7 +463,7 @@ final class NodeParts implements AutoCloseable {
     ClusterMeters.bindDrift(metrics, declared::drifted);
     return new Operating(
         mirrors,
-        live,
+        mounted.table,
         new LocalStats(
             base.store,
             history,
@@ -489,7 +490,7 @@ final class NodeParts implements AutoCloseable {
             new CacheOnWrite(reading.namespace, base.store, filling.buffers, view, base.control));
     EdgeMeters.bindWrites(metrics, versions::markedKeys, spool::bytes, cache::failures);
     WriteMarks marks = new WriteMarks(view, base.control, versions, settings.timeouts().control());
-    return new Writes(operating.volumes::bucketVolumes, marks, spool, cache);
+    return new Writes(reading.keys.volumes(), marks, spool, cache);
   }
 
   private ReadSampler sampler(Base base, Mounted mounted, Filling filling, ReadHistory reads) {
@@ -554,10 +555,7 @@ final class NodeParts implements AutoCloseable {
     checks.put("limits", () -> HostChecks.limits(base.declared.withDeclared(), base.memory));
     checks.put("kernel", HostChecks::kernel);
     checks.put("ports", () -> PortChecks.run(base.cluster));
-    checks.put(
-        "buckets",
-        new BucketChecks(
-            operating.volumes::openVolumes, (place, volume) -> place.settings(settings, volume)));
+    checks.put("buckets", new BucketChecks(operating.table, settings));
     checks.put(
         "certificates",
         () -> CertificateChecks.run(base.security, settings.advertisedHost(), Instant.now()));
@@ -586,7 +584,6 @@ final class NodeParts implements AutoCloseable {
             reading.indexes,
             operating.imports,
             mounted.table,
-            operating.volumes::settingsOf,
             reading.resolver.versions(),
             base.security.events());
     DoctorHandler doctor =
@@ -606,12 +603,9 @@ final class NodeParts implements AutoCloseable {
             List.of(doctor.route()),
             new ReadsHandler(gatherer, namespace).routes(),
             new VolumesHandler(
-                    cluster,
-                    mounted.table,
-                    operating.volumes::settingsOf,
-                    new AllowedOrigins(settings))
+                    cluster, mounted.table, operating.mirrors, new AllowedOrigins(settings))
                 .routes(),
-            List.of(operating.mirrors.route(), AdminServer.readiness(isReady::get)),
+            List.of(AdminServer.readiness(isReady::get)),
             operating.declared.routes(),
             new BlocksHandler(cluster, namespace, base.control, owners, listings).routes(),
             new ListingHandler(listings, namespace).routes(),

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A mirror's own bucket as a tier. It never has the last word: what it lacks, has of another
  * version, or does not say in time, the source region is asked for, from the first missing byte.
  */
-public final class LocalBucket implements BlockSource {
+public final class LocalBucket implements BlockSource, AutoCloseable {
   /**
    * For this time a missing copy is not asked for again, unless the replicator says that it copied.
    */
@@ -202,5 +202,10 @@ public final class LocalBucket implements BlockSource {
       return !Thread.currentThread().isInterrupted()
           && !(isTooShort && System.nanoTime() - deadlineNanos >= 0);
     }
+  }
+
+  @Override
+  public void close() {
+    copies.close();
   }
 }

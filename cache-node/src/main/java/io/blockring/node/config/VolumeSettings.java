@@ -4,6 +4,7 @@ import static io.blockring.node.config.Settings.check;
 
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
 import io.blockring.origin.IdentityMode;
@@ -153,6 +154,11 @@ public record VolumeSettings(
         authoritativeOrigin().canonicalEndpoint(),
         (int) blockBytes.bytes(),
         identity.name().toLowerCase(Locale.ROOT));
+  }
+
+  /** Returns what readers learn of a volume with these settings. */
+  public VolumeInfo info(String name) {
+    return new VolumeInfo(name, id(), (int) blockBytes.bytes(), replicas, freshness.longest());
   }
 
   /**

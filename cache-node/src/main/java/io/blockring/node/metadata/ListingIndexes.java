@@ -15,6 +15,7 @@ import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.node.config.StartException;
 import io.blockring.node.volumes.BucketHealth.LastKnown;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.listing.ListingIndex;
 import io.blockring.wire.v1.IndexRecord;
@@ -117,7 +118,7 @@ public final class ListingIndexes implements AutoCloseable {
    * volume's freshness demands.
    */
   public ListPage list(
-      VolumeTable.Bound volume,
+      Volume volume,
       String prefix,
       String delimiter,
       String startAfter,
@@ -125,7 +126,7 @@ public final class ListingIndexes implements AutoCloseable {
       long deadlineNanos)
       throws OriginException {
     if (isFresh(volume)) {
-      ListPage known = known(volume.volume().id(), prefix, delimiter, startAfter, maxKeys);
+      ListPage known = known(volume.id(), prefix, delimiter, startAfter, maxKeys);
       if (known != null) {
         return known;
       }
@@ -135,7 +136,7 @@ public final class ListingIndexes implements AutoCloseable {
 
   /** The same from the bucket. The index answers only during an outage. */
   public ListPage listAnew(
-      VolumeTable.Bound volume,
+      Volume volume,
       String prefix,
       String delimiter,
       String startAfter,
@@ -151,7 +152,7 @@ public final class ListingIndexes implements AutoCloseable {
         };
     Supplier<@Nullable LastKnown<ListPage>> lastKnown =
         () -> {
-          VolumeId id = volume.volume().id();
+          VolumeId id = volume.id();
           Open index = open.get(id);
           boolean isComplete = index != null && index.record().getIsComplete();
           ListPage page = isComplete ? known(id, prefix, delimiter, startAfter, maxKeys) : null;
@@ -181,16 +182,16 @@ public final class ListingIndexes implements AutoCloseable {
     }
   }
 
-  private boolean isFresh(VolumeTable.Bound volume) {
-    VolumeId id = volume.volume().id();
+  private boolean isFresh(Volume volume) {
+    VolumeId id = volume.id();
     Open index = open.get(id);
     if (index == null || !index.record().getIsComplete()) {
       return false;
     }
     Duration freshness =
-        volume.freshness().equals(Resolver.IMMUTABLE)
+        volume.info().freshness().equals(Resolver.IMMUTABLE)
             ? LONGEST_FRESHNESS_OF_IMMUTABLE
-            : volume.freshness();
+            : volume.info().freshness();
     long asOf = index.record().getAsOfEpochMillis();
     return asOf >= changedEpochMillis.getOrDefault(id, startedEpochMillis)
         && System.currentTimeMillis() - asOf < freshness.toMillis();
@@ -271,7 +272,7 @@ public final class ListingIndexes implements AutoCloseable {
   public long bytesFor(VolumeId volume) {
     long others =
         volumes.all().stream()
-            .map(bound -> bound.volume().id())
+            .map(Volume::id)
             .filter(other -> !other.equals(volume))
             .mapToLong(other -> record(other).getFileBytes())
             .sum();
@@ -326,17 +327,16 @@ public final class ListingIndexes implements AutoCloseable {
   public void copyMissing() throws IOException {
     Set<String> named = new HashSet<>();
     int lacking = 0;
-    for (VolumeTable.Bound bound : volumes.all()) {
-      VolumeId volume = bound.volume().id();
-      IndexRecord record = record(volume);
+    for (Volume volume : volumes.all()) {
+      IndexRecord record = record(volume.id());
       if (!record.getSha256().isEmpty()) {
         named.add(record.getSha256());
         try {
-          use(volume, record);
+          use(volume.id(), record);
         } catch (IOException e) {
           lacking++;
           if (missing == 0) { // Else it was logged, and is tried every few seconds.
-            log.info("the index of /{} is not here yet: {}", bound.volume().name(), e.toString());
+            log.info("the index of /{} is not here yet: {}", volume.name(), e.toString());
           }
         }
       }

@@ -7,6 +7,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ public record LocalResolver(VolumeTable volumes, Resolver resolver, Supplier<Clu
       @Nullable LastAnswer last,
       ReadScope scope)
       throws OriginException {
-    VolumeTable.Bound volume = volumes.byId(name.volume());
+    Volume volume = volumes.byId(name.volume());
     if (volume == null) {
       throw new OriginException(
           OriginException.Kind.NO_BUCKET, "this node has no volume " + name.volume());
@@ -38,8 +39,8 @@ public record LocalResolver(VolumeTable volumes, Resolver resolver, Supplier<Clu
     // Where others keep the bytes too, the next candidate need not fetch them with the key: they
     // are here or at the next owner.
     boolean isKept =
-        volume.volume().replicas() > 1 && view.get().belongsToAnother(name.placement().hash(0));
+        volume.info().replicas() > 1 && view.get().belongsToAnother(name.placement().hash(0));
     Namespace.Intent needed = isKept ? Namespace.Intent.STAT : intent;
-    return resolver.resolve(name, volume.mounted(), needed, isFresh, last, scope);
+    return resolver.resolve(name, volume, needed, isFresh, last, scope);
   }
 }

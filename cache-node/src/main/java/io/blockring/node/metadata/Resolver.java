@@ -9,12 +9,10 @@ import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.mirror.LocalBucket;
 import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.metadata.KnownVersions.Known;
-import io.blockring.node.read.fill.Fills;
-import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.BucketHealth.LastKnown;
+import io.blockring.node.volumes.Volume;
 import io.blockring.origin.Origin;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,26 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Resolver {
 
-  /**
-   * One volume, as far as resolving needs it.
-   *
-   * @param origin whose versions count: of a mirror the source region
-   * @param freshness how long an answer of the bucket counts; zero: every open asks
-   * @param tier of the origin's bytes
-   * @param copies a mirror's bucket; else null
-   */
-  public record Mounted(
-      Origin origin,
-      int blockBytes,
-      Duration freshness,
-      TierName tier,
-      @Nullable LocalBucket copies,
-      BucketHealth health) {
-
-    /** A volume without a source region and without a probe. */
-    public Mounted(Origin origin, int blockBytes, Duration freshness) {
-      this(origin, blockBytes, freshness, TierName.ORIGIN, null, BucketHealth.unwatched());
-    }
+  /** Takes over the body of a cold open, whose first bytes are the version's block 0. */
+  @FunctionalInterface
+  public interface FirstBlocks {
+    void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope);
   }
 
   /** The freshness of a volume whose keys are never overwritten: an answer is right for ever. */
@@ -75,7 +57,7 @@ public final class Resolver {
 
   private final KnownVersions versions;
   private final Function<ObjectName, @Nullable ListPage> index;
-  private final Fills fills;
+  private final FirstBlocks fills;
   private final Duration originDeadline;
   private final Predicate<ObjectName> mayBeHeld;
   private final LongSupplier nanoTime;
@@ -92,7 +74,7 @@ public final class Resolver {
   public Resolver(
       KnownVersions versions,
       Function<ObjectName, @Nullable ListPage> index,
-      Fills fills,
+      FirstBlocks fills,
       Duration originDeadline,
       Predicate<ObjectName> mayBeHeld,
       LongSupplier nanoTime) {
@@ -118,7 +100,7 @@ public final class Resolver {
    */
   public ObjectMetadata resolve(
       ObjectName name,
-      Mounted volume,
+      Volume volume,
       Intent intent,
       boolean isFresh,
       @Nullable LastAnswer last,
@@ -147,12 +129,12 @@ public final class Resolver {
    * How long another member may give an answer of {@link #resolve} to its readers: at most a
    * second, and never beyond the answer's freshness. See ADR 0047.
    */
-  public Duration reuseOf(ObjectName name, Mounted volume, ObjectMetadata answer) {
+  public Duration reuseOf(ObjectName name, Volume volume, ObjectMetadata answer) {
     Known known = fresh(name, volume);
     if (known == null || !answer.equals(known.metadata())) {
       return Duration.ZERO;
     }
-    long left = volume.freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
+    long left = volume.info().freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
     return Duration.ofNanos(Math.clamp(left, 0, LONGEST_REUSE.toNanos()));
   }
 
@@ -166,7 +148,7 @@ public final class Resolver {
             > replaced.metadata().lastModifiedEpochMillis();
   }
 
-  private @Nullable Known fresh(ObjectName name, Mounted volume) {
+  private @Nullable Known fresh(ObjectName name, Volume volume) {
     Known known = versions.get(name);
     // An object without an identity may get one when it is older.
     if (known == null
@@ -176,7 +158,7 @@ public final class Resolver {
     }
     long age = nanoTime.getAsLong() - known.askedNanos();
     boolean isOldAbsence = known.metadata() == null && age >= LONGEST_ABSENCE_NANOS;
-    return age < volume.freshness().toNanos() && !isOldAbsence ? known : null;
+    return age < volume.info().freshness().toNanos() && !isOldAbsence ? known : null;
   }
 
   private static ObjectMetadata found(@Nullable ObjectMetadata metadata) throws OriginException {
@@ -190,14 +172,14 @@ public final class Resolver {
   @SuppressWarnings("ReferenceEquality") // It asks whether its own request runs.
   private Future<ObjectMetadata> startRequest(
       ObjectName name,
-      Mounted volume,
+      Volume volume,
       Intent intent,
       boolean isFresh,
       @Nullable LastAnswer last,
       ReadScope scope) {
 
     // An earlier request could answer with what was true before this caller asked.
-    boolean mayJoin = !isFresh && !volume.freshness().isZero() && !versions.isMarked(name);
+    boolean mayJoin = !isFresh && !volume.info().freshness().isZero() && !versions.isMarked(name);
     FutureTask<ObjectMetadata> request =
         new FutureTask<>(
             () -> {
@@ -222,7 +204,7 @@ public final class Resolver {
 
   /** Returns null when there is no such key. */
   private @Nullable ObjectMetadata askBucket(
-      ObjectName name, Mounted volume, Intent intent, @Nullable LastAnswer last, ReadScope scope)
+      ObjectName name, Volume volume, Intent intent, @Nullable LastAnswer last, ReadScope scope)
       throws OriginException {
     // Counted from before the request: the answer may have been true only then.
     long askedNanos = nanoTime.getAsLong();
@@ -234,7 +216,7 @@ public final class Resolver {
     ObjectMetadata metadata = null;
     try {
       metadata =
-          intent == Intent.READ && isCold && volume.copies() == null && !mayBeHeld.test(name)
+          intent == Intent.READ && isCold && volume.localBucket() == null && !mayBeHeld.test(name)
               ? getFirst(name, volume, System.nanoTime() + originDeadline.toNanos(), scope)
               : volume.origin().head(name.key(), System.nanoTime() + headTimeout.toNanos());
     } catch (OriginException e) {
@@ -255,10 +237,10 @@ public final class Resolver {
    * Only the bucket can say that a key does not exist, so a known absence gives null.
    */
   private @Nullable LastKnown<ObjectMetadata> lastKnown(
-      ObjectName name, Mounted volume, @Nullable LastAnswer last, ReadScope scope) {
+      ObjectName name, Volume volume, @Nullable LastAnswer last, ReadScope scope) {
     Known known = latest(name, last);
-    if (known == null && volume.copies() != null && !versions.isReplacedSince(name, 0)) {
-      known = Known.secondHand(volume.copies().recorded(name.key(), scope.deadlineNanos()), 0);
+    if (known == null && volume.localBucket() != null && !versions.isReplacedSince(name, 0)) {
+      known = Known.secondHand(volume.localBucket().recorded(name.key(), scope.deadlineNanos()), 0);
     }
     return known == null || known.metadata() == null || known.metadata().identity() == null
         ? null
@@ -313,11 +295,11 @@ public final class Resolver {
   }
 
   private ObjectMetadata getFirst(
-      ObjectName name, Mounted volume, long deadlineNanos, ReadScope scope) throws OriginException {
+      ObjectName name, Volume volume, long deadlineNanos, ReadScope scope) throws OriginException {
     Origin origin = volume.origin().askedFor(scope.forWhom());
     Origin.Body body;
     try {
-      body = origin.getFirst(name.key(), volume.blockBytes(), deadlineNanos);
+      body = origin.getFirst(name.key(), volume.info().blockBytes(), deadlineNanos);
     } catch (OriginException e) {
       if (e.kind() == OriginException.Kind.THROTTLED && !e.isOfOrigin()) {
         // There are no bytes to be had now, but the version is known by its metadata too.
@@ -330,7 +312,7 @@ public final class Resolver {
       body.close();
     } else {
       Version version =
-          new Version(name, metadata.identity(), metadata.size(), volume.blockBytes());
+          new Version(name, metadata.identity(), metadata.size(), volume.info().blockBytes());
       fills.adopt(version, body, volume.tier(), scope);
     }
     return metadata;

@@ -6,6 +6,7 @@ import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.KnownVersions.Entry;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import java.io.IOException;
 import java.time.Duration;
@@ -151,10 +152,10 @@ public final class VersionHandover implements AutoCloseable {
   }
 
   private List<Member> resolvers(ClusterView now, ObjectName name) {
-    VolumeTable.Bound bound = volumes.byId(name.volume());
+    Volume volume = volumes.byId(name.volume());
     List<Member> candidates = now.candidates(name.placement().hash(0));
     return candidates.subList(
-        0, Math.min(candidates.size(), bound == null ? 1 : bound.volume().replicas()));
+        0, Math.min(candidates.size(), volume == null ? 1 : volume.info().replicas()));
   }
 
   /** Makes at least one call to a live member. A member that does not take all has to catch up. */

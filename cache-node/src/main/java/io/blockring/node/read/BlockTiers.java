@@ -12,6 +12,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
 import io.blockring.node.read.fill.FillTiers;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
@@ -100,9 +101,9 @@ public final class BlockTiers implements FillTiers {
   @Override
   public List<Tier> own(BlockRange block) {
     asked.remove(block.key());
-    VolumeTable.Bound volume = volumes.of(block.version());
+    Volume volume = volumes.of(block.version());
     if (volumes.isBypassed(block.version())) {
-      return volume.buckets();
+      return volume.tiers();
     }
     List<Tier> tiers = new ArrayList<>();
     tiers.add(new Tier("own SSD", ownDisks::readIfWorthWaiting));
@@ -114,7 +115,7 @@ public final class BlockTiers implements FillTiers {
             .filter(member -> volume.health().outage() != null || peers.isWorthAPeek(member, block))
             .toList();
     tiers.addAll(members(others, Kind.PEEK));
-    tiers.addAll(volume.buckets());
+    tiers.addAll(volume.tiers());
     return tiers;
   }
 
@@ -171,7 +172,7 @@ public final class BlockTiers implements FillTiers {
 
   private int replicas(BlockRange block) {
     // A fill or a copy may outlive its volume.
-    VolumeTable.Bound bound = volumes.byId(block.version().name().volume());
-    return bound == null ? 1 : bound.volume().replicas();
+    Volume volume = volumes.byId(block.version().name().volume());
+    return volume == null ? 1 : volume.info().replicas();
   }
 }

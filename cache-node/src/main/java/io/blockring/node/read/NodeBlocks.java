@@ -9,6 +9,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.read.fill.Fills;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
@@ -45,8 +46,8 @@ public final class NodeBlocks implements ServedBlocks {
 
   @Override
   public int blockBytes(VolumeId volume) {
-    VolumeTable.Bound bound = volumes.byId(volume);
-    return bound == null ? -1 : bound.volume().blockBytes();
+    Volume bound = volumes.byId(volume);
+    return bound == null ? -1 : bound.info().blockBytes();
   }
 
   @Override

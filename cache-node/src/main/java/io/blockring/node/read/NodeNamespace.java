@@ -19,6 +19,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.metadata.KnownVersions;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
 import java.io.IOException;
@@ -80,8 +81,8 @@ public final class NodeNamespace implements ServedObjects {
 
   @Override
   public @Nullable VolumeInfo volume(String name) {
-    VolumeTable.Bound bound = volumes.byName(name);
-    return bound == null ? null : bound.volume();
+    Volume bound = volumes.byName(name);
+    return bound == null ? null : bound.info();
   }
 
   @Override
@@ -98,7 +99,7 @@ public final class NodeNamespace implements ServedObjects {
       OpenObject open = opens.open(volume, key, intent, false, scope);
       long home = open.name().placement().hash(0);
       if (now.isOwner(home) && !now.belongsToAnother(home)) {
-        versions.opened(open, bound(volume).freshness(), now.ring());
+        versions.opened(open, bound(volume).info().freshness(), now.ring());
       } else if (scope.trafficClass() == TrafficClass.READ) {
         LastAnswer answer = opens.lastAnswer(open.name());
         if (answer != null) {
@@ -192,7 +193,7 @@ public final class NodeNamespace implements ServedObjects {
    * requests could answer from two versions.
    */
   static TierName readThrough(
-      VolumeTable.Bound volume,
+      Volume volume,
       OpenObject object,
       long offset,
       long length,
@@ -254,8 +255,8 @@ public final class NodeNamespace implements ServedObjects {
     }
   }
 
-  private VolumeTable.Bound bound(VolumeInfo volume) throws ReadException {
-    VolumeTable.Bound bound = volumes.byId(volume.id());
+  private Volume bound(VolumeInfo volume) throws ReadException {
+    Volume bound = volumes.byId(volume.id());
     if (bound == null) {
       throw new ReadException(
           ReadException.Kind.NOT_FOUND, "this node has no volume " + volume.name());

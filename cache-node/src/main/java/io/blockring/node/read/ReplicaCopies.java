@@ -83,7 +83,7 @@ public final class ReplicaCopies implements AutoCloseable {
   }
 
   private List<Routes.Member> owners(BlockRange block) {
-    VolumeInfo volume = volumes.of(block.version()).volume();
+    VolumeInfo volume = volumes.of(block.version()).info();
     return volume.replicas() == 1
         ? List.of()
         : routes.candidates(block.placementHash(), volume.replicas()).stream()

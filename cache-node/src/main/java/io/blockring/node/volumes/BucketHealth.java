@@ -146,11 +146,6 @@ public final class BucketHealth {
     }
   }
 
-  /** Never probes, and never uses a last known answer. */
-  public static BucketHealth unwatched() {
-    return new BucketHealth("", _ -> {}, () -> 0, PROBE_TIMEOUT, Duration.ZERO, System::nanoTime);
-  }
-
   /** Starts a probe if the last one began 5 s ago and has ended. Returns the end of the latest. */
   public synchronized CompletionStage<Void> probeIfDue() {
     boolean isDue = nanoTime.getAsLong() - probeStartNanos >= PROBE_INTERVAL.toNanos();

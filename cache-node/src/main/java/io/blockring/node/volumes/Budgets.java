@@ -2,6 +2,7 @@ package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.TierName;
 import io.blockring.node.config.PeriodicSave;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
@@ -12,7 +13,9 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * what it took since.
  */
 public final class Budgets implements AutoCloseable {
-  /** A volume's budget. */
   record Budgeted(VolumeId id, int blockBytes, OriginBudget budget) {}
 
   // The count of a removed volume goes on, because it may come back today.
@@ -32,6 +34,8 @@ public final class Budgets implements AutoCloseable {
   @GuardedBy("this")
   private final Map<String, OriginBudget.Day> restored = new HashMap<>();
 
+  private final Map<Map.Entry<String, TierName>, OriginCounters> counters =
+      new ConcurrentHashMap<>();
   private final DoubleSupplier share;
   private final PeriodicSave save;
   private String written = "";
@@ -77,6 +81,16 @@ public final class Budgets implements AutoCloseable {
       budget.restore(day);
     }
     return budget;
+  }
+
+  /** Returns the budget of a volume that was opened. */
+  public synchronized OriginBudget of(String volume) {
+    return Objects.requireNonNull(byVolume.get(volume)).budget();
+  }
+
+  /** Returns the counts of one origin of a volume. They go on when the volume is opened anew. */
+  public OriginCounters counters(String volume, TierName tier) {
+    return counters.computeIfAbsent(Map.entry(volume, tier), _ -> new OriginCounters());
   }
 
   synchronized List<Budgeted> all() {

@@ -9,7 +9,6 @@ import io.blockring.client.read.Namespace;
 import io.blockring.mirror.LocalBucket;
 import io.blockring.mirror.Replicator;
 import io.blockring.mirror.SourceReads;
-import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.cluster.state.ClusterState;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,75 +42,75 @@ public final class Mirrors implements AutoCloseable {
   /** Members find each other before the first comparison, or two would fill the same blocks. */
   private static final Duration SETTLING = Duration.ofSeconds(5);
 
-  private record One(
-      VolumeTable.Bound volume, VolumeSettings settings, @Nullable Replicator replicator) {}
+  private record Mirror(Volume volume, @Nullable Replicator replicator) {}
 
   private final Cluster cluster;
   private final ClusterState clusterState;
-  private final Map<String, One> byVolume = new ConcurrentSkipListMap<>();
+  private final Function<VolumeSettings, @Nullable Copies> writers;
+  private final Namespace namespace;
+  private final Map<String, Mirror> byVolume = new ConcurrentSkipListMap<>();
 
   @GuardedBy("this")
   private boolean isStarted;
 
-  public Mirrors(Cluster cluster, ClusterState clusterState) {
+  /**
+   * @param writers opens a mirror's bucket for its replicator; gives null when nothing is copied
+   * @param namespace a replicator reads the source through it
+   */
+  public Mirrors(
+      Cluster cluster,
+      ClusterState clusterState,
+      Function<VolumeSettings, @Nullable Copies> writers,
+      Namespace namespace) {
+    this.writers = writers;
+    this.namespace = namespace;
     this.cluster = cluster;
     this.clusterState = clusterState;
     clusterState.onChange(this::changed);
   }
 
-  /** A replicator, here or elsewhere, is further than it was. */
+  /** A new report means new copies, so reads may find what was missing before. */
   private void changed(Set<RecordKey> records) {
-    for (One one : byVolume.values()) {
-      if (!records.contains(key(one.volume()))) {
+    for (Mirror mirror : byVolume.values()) {
+      if (!records.contains(key(mirror.volume()))) {
         continue;
       }
-      LocalBucket own = one.volume().copies();
+      LocalBucket own = mirror.volume().localBucket();
       if (own != null) {
         own.forgetMissing();
       }
     }
   }
 
-  /** Adds a volume with a source of which nothing is copied. */
-  public void add(VolumeTable.Bound volume, VolumeSettings settings) {
-    add(new One(volume, settings, null));
-  }
-
-  private synchronized void add(One one) {
-    remove(one.volume().volume().name());
-    byVolume.put(one.volume().volume().name(), one);
-    if (isStarted && one.replicator() != null) {
-      one.replicator().start();
+  /** Replaces what is done for a volume of this name. Only a mirror needs anything. */
+  public synchronized void put(Volume volume) {
+    remove(volume.name());
+    if (!volume.settings().isMirror()) {
+      return;
+    }
+    Copies writer = writers.apply(volume.settings());
+    Replicator replicator = writer == null ? null : replicator(volume, writer);
+    byVolume.put(volume.name(), new Mirror(volume, replicator));
+    if (isStarted && replicator != null) {
+      replicator.start();
     }
   }
 
-  /** Ends what is done for a volume; one without a source is none of ours. */
+  /** Stops the replication of a volume, if it is a mirror. */
   public synchronized void remove(String volume) {
-    One before = byVolume.remove(volume);
+    Mirror before = byVolume.remove(volume);
     if (before != null && before.replicator() != null) {
       before.replicator().close();
     }
   }
 
-  /**
-   * Adds a volume with a source that is copied.
-   *
-   * @param writer of its own bucket; belongs to this from now on
-   */
-  public void add(
-      VolumeTable.Bound volume, VolumeSettings settings, Copies writer, Namespace namespace) {
-
-    Replicator replicator = replicator(volume, settings, writer, namespace);
-    add(new One(volume, settings, replicator));
-  }
-
-  private Replicator replicator(
-      VolumeTable.Bound volume, VolumeSettings settings, Copies writer, Namespace namespace) {
+  private Replicator replicator(Volume volume, Copies writer) {
+    VolumeSettings settings = volume.settings();
     RecordKey key = key(volume);
     return new Replicator(
-        volume.volume().name(),
+        volume.name(),
         cluster.view().selfId(),
-        new SourceReads(volume.origin(), namespace, volume.volume()),
+        new SourceReads(volume.origin(), namespace, volume.info()),
         writer,
         new Replicator.Limits(
             settings.mirror().rate().bytes(),
@@ -121,8 +121,8 @@ public final class Mirrors implements AutoCloseable {
         report -> publish(key, report));
   }
 
-  private static RecordKey key(VolumeTable.Bound volume) {
-    return new RecordKey(KIND, volume.volume().id().toString());
+  private static RecordKey key(Volume volume) {
+    return new RecordKey(KIND, volume.id().toString());
   }
 
   private void publish(RecordKey key, MirrorStatus report) {
@@ -138,70 +138,66 @@ public final class Mirrors implements AutoCloseable {
   public synchronized void start() {
     isStarted = true;
     byVolume.values().stream()
-        .map(One::replicator)
+        .map(Mirror::replicator)
         .filter(replicator -> replicator != null)
         .forEach(Replicator::start);
   }
 
-  /** What the cluster knows of a volume's replication; of one that is gone that it is starting. */
+  /** Returns the latest report of a replication. A volume that is gone counts as starting. */
   public MirrorStatus report(String volume) {
-    One one = byVolume.get(volume);
-    return one == null ? STARTING : report(one);
+    Mirror mirror = byVolume.get(volume);
+    return mirror == null ? STARTING : report(mirror);
   }
 
-  private MirrorStatus report(One one) {
-    StateRecord record = clusterState.get(key(one.volume()));
+  private MirrorStatus report(Mirror mirror) {
+    StateRecord record = clusterState.get(key(mirror.volume()));
     try {
       return record == null || record.isTombstone()
           ? STARTING
           : MirrorStatus.parseFrom(record.body());
     } catch (InvalidProtocolBufferException e) {
-      return STARTING; // of a version that says it in other words
+      return STARTING; // Another version of Blockring wrote it.
     }
   }
 
   /** What this node's own replicator did; null when it has none. */
-  public @Nullable MirrorStatus ownReport(String volume) {
-    One one = byVolume.get(volume);
-    return one == null || one.replicator() == null ? null : one.replicator().report();
+  public @Nullable MirrorStatus localReport(String volume) {
+    Mirror mirror = byVolume.get(volume);
+    return mirror == null || mirror.replicator() == null ? null : mirror.replicator().report();
   }
 
   /** Whether this node's questions are kept away from a volume's own bucket. */
-  public boolean isOwnLeftAlone(String volume) {
-    One one = byVolume.get(volume);
-    Breaker own = one == null ? null : ownBreaker(one);
+  public boolean isLocalBucketAvoided(String volume) {
+    Mirror mirror = byVolume.get(volume);
+    Breaker own = mirror == null ? null : localBreaker(mirror);
     return own != null && own.isOpen();
   }
 
-  private static @Nullable Breaker ownBreaker(One one) {
-    LocalBucket own = one.volume().copies();
+  private static @Nullable Breaker localBreaker(Mirror mirror) {
+    LocalBucket own = mirror.volume().localBucket();
     return own == null ? null : own.breaker();
   }
 
-  /** For operators. */
-  public Route route() {
-    return Route.of("GET", "mirrors", call -> Map.of("mirrors", all()));
-  }
-
-  private List<MirrorStatus> all() {
+  /** Returns the status of each mirror, in the order of their names. */
+  public List<MirrorStatus> all() {
     return byVolume.values().stream().map(this::status).toList();
   }
 
-  private MirrorStatus status(One one) {
+  private MirrorStatus status(Mirror mirror) {
     MirrorStatus report =
-        one.replicator() == null ? MirrorStatus.getDefaultInstance() : report(one);
+        mirror.replicator() == null ? MirrorStatus.getDefaultInstance() : report(mirror);
     return report.toBuilder()
-        .setVolume(one.volume().volume().name())
-        .setSource(one.settings().source().url())
-        .setOrigin(one.settings().origin().url())
+        .setVolume(mirror.volume().name())
+        .setSource(mirror.volume().settings().source().url())
+        .setOrigin(mirror.volume().settings().origin().url())
         .setCopied(report.getCopied()) // Nothing yet is 0, not null.
-        .setRateBytesPerSecond(one.settings().mirror().rate().bytes())
-        .setOriginState(bucket(ownBreaker(one)))
+        .setRateBytesPerSecond(mirror.volume().settings().mirror().rate().bytes())
+        .setOriginState(bucket(localBreaker(mirror)))
         .setSourceState(
-            one.volume().health().outage() == null
+            mirror.volume().health().outage() == null
                 ? MirrorStatus.Bucket.ANSWERS
                 : MirrorStatus.Bucket.LEFT_ALONE)
-        .setStaleAnswers(one.volume().health().staleAnswers())
+        .setStaleAnswers(mirror.volume().health().staleAnswers())
         .build();
   }
 
@@ -212,12 +208,11 @@ public final class Mirrors implements AutoCloseable {
     return breaker.isOpen() ? MirrorStatus.Bucket.LEFT_ALONE : MirrorStatus.Bucket.ANSWERS;
   }
 
-  /** What is not as it should be. */
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
-    for (One one : byVolume.values()) {
-      String volume = one.volume().volume().name();
-      Breaker own = ownBreaker(one);
+    for (Mirror mirror : byVolume.values()) {
+      String volume = mirror.volume().name();
+      Breaker own = localBreaker(mirror);
       if (own != null && own.isOpen()) {
         problems.add(
             Problems.degraded(
@@ -227,8 +222,8 @@ public final class Mirrors implements AutoCloseable {
                     + own.reason()));
       }
 
-      MirrorStatus report = report(one);
-      if (!report.getTrouble().isEmpty() && one.replicator() != null) {
+      MirrorStatus report = report(mirror);
+      if (!report.getTrouble().isEmpty() && mirror.replicator() != null) {
         problems.add(Problems.degraded("mirror_failing", volume, report.getTrouble()));
       }
     }
@@ -237,9 +232,9 @@ public final class Mirrors implements AutoCloseable {
 
   @Override
   public void close() {
-    for (One one : byVolume.values()) {
-      if (one.replicator() != null) {
-        one.replicator().close();
+    for (Mirror mirror : byVolume.values()) {
+      if (mirror.replicator() != null) {
+        mirror.replicator().close();
       }
     }
   }

@@ -9,6 +9,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
@@ -57,7 +58,7 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
   }
 
   private @Nullable ObjectChecksum checksum(Version version) throws ReadException {
-    VolumeTable.Bound volume = volumes.byId(version.name().volume());
+    Volume volume = volumes.byId(version.name().volume());
     if (volume == null) {
       return null;
     }

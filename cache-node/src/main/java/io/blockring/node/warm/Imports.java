@@ -10,6 +10,7 @@ import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.CronSchedule;
 import io.blockring.warmup.listing.ListingImport;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,24 +45,15 @@ public final class Imports implements AutoCloseable {
   private final ListingIndexes indexes;
   private final VolumeTable volumes;
   private final Cluster cluster;
-  private final Function<String, @Nullable VolumeSettings> settingsOf;
   private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
   private final Map<Import.State, Long> ended = new ConcurrentHashMap<>();
   private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::tick);
   private volatile boolean isClosed;
 
-  /**
-   * @param settingsOf returns a volume's settings by its name, or null if it has none
-   */
-  public Imports(
-      ListingIndexes indexes,
-      VolumeTable volumes,
-      Cluster cluster,
-      Function<String, @Nullable VolumeSettings> settingsOf) {
+  public Imports(ListingIndexes indexes, VolumeTable volumes, Cluster cluster) {
     this.indexes = indexes;
     this.volumes = volumes;
     this.cluster = cluster;
-    this.settingsOf = settingsOf;
   }
 
   /** An import that runs here. */
@@ -74,8 +65,8 @@ public final class Imports implements AutoCloseable {
     private final ListingImport listing;
     private final Thread thread;
 
-    Job(VolumeTable.Bound bound, Import order) {
-      this.volume = bound.volume().id();
+    Job(Volume bound, Import order) {
+      this.volume = bound.id();
       this.order = order;
       this.file = indexes.newFile(order.getId());
       this.indexHere = indexes.file(volume);
@@ -188,15 +179,15 @@ public final class Imports implements AutoCloseable {
    * Starts the imports that are due or were broken off, and records the progress of running ones.
    */
   synchronized void look(long nowEpochMillis) {
-    for (VolumeTable.Bound bound : volumes.all()) {
-      VolumeId volume = bound.volume().id();
+    for (Volume bound : volumes.all()) {
+      VolumeId volume = bound.id();
       Job job = running.get(volume);
       Import last = indexes.record(volume).getLastImport();
       if (job != null) {
         job.reportOrStop();
       } else if (isBrokenOff(volume, last)) {
         begin(bound, last.getId(), last.getStartedEpochMillis());
-      } else if (isDue(bound.volume(), last, nowEpochMillis)) {
+      } else if (isDue(bound, last, nowEpochMillis)) {
         begin(bound, newId(), nowEpochMillis);
       }
     }
@@ -222,12 +213,9 @@ public final class Imports implements AutoCloseable {
   }
 
   /** A missed import starts at once. A failed one waits for the next scheduled time. */
-  private boolean isDue(VolumeInfo volume, Import last, long nowEpochMillis) {
-    VolumeSettings settings = settingsOf.apply(volume.name());
-    if (settings == null
-        || settings.importSchedule().isEmpty()
-        || isRunning(last)
-        || !isMine(volume.id())) {
+  private boolean isDue(Volume volume, Import last, long nowEpochMillis) {
+    VolumeSettings settings = volume.settings();
+    if (settings.importSchedule().isEmpty() || isRunning(last) || !isMine(volume.id())) {
       return false;
     }
     return CronSchedule.parse(settings.importSchedule())
@@ -239,8 +227,7 @@ public final class Imports implements AutoCloseable {
   }
 
   /** Returns null when too many run already. */
-  private synchronized @Nullable Job begin(
-      VolumeTable.Bound bound, String id, long startedEpochMillis) {
+  private synchronized @Nullable Job begin(Volume bound, String id, long startedEpochMillis) {
     if (running.size() >= MAX_RUNNING) {
       return null;
     }
@@ -248,9 +235,9 @@ public final class Imports implements AutoCloseable {
         Import.newBuilder()
             .setId(id)
             .setNode(cluster.view().selfId())
-            .setPath("/" + bound.volume().name() + "/")
+            .setPath("/" + bound.name() + "/")
             .setStartedEpochMillis(startedEpochMillis)
-            .setExpected(indexes.record(bound.volume().id()).getLastImport().getListed())
+            .setExpected(indexes.record(bound.id()).getLastImport().getListed())
             .build();
     Job job = new Job(bound, order);
     indexes.edit(job.volume, record -> record.toBuilder().setLastImport(order).build());
@@ -269,7 +256,7 @@ public final class Imports implements AutoCloseable {
     if (isRunning(last) && (running.containsKey(volume.id()) || isAlive(last.getNode()))) {
       return last;
     }
-    VolumeTable.Bound bound = Objects.requireNonNull(volumes.byId(volume.id()));
+    Volume bound = Objects.requireNonNull(volumes.byId(volume.id()));
     Job job = begin(bound, newId(), System.currentTimeMillis());
     if (job == null) {
       throw new OperationException(
@@ -287,8 +274,8 @@ public final class Imports implements AutoCloseable {
   /** Returns the last import of each volume, the newest first. */
   public List<Import> all() {
     List<Import> all = new ArrayList<>();
-    for (VolumeTable.Bound bound : volumes.all()) {
-      Import last = now(bound.volume().id());
+    for (Volume bound : volumes.all()) {
+      Import last = now(bound.id());
       if (!last.getId().isEmpty()) {
         all.add(last);
       }
@@ -303,8 +290,8 @@ public final class Imports implements AutoCloseable {
    * @throws OperationException of kind NOT_FOUND when it is no volume's last import
    */
   public Import cancel(String id) throws OperationException {
-    for (VolumeTable.Bound bound : volumes.all()) {
-      VolumeId volume = bound.volume().id();
+    for (Volume bound : volumes.all()) {
+      VolumeId volume = bound.id();
       if (indexes.record(volume).getLastImport().getId().equals(id)) {
         return cancel(volume, id);
       }

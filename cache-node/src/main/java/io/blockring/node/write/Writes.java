@@ -4,45 +4,33 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.volumes.BucketVolume;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the S3 endpoint needs for writes.
- *
- * @param volumes gives all volumes of this node that show a bucket, as they are now
- */
-public record Writes(
-    Supplier<List<BucketVolume>> volumes, WriteMarks marks, UploadSpool spool, CacheOnWrite cache) {
+/** What the S3 endpoint needs for writes. */
+public record Writes(VolumeTable volumes, WriteMarks marks, UploadSpool spool, CacheOnWrite cache) {
 
   /** Returns null when no volume of a bucket has this name. */
-  public @Nullable BucketVolume volume(String name) {
-    return volumes.get().stream()
-        .filter(volume -> volume.name().equals(name))
-        .findAny()
-        .orElse(null);
+  public @Nullable Volume volume(String name) {
+    Volume volume = volumes.byName(name);
+    return volume == null || !volume.location().provider().takesWrites() ? null : volume;
   }
 
   /** Returns the names of these keys in every volume that shows them: volumes may overlap. */
-  public List<ObjectName> names(BucketVolume written, List<String> keys) {
+  public List<ObjectName> names(Volume written, List<String> keys) {
     List<ObjectName> names = new ArrayList<>();
-    for (BucketVolume volume : volumes.get().stream().filter(written::sharesBucket).toList()) {
-      String prefix = volume.location().prefix();
+    for (Volume volume : volumes.all().stream().filter(written::sharesBucket).toList()) {
+      String prefix = volume.inBucket("");
       keys.stream()
           .map(written::inBucket)
           // Stores on file systems write a//b and /a/b to a/b.
           .flatMap(key -> Stream.of(key, key.replaceAll("(^|/)/+", "$1")).distinct())
           .filter(key -> key.startsWith(prefix) && !key.equals(prefix))
-          .forEach(
-              key ->
-                  names.add(
-                      new ObjectName(
-                          volume.bound().volume().id(), key.substring(prefix.length()))));
+          .forEach(key -> names.add(new ObjectName(volume.id(), key.substring(prefix.length()))));
     }
     return names;
   }
@@ -55,8 +43,8 @@ public record Writes(
       ListPage page = indexed.list(volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
       long asOf = page.asOfEpochMillis();
       if (asOf == 0
-          || !showsWrites(volume.volume().name())
-          || !versions.isAnyReplacedSince(volume.volume().id(), prefix, asOf)) {
+          || !showsWrites(volume)
+          || !versions.isAnyReplacedSince(volume.id(), prefix, asOf)) {
         return page;
       }
       OriginException outage = volume.health().totalOutage();
@@ -67,10 +55,8 @@ public record Writes(
     };
   }
 
-  private boolean showsWrites(String name) {
-    BucketVolume listed = volume(name);
-    return listed != null
-        && volumes.get().stream()
-            .anyMatch(volume -> volume.settings().writable() && volume.sharesBucket(listed));
+  private boolean showsWrites(Volume listed) {
+    return volumes.all().stream()
+        .anyMatch(volume -> volume.settings().writable() && volume.sharesBucket(listed));
   }
 }

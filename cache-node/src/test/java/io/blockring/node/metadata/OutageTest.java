@@ -24,6 +24,8 @@ import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
 import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.BucketHealth.Cause;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.Volume;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import java.io.IOException;
@@ -336,7 +338,7 @@ class OutageTest {
     return new Resolver(
         new KnownVersions(_ -> {}, clock::get),
         _ -> index,
-        fills,
+        fills::adopt,
         FRESHNESS,
         _ -> false,
         clock::get);
@@ -383,8 +385,8 @@ class OutageTest {
   }
 
   private long open(boolean isFresh) throws OriginException {
-    Resolver.Mounted volume =
-        new Resolver.Mounted(origin, BLOCK, FRESHNESS, TierName.ORIGIN, copies, health);
+    Volume volume =
+        TestVolumes.of(TestVolumes.info(BLOCK), origin, FRESHNESS, TierName.ORIGIN, copies, health);
     return resolver
         .resolve(name, volume, Intent.STAT, isFresh, last, ReadScope.forReader(60_000))
         .size();

@@ -20,6 +20,8 @@ import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.Volume;
 import io.blockring.origin.BudgetedOrigin;
 import io.blockring.origin.OriginBudget;
 import io.blockring.ring.Ring;
@@ -65,7 +67,7 @@ class ResolverTest {
       new Resolver(
           new KnownVersions(_ -> {}, clock::get),
           _ -> null,
-          fills,
+          fills::adopt,
           Duration.ofSeconds(5),
           name -> false,
           clock::get);
@@ -105,8 +107,7 @@ class ResolverTest {
     OriginBudget spent =
         new OriginBudget(
             "models", new OriginBudget.Limits(0, 1, 0), () -> 1, () -> 64, () -> 0, clock::get);
-    Resolver.Mounted frugal =
-        new Resolver.Mounted(new BudgetedOrigin(origin, spent), BLOCK, Resolver.IMMUTABLE);
+    Volume frugal = TestVolumes.of(new BudgetedOrigin(origin, spent), BLOCK, Resolver.IMMUTABLE);
     ObjectMetadata answer = resolver.resolve(name, frugal, Intent.READ, false, null, scope);
     assertThat(found(answer).size()).isEqualTo(10_000);
     assertThat(origin.gets).hasValue(0);
@@ -231,7 +232,7 @@ class ResolverTest {
         new Resolver(
             new KnownVersions(_ -> {}, clock::get),
             _ -> null,
-            fills,
+            fills::adopt,
             Duration.ofSeconds(5),
             name -> false,
             clock::get);
@@ -240,7 +241,7 @@ class ResolverTest {
     ObjectMetadata answer =
         restarted.resolve(
             name,
-            new Resolver.Mounted(origin, BLOCK, Resolver.IMMUTABLE),
+            TestVolumes.of(origin, BLOCK, Resolver.IMMUTABLE),
             Intent.READ,
             false,
             null,
@@ -260,7 +261,7 @@ class ResolverTest {
         new Resolver(
             new KnownVersions(_ -> {}, clock::get),
             _ -> null,
-            fills,
+            fills::adopt,
             Duration.ofSeconds(5),
             name -> false,
             clock::get);
@@ -268,7 +269,7 @@ class ResolverTest {
     ObjectMetadata answer =
         other.resolve(
             name,
-            new Resolver.Mounted(origin, BLOCK, Resolver.IMMUTABLE),
+            TestVolumes.of(origin, BLOCK, Resolver.IMMUTABLE),
             Intent.READ,
             false,
             null,
@@ -287,11 +288,11 @@ class ResolverTest {
         new Resolver(
             new KnownVersions(_ -> {}, clock::get),
             _ -> null,
-            fills,
+            fills::adopt,
             Duration.ofSeconds(5),
             name::equals,
             clock::get);
-    Resolver.Mounted mounted = new Resolver.Mounted(origin, BLOCK, ttl(30));
+    Volume mounted = TestVolumes.of(origin, BLOCK, ttl(30));
     assertThat(asking.resolve(name, mounted, Intent.READ, false, null, scope).size()).isEqualTo(10);
     assertThat(origin.heads).hasValue(1);
     assertThat(origin.gets).hasValue(0);
@@ -306,7 +307,7 @@ class ResolverTest {
     Ring other = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("b", 1, "")));
     ObjectMetadata found =
         resolver.resolve(
-            name, new Resolver.Mounted(origin, BLOCK, ttl(30)), Intent.READ, false, null, scope);
+            name, TestVolumes.of(origin, BLOCK, ttl(30)), Intent.READ, false, null, scope);
     OpenObject open = OpenObject.of(volume, name, found);
     resolver.versions().opened(open, ttl(30), ring);
     assertThat(resolver.versions().current(volume, name)).isNull();
@@ -329,11 +330,10 @@ class ResolverTest {
   void other_members_may_reuse_an_answer_for_a_second_and_never_beyond_its_freshness()
       throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    Resolver.Mounted volume = new Resolver.Mounted(origin, BLOCK, ttl(30));
+    Volume volume = TestVolumes.of(origin, BLOCK, ttl(30));
     ObjectMetadata answer = resolve(ttl(30), Intent.STAT, false);
     assertThat(resolver.reuseOf(name, volume, answer)).isEqualTo(ttl(1));
-    assertThat(resolver.reuseOf(name, new Resolver.Mounted(origin, BLOCK, ttl(0)), answer))
-        .isZero();
+    assertThat(resolver.reuseOf(name, TestVolumes.of(origin, BLOCK, ttl(0)), answer)).isZero();
 
     clock.addAndGet(ttl(30).minusMillis(200).toNanos());
     assertThat(resolver.reuseOf(name, volume, answer)).isEqualTo(Duration.ofMillis(200));
@@ -465,7 +465,7 @@ class ResolverTest {
   private ObjectMetadata resolve(Duration freshness, Intent intent, boolean isFresh)
       throws OriginException {
     return resolver.resolve(
-        name, new Resolver.Mounted(origin, BLOCK, freshness), intent, isFresh, null, scope);
+        name, TestVolumes.of(origin, BLOCK, freshness), intent, isFresh, null, scope);
   }
 
   /** On a thread of its own, which does not care about the answer. */

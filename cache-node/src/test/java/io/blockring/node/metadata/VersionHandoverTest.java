@@ -19,6 +19,8 @@ import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
 import io.blockring.node.serve.control.FakeMember;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.TwoMembers;
 import java.nio.file.Path;
@@ -40,7 +42,7 @@ class VersionHandoverTest {
 
   @TempDir private Path folder;
   private final FakeOrigin origin = new FakeOrigin();
-  private final Resolver.Mounted mounted = new Resolver.Mounted(origin, BLOCK, Resolver.IMMUTABLE);
+  private final Volume mounted = TestVolumes.of(origin, BLOCK, Resolver.IMMUTABLE);
   private final AtomicInteger refusals = new AtomicInteger();
   private final Resolver ofA = resolver();
   private final Resolver ofB = resolver();
@@ -48,7 +50,7 @@ class VersionHandoverTest {
   private final VolumeTable volumes =
       new VolumeTable(
           List.of(
-              VolumeTable.bind(new VolumeInfo("m", VOLUME, BLOCK, 2), origin, Resolver.IMMUTABLE)));
+              TestVolumes.of(new VolumeInfo("m", VOLUME, BLOCK, 2), origin, Resolver.IMMUTABLE)));
   private VersionHandover atA;
   private VersionHandover atB;
 
@@ -59,12 +61,13 @@ class VersionHandoverTest {
         new KnownVersions(_ -> {}, System::nanoTime),
         _ -> null,
         new Fills(
-            new ByteBudget(8L * BLOCK, BLOCK),
-            new FakeStore(),
-            new FixedTiers(List.of(), List.of()),
-            limits,
-            new FillCounters(),
-            List.of()),
+                new ByteBudget(8L * BLOCK, BLOCK),
+                new FakeStore(),
+                new FixedTiers(List.of(), List.of()),
+                limits,
+                new FillCounters(),
+                List.of())
+            ::adopt,
         Duration.ofSeconds(5),
         name -> false,
         System::nanoTime);

@@ -14,6 +14,7 @@ import io.blockring.client.read.Tier;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +54,7 @@ class BlockTiersTest {
   private BlockTiers tiers(int replicas, Routes.Member... order) {
     VolumeTable volumes =
         new VolumeTable(
-            List.of(VolumeTable.bind(volume(replicas), new FakeOrigin(), Resolver.IMMUTABLE)));
+            List.of(TestVolumes.of(volume(replicas), new FakeOrigin(), Resolver.IMMUTABLE)));
     volumes.bypass(bypassed);
     return new BlockTiers(new FixedRoutes(order), peers, volumes, store);
   }

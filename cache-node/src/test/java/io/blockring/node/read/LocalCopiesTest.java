@@ -27,6 +27,7 @@ import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import io.blockring.store.SsdBlockStore;
@@ -62,7 +63,7 @@ class LocalCopiesTest {
   @TempDir Path folder;
   private final FakeOrigin bucket = new FakeOrigin();
   private final VolumeTable volumes =
-      new VolumeTable(List.of(VolumeTable.bind(VOLUME, bucket, Resolver.IMMUTABLE)));
+      new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, Resolver.IMMUTABLE)));
   private final PeerClient peers =
       new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), (_, _) -> {});
   private final ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);

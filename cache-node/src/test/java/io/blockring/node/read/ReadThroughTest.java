@@ -11,7 +11,8 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.read.fill.TierCounts;
-import io.blockring.node.volumes.VolumeTable;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.Volume;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
@@ -38,7 +39,7 @@ class ReadThroughTest {
     ReadScope scope = ReadScope.forReader(60_000);
     try (Origin origin =
         Origins.open(OriginSettings.at("file://" + folder).withIdentityMode(IdentityMode.NONE))) {
-      VolumeTable.Bound bound = VolumeTable.bind(VOLUME, origin, Duration.ZERO);
+      Volume bound = TestVolumes.of(VOLUME, origin, Duration.ZERO);
       ObjectName name = new ObjectName(VOLUME.id(), "key");
       OpenObject object = OpenObject.of(VOLUME, name, origin.head("key", scope.deadlineNanos()));
       ByteBuffer bytes = ByteBuffer.allocate(4);

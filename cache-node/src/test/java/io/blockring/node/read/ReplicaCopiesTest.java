@@ -13,6 +13,7 @@ import io.blockring.client.read.Routes;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
@@ -38,7 +39,7 @@ class ReplicaCopiesTest {
   private static final Routes.Member HUNG = new Routes.Member("hung", "h", 1, 3, false);
 
   private final VolumeTable volumes =
-      new VolumeTable(List.of(VolumeTable.bind(VOLUME, new FakeOrigin(), Resolver.IMMUTABLE)));
+      new VolumeTable(List.of(TestVolumes.of(VOLUME, new FakeOrigin(), Resolver.IMMUTABLE)));
   private final AtomicInteger copied = new AtomicInteger();
   private final AtomicInteger begun = new AtomicInteger();
   private final CountDownLatch hang = new CountDownLatch(1);

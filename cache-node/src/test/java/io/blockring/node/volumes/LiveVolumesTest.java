@@ -3,8 +3,6 @@ package io.blockring.node.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.read.Namespace;
-import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.StateAlone;
@@ -12,7 +10,6 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,15 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Volumes of the cluster state on a node that has none of its own. */
 @Timeout(120)
 class LiveVolumesTest {
-  private static final Namespace UNUSED =
-      (Namespace)
-          Proxy.newProxyInstance(
-              Namespace.class.getClassLoader(),
-              new Class<?>[] {Namespace.class},
-              (_, method, _) -> {
-                throw new AssertionError(method + " is for mirrors");
-              });
-
   @Test
   void a_volume_that_breaks_holds_up_neither_the_start_nor_the_others(@TempDir Path directory)
       throws Exception {
@@ -45,29 +33,26 @@ class LiveVolumesTest {
       Path place = Files.createDirectory(directory.resolve(name));
       declared.put(name, Map.of("origin.url", "file://" + place));
     }
-    try (Metrics metrics = new Metrics();
-        Budgets budgets = new Budgets(directory.resolve("budgets"), () -> 1);
-        VolumeBindings bindings = new VolumeBindings(settings, budgets, metrics);
+    VolumeTable table = new VolumeTable(List.of());
+    try (Budgets budgets = new Budgets(directory.resolve("budgets"), () -> 1);
         MemberClient control = new MemberClient(PeerCredentials.none());
         Cluster cluster = cluster(clusterState, control);
-        Mirrors mirrors = new Mirrors(cluster, clusterState);
         LiveVolumes live =
             new LiveVolumes(
                 "a",
-                settings,
                 declared,
-                bindings,
-                4 << 20,
+                new VolumeFactory(settings, budgets, 4 << 20),
+                table,
+                TestVolumes.mirrors(cluster, clusterState),
                 all -> {
                   if (all.volumes().containsKey("broken")) {
                     throw new IllegalStateException("a fault of ours");
                   }
                 },
-                new LiveVolumes.Mirroring(mirrors, UNUSED, metrics));
-        AutoCloseable following = live.follow()) {
-      assertThat(following).isNotNull();
-      assertThat(bindings.table().byName("fine")).isNotNull();
-      assertThat(bindings.table().byName("broken")).isNull();
+                _ -> {})) {
+      live.start();
+      assertThat(table.byName("fine")).isNotNull();
+      assertThat(table.byName("broken")).isNull();
       assertThat(live.problems())
           .singleElement()
           .satisfies(problem -> assertThat(problem.getMessage()).contains("a fault of ours"));

@@ -3,8 +3,6 @@ package io.blockring.node.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.names.VolumeInfo;
-import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.ReferencePage;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
@@ -14,7 +12,6 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.VolumeSettings;
-import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.read.fill.FakeOrigin;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,15 +31,13 @@ class MirrorsTest {
             Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of())
                 .volumes()
                 .get("models"));
-    VolumeInfo volume = new VolumeInfo("models", set.id(), 1 << 22);
 
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     try (MemberClient client = new MemberClient(PeerCredentials.none());
         Cluster cluster = cluster(clusterState, client);
-        Mirrors mirrors = new Mirrors(cluster, clusterState)) {
-      mirrors.add(VolumeTable.bind(volume, new FakeOrigin(), Duration.ZERO), set);
-      Call call = new Call(Map.of(), Map.of(), new byte[0], null, null, "", 0, ApiKey.ANYONE);
-      Object answer = mirrors.route().handler().answer(call);
+        Mirrors mirrors = TestVolumes.mirrors(cluster, clusterState)) {
+      mirrors.put(TestVolumes.of(set.info("models"), set, new FakeOrigin()));
+      Object answer = Map.of("mirrors", mirrors.all());
       ReferencePage.assertLike("GET /api/v1/mirrors", answer);
       // cachectl takes no null for it, also of a volume that nobody replicates.
       assertThat(answer.toString()).contains("copied {");

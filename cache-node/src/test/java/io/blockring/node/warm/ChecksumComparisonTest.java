@@ -12,6 +12,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.TierName;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
@@ -57,7 +58,7 @@ class ChecksumComparisonTest {
                       default -> throw new AssertionError(method);
                     });
     VolumeTable volumes =
-        new VolumeTable(List.of(VolumeTable.bind(MODELS, origin, Duration.ofSeconds(30))));
+        new VolumeTable(List.of(TestVolumes.of(MODELS, origin, Duration.ofSeconds(30))));
     return new ChecksumComparison(namespace, volumes).of("/models/a", "test");
   }
 

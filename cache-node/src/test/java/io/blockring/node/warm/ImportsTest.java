@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
-import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
 import io.blockring.node.cluster.MemberClient;
@@ -18,9 +17,10 @@ import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.ListingIndexes;
-import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.BucketHealth;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
@@ -48,7 +48,7 @@ class ImportsTest {
   private static final long MINUTE = 60_000;
 
   @TempDir Path directory;
-  private VolumeTable.Bound volume;
+  private Volume volume;
   private VolumeId id;
   private MemberClient client;
   private Cluster cluster;
@@ -65,13 +65,14 @@ class ImportsTest {
             Settings.read(
                     List.of(
                         "--volumes.models.origin.url=file://" + files,
+                        "--volumes.models.freshness=immutable",
                         "--volumes.models.importSchedule=0 3 * * *"),
                     Map.of())
                 .volumes()
                 .get("models"));
     id = settings.id();
     Origin origin = Origins.open(OriginSettings.at("file://" + files));
-    volume = VolumeTable.bind(new VolumeInfo("models", id, 1 << 22), origin, Resolver.IMMUTABLE);
+    volume = TestVolumes.of(settings.info("models"), settings, origin);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     client = new MemberClient(PeerCredentials.none());
     cluster =
@@ -89,7 +90,7 @@ class ImportsTest {
     VolumeTable volumes = new VolumeTable(List.of(volume));
     indexes =
         new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, volumes, cluster, client);
-    imports = new Imports(indexes, volumes, cluster, name -> settings);
+    imports = new Imports(indexes, volumes, cluster);
   }
 
   @AfterEach
@@ -115,7 +116,7 @@ class ImportsTest {
 
   @Test
   void readers_get_a_young_index_until_an_event_names_a_key() throws Exception {
-    assertThat(imports.start(volume.volume()).getNode()).isEqualTo("a");
+    assertThat(imports.start(volume.info()).getNode()).isEqualTo("a");
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     assertThat(listed()).containsExactly("a");
@@ -125,7 +126,7 @@ class ImportsTest {
 
   @Test
   void a_node_that_restarted_asks_the_bucket_as_it_may_have_forgotten_an_event() throws Exception {
-    imports.start(volume.volume());
+    imports.start(volume.info());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     indexes.close();
@@ -139,7 +140,7 @@ class ImportsTest {
 
   @Test
   void readers_of_an_immutable_volume_get_an_index_for_a_minute() throws Exception {
-    imports.start(volume.volume());
+    imports.start(volume.info());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     indexes.edit(
@@ -154,7 +155,7 @@ class ImportsTest {
 
   @Test
   void an_index_from_a_member_whose_clock_is_ahead_hides_no_event() throws Exception {
-    imports.start(volume.volume());
+    imports.start(volume.info());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     long ahead = System.currentTimeMillis() + 20 * MINUTE;
@@ -166,7 +167,7 @@ class ImportsTest {
 
   @Test
   void an_interrupted_reader_leaves_the_index_open_for_the_others() throws Exception {
-    imports.start(volume.volume());
+    imports.start(volume.info());
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
     Thread.currentThread().interrupt();
@@ -177,11 +178,11 @@ class ImportsTest {
 
   @Test
   void an_import_that_fails_leaves_the_index_before() throws Exception {
-    imports.start(volume.volume());
+    imports.start(volume.info());
     awaitState(Import.State.DONE);
     String index = indexes.record(id).getSha256();
     moveAway();
-    imports.start(volume.volume());
+    imports.start(volume.info());
     awaitState(Import.State.FAILED);
     assertThat(imports.all().getFirst().getReason()).contains("files");
     assertThat(indexes.record(id).getSha256()).isEqualTo(index);
@@ -227,9 +228,9 @@ class ImportsTest {
             Duration.ofHours(24),
             () -> 0);
     // The imports keep the working origin.
-    volume = VolumeTable.bind(volume.volume(), away, Duration.ZERO, TierName.ORIGIN, null, health);
+    volume = TestVolumes.of(volume.info(), away, Duration.ZERO, TierName.ORIGIN, null, health);
     assertThatThrownBy(this::listed).hasMessageContaining("UNAVAILABLE");
-    imports.start(volume.volume());
+    imports.start(volume.info());
     while (imports.ended(Import.State.DONE) == 0) {
       Thread.sleep(5);
     }

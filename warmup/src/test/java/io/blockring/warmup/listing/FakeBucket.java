@@ -24,7 +24,7 @@ final class FakeBucket implements Origin {
   final ConcurrentNavigableMap<String, ListPage.Entry> objects =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   volatile boolean isSortedHere;
-  volatile int maxKeys = 10;
+  volatile int pageSize = 10;
   volatile Script script = (_, _) -> {};
 
   void put(String name, long size) {
@@ -40,7 +40,7 @@ final class FakeBucket implements Origin {
       throws OriginException {
     String last = startAfter == null ? "" : startAfter;
     script.beforePage(prefix, last);
-    int most = Math.min(maxKeys, maxKeys);
+    int most = Math.min(pageSize, maxKeys);
     List<ListPage.Entry> page = new ArrayList<>();
     for (ListPage.Entry entry : objects.tailMap(prefix).values()) {
       if (!entry.name().startsWith(prefix)) {

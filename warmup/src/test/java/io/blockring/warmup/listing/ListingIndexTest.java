@@ -36,7 +36,7 @@ class ListingIndexTest {
     for (int i = 0; i < 2_000; i++) {
       bucket.put("x" + name(random, 8), i);
     }
-    bucket.maxKeys = 1_000;
+    bucket.pageSize = 1_000;
     try (ListingIndex index = written(bucket, random)) {
       for (int i = 0; i < 2_000; i++) {
         String prefix = random.nextBoolean() ? "" : "x" + name(random, 3);

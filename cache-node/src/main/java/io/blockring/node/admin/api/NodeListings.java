@@ -5,21 +5,19 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.admin.http.BucketEvents.ChangedObject;
 import io.blockring.node.admin.http.ListingOperations;
-import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.config.security.EventSecret;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
-import io.blockring.origin.OriginLocation;
 import io.blockring.wire.v1.Import;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +29,6 @@ public record NodeListings(
     ListingIndexes indexes,
     Imports imports,
     VolumeTable volumes,
-    Function<String, @Nullable VolumeSettings> settingsOf,
     KnownVersions versions,
     EventSecret secret)
     implements ListingOperations {
@@ -82,17 +79,15 @@ public record NodeListings(
   private Set<ObjectName> names(ChangedObject object) throws OperationException {
     Set<ObjectName> names = new HashSet<>();
     Set<String> buckets = new TreeSet<>();
-    for (VolumeTable.Bound bound : volumes.all()) {
-      VolumeSettings settings = settingsOf.apply(bound.volume().name());
-      OriginLocation location = settings == null ? null : settings.authoritativeOrigin().location();
-      if (location != null && !location.bucket().isEmpty()) {
-        String bucket = location.bucket();
-        String prefix = location.prefix();
+    for (Volume volume : volumes.all()) {
+      String bucket = volume.location().bucket();
+      String prefix = volume.location().prefix();
+      if (!bucket.isEmpty()) {
         buckets.add(bucket);
         if (bucket.equals(object.bucket())
             && object.key().startsWith(prefix)
             && object.key().length() > prefix.length()) {
-          names.add(new ObjectName(bound.volume().id(), object.key().substring(prefix.length())));
+          names.add(new ObjectName(volume.id(), object.key().substring(prefix.length())));
         }
       }
     }

@@ -2,32 +2,27 @@ package io.blockring.node.admin.doctor;
 
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.node.admin.api.OriginProbe;
+import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.VolumeSettings;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.OriginFindings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * Lists and reads the buckets of each volume with the volume's credentials, and compares the
  * clocks.
- *
- * @param volumes the volumes that are open now, by name
- * @param access how this node reaches one place of a volume
  */
-public record BucketChecks(
-    Supplier<Map<String, VolumeSettings>> volumes,
-    BiFunction<VolumeOrigin, VolumeSettings, OriginSettings> access)
+public record BucketChecks(VolumeTable volumes, NodeSettings node)
     implements Callable<List<Finding>> {
   private static final int MAX_CONCURRENT = 16;
 
@@ -39,12 +34,12 @@ public record BucketChecks(
     long deadlineNanos = System.nanoTime() + LocalChecks.NETWORK_TIME.toNanos();
     List<Finding> findings = new ArrayList<>();
     List<Callable<List<Finding>>> probes = new ArrayList<>();
-    for (var entry : volumes.get().entrySet()) {
-      String name = "/" + entry.getKey();
-      VolumeSettings volume = entry.getValue();
+    for (Volume open : volumes.all()) {
+      String name = "/" + open.name();
+      VolumeSettings volume = open.settings();
       for (VolumeOrigin place : volume.places()) {
         String subject = name + " (" + place.url() + ")";
-        probes.add(() -> probe(subject, access.apply(place, volume), deadlineNanos));
+        probes.add(() -> probe(subject, place.settings(node, volume), deadlineNanos));
       }
       if (volume.writable()
           || (volume.isMirror() && volume.origin().isGiven() && volume.mirror().replicate())) {

@@ -3,25 +3,57 @@ package io.blockring.node.admin.metrics;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
 import io.blockring.node.volumes.BucketHealth;
+import io.blockring.node.volumes.Budgets;
 import io.blockring.node.volumes.Mirrors;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
 import io.blockring.wire.v1.MirrorStatus;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** What a volume's buckets were asked, and their answers. */
+/** Shows what the origins of the volumes were asked, and how they answered. */
 public final class OriginMeters {
-  private OriginMeters() {}
+  private final Metrics metrics;
+  private final VolumeTable volumes;
+  private final Budgets budgets;
+  private final Mirrors mirrors;
 
-  /**
-   * Shows one bucket of a volume.
-   *
-   * @param tier its own bucket or the source region
-   */
-  public static void bind(Metrics metrics, String volume, TierName tier, OriginCounters counters) {
+  /** A volume may be opened many times, but a meter is registered only once. */
+  private final Set<String> shown = ConcurrentHashMap.newKeySet();
+
+  public OriginMeters(Metrics metrics, VolumeTable volumes, Budgets budgets, Mirrors mirrors) {
+    this.metrics = metrics;
+    this.volumes = volumes;
+    this.budgets = budgets;
+    this.mirrors = mirrors;
+  }
+
+  /** Shows a volume that was opened. Its meters stay when the volume is removed. */
+  public void show(Volume volume) {
+    String name = volume.name();
+    if (shown.add(name)) {
+      showBudget(name, budgets.of(name));
+      showOutage(name);
+    }
+    showRequests(name, volume.tier());
+    if (volume.localBucket() != null) {
+      showRequests(name, TierName.ORIGIN);
+    }
+    if (volume.settings().isMirror() && shown.add(name + "/mirror")) {
+      showMirror(name, volume.localBucket() != null);
+    }
+  }
+
+  private void showRequests(String volume, TierName tier) {
+    if (!shown.add(volume + "/" + tier)) {
+      return;
+    }
+    OriginCounters counters = budgets.counters(volume, tier);
     String source = tier.label();
     metrics.counter(NodeMeter.ORIGIN_REQUESTS, counters.succeeded::sum, volume, source, "ok");
     metrics.counter(
@@ -40,19 +72,13 @@ public final class OriginMeters {
     metrics.gauge(NodeMeter.ORIGIN_LIMIT, counters.concurrencyLimit::get, volume, source);
   }
 
-  /** Shows what a volume's budget allows and what is spent of it. */
-  public static void bindBudget(Metrics metrics, String volume, OriginBudget budget) {
+  private void showBudget(String volume, OriginBudget budget) {
     metrics.gauge(NodeMeter.ORIGIN_BUDGET_SPENT, () -> budget.spent().bytes(), volume);
     metrics.gauge(NodeMeter.ORIGIN_BUDGET_BYTES, budget::bytesPerDay, volume);
     metrics.counter(NodeMeter.ORIGIN_BUDGET_REFUSED, budget::refused, volume);
   }
 
-  /**
-   * Shows how far the copies of a volume with a source region are, and how its buckets answer; the
-   * volume may be gone and come back.
-   */
-  public static void bindMirror(
-      Metrics metrics, Mirrors mirrors, String volume, boolean hasLocalBucket) {
+  private void showMirror(String volume, boolean hasLocalBucket) {
     metrics.gauge(
         NodeMeter.MIRROR_LAG_OBJECTS, () -> mirrors.report(volume).getLag().getObjects(), volume);
     metrics.gauge(
@@ -62,7 +88,7 @@ public final class OriginMeters {
     Supplier<MirrorStatus> own =
         () ->
             Objects.requireNonNullElse(
-                mirrors.ownReport(volume), MirrorStatus.getDefaultInstance());
+                mirrors.localReport(volume), MirrorStatus.getDefaultInstance());
     metrics.counter(
         NodeMeter.MIRROR_COPIED_OBJECTS, () -> own.get().getCopied().getObjects(), volume);
     metrics.counter(NodeMeter.MIRROR_COPIED_BYTES, () -> own.get().getCopied().getBytes(), volume);
@@ -70,16 +96,15 @@ public final class OriginMeters {
     if (hasLocalBucket) {
       metrics.gauge(
           NodeMeter.MIRROR_BUCKET_LEFT_ALONE,
-          () -> mirrors.isOwnLeftAlone(volume) ? 1 : 0,
+          () -> mirrors.isLocalBucketAvoided(volume) ? 1 : 0,
           volume,
           "origin");
     }
   }
 
-  /** Shows outages of a volume's bucket; the volume may be gone and come back. */
-  public static void bindOutage(Metrics metrics, String volume, VolumeTable volumes) {
+  private void showOutage(String volume) {
     Supplier<Optional<BucketHealth>> health =
-        () -> Optional.ofNullable(volumes.byName(volume)).map(VolumeTable.Bound::health);
+        () -> Optional.ofNullable(volumes.byName(volume)).map(Volume::health);
     for (BucketHealth.Cause cause : BucketHealth.Cause.values()) {
       metrics.gauge(
           NodeMeter.ORIGIN_OUTAGE,

@@ -14,7 +14,7 @@ import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.metadata.LocalResolver;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.Fills.FillEnd;
-import io.blockring.node.volumes.VolumeTable;
+import io.blockring.node.volumes.Volume;
 import io.blockring.store.BlockStore;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockStore.KeepCounts;
@@ -129,12 +129,12 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
 
   private Version version(io.blockring.wire.v1.Version wire) {
     Version version = ControlWire.version(wire);
-    VolumeTable.Bound bound = keys.volumes().byId(version.name().volume());
+    Volume bound = keys.volumes().byId(version.name().volume());
     // A block's key does not contain its size, so another size would store other bytes under it.
-    if (bound != null && bound.volume().blockBytes() != version.blockBytes()) {
+    if (bound != null && bound.info().blockBytes() != version.blockBytes()) {
       throw new IllegalArgumentException(
           "%s has blocks of %d bytes, not %d"
-              .formatted(version, bound.volume().blockBytes(), version.blockBytes()));
+              .formatted(version, bound.info().blockBytes(), version.blockBytes()));
     }
     if (version.blockCount() > MAX_BLOCKS) {
       throw new IllegalArgumentException(

@@ -19,6 +19,7 @@ import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.ReadLog;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.AdmitReply;
@@ -209,7 +210,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   private OpenReply openTraced(OpenRequest request, InetAddress reader) {
     ReadTrace trace = new ReadTrace(reader, () -> SendState.CLEAR, System::currentTimeMillis);
     trace.opens(
-        new ObjectName(volume(request.getVolumeId()).volume().id(), checked(request.getKey())));
+        new ObjectName(volume(request.getVolumeId()).info().id(), checked(request.getKey())));
     traces.add(trace);
     try {
       return open(request);
@@ -220,8 +221,8 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   }
 
   private OpenReply open(OpenRequest request) {
-    VolumeTable.Bound bound = volume(request.getVolumeId());
-    VolumeInfo volume = bound.volume();
+    Volume bound = volume(request.getVolumeId());
+    VolumeInfo volume = bound.info();
     String key = checked(request.getKey());
     Namespace.Intent intent =
         switch (request.getIntent()) {
@@ -241,7 +242,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     try {
       ObjectName name = new ObjectName(volume.id(), key);
       ObjectMetadata current = keys.resolve(name, intent, request.getFresh(), last, scope);
-      Duration reuse = keys.resolver().reuseOf(name, bound.mounted(), current);
+      Duration reuse = keys.resolver().reuseOf(name, bound, current);
       return ControlWire.wire(volume.id(), key, volume.blockBytes(), current).toBuilder()
           .setReuseMillis((int) reuse.toMillis())
           .build();
@@ -286,7 +287,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     answer(
         reply,
         () -> {
-          VolumeInfo volume = volume(request.getVolumeId()).volume();
+          VolumeInfo volume = volume(request.getVolumeId()).info();
           VolumePath path = new VolumePath(volume, request.getPrefix());
           Predicate<ObjectName> isBelow =
               name -> name.volume().equals(volume.id()) && path.holds(name.key());
@@ -373,9 +374,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     return Status.INTERNAL.withDescription("see this node's log: " + e).asRuntimeException();
   }
 
-  private VolumeTable.Bound volume(String hexId) {
+  private Volume volume(String hexId) {
     VolumeId id = VolumeId.parse(hexId);
-    VolumeTable.Bound volume = keys.volumes().byId(id);
+    Volume volume = keys.volumes().byId(id);
     if (volume == null) {
       throw new IllegalArgumentException(
           "this node has no volume with id " + id + ": its settings differ");

@@ -4,7 +4,7 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.node.config.security.ApiKey;
-import io.blockring.node.volumes.BucketVolume;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.CacheOnWrite;
 import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
@@ -43,7 +43,7 @@ final class Write {
   private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
 
   private final Writes writes;
-  private final BucketVolume volume;
+  private final Volume volume;
   private final S3Request request;
   private final ApiKey writer;
   private final WriteOperation operation;
@@ -59,7 +59,7 @@ final class Write {
   /**
    * @throws S3Exception when the head of the request is reason enough to refuse it
    */
-  Write(Writes writes, BucketVolume volume, S3Request request, ApiKey writer) throws S3Exception {
+  Write(Writes writes, Volume volume, S3Request request, ApiKey writer) throws S3Exception {
     this.writes = writes;
     this.volume = volume;
     this.request = request;
@@ -121,7 +121,7 @@ final class Write {
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
       String key = operation.isOfBucket() ? "" : volume.inBucket(request.key());
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
-      S3Origin bucket = Objects.requireNonNull(volume.bound().origin().unwrap(S3Origin.class));
+      S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
       WriteResult answer = WriteResult.of(bucket.relay().send(sent));
       if (answer.isFinal()) {
         mark.end();
@@ -149,7 +149,7 @@ final class Write {
     }
     try {
       long deadlineNanos = System.nanoTime() + HEAD_DEADLINE.toNanos();
-      String etag = volume.bound().origin().head(request.key(), deadlineNanos).etag();
+      String etag = volume.origin().head(request.key(), deadlineNanos).etag();
       return mustBeNew || !wanted.equals(etag.replace("\"", ""))
           ? new S3Exception(S3Code.PRECONDITION_FAILED, "The key exists with the ETag " + etag)
           : notDone(cause);
@@ -160,7 +160,7 @@ final class Write {
 
   private WriteMarks.Mark mark() throws S3Exception {
     // A write that cannot succeed must not take the last known version from readers.
-    OriginException outage = volume.bound().health().totalOutage();
+    OriginException outage = volume.health().totalOutage();
     if (outage != null) {
       throw notDone(outage);
     }
@@ -197,7 +197,7 @@ final class Write {
         .cache()
         .keep(
             new CacheOnWrite.Written(
-                volume.bound().volume(), request.key(), answer.etag(), answer.versionId(), bodies));
+                volume.info(), request.key(), answer.etag(), answer.versionId(), bodies));
   }
 
   private List<UploadSpool.Body> takeSpooled() {
@@ -208,8 +208,7 @@ final class Write {
 
   private UploadSpool.Upload upload() {
     return new UploadSpool.Upload(
-        new ObjectName(volume.bound().volume().id(), request.key()),
-        request.parameterOr("uploadId", ""));
+        new ObjectName(volume.id(), request.key()), request.parameterOr("uploadId", ""));
   }
 
   /**
@@ -294,7 +293,7 @@ final class Write {
           COPY_SOURCE, source, "A copy source is BUCKET/KEY, optionally with ?versionId=ID");
     }
     String key = allowed(path[0], path[1]);
-    BucketVolume from = writes.volume(path[0]);
+    Volume from = writes.volume(path[0]);
     if (from == null) {
       throw new S3Exception(
           S3Code.NO_SUCH_BUCKET, "No volume of a bucket is called '" + path[0] + "'");

@@ -1,7 +1,7 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.node.config.security.ApiKey;
-import io.blockring.node.volumes.BucketVolume;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
@@ -41,8 +41,8 @@ final class WriteHandler {
         && writable(request) != null;
   }
 
-  private @Nullable BucketVolume writable(S3Request request) {
-    BucketVolume volume = writes == null ? null : writes.volume(request.bucket());
+  private @Nullable Volume writable(S3Request request) {
+    Volume volume = writes == null ? null : writes.volume(request.bucket());
     return volume == null || !volume.settings().writable() ? null : volume;
   }
 
@@ -65,7 +65,7 @@ final class WriteHandler {
     if (!asker.maySee(request.bucket())) {
       throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
     }
-    BucketVolume volume = writable(request);
+    Volume volume = writable(request);
     if (writes == null || volume == null) {
       throw readOnly(request);
     }

@@ -1,6 +1,6 @@
 package io.blockring.node.serve.s3;
 
-import io.blockring.node.volumes.BucketVolume;
+import io.blockring.node.volumes.Volume;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.util.Map;
@@ -55,7 +55,7 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
   }
 
   /** Gives this answer to the client, with the volume's names in place of the bucket's. */
-  void passOn(BucketVolume volume, S3Request request, S3Reply reply) throws IOException {
+  void passOn(Volume volume, S3Request request, S3Reply reply) throws IOException {
     reply.begin(status).header("ETag", headers.getOrDefault("etag", ""));
     headers.forEach(
         (name, value) -> {
@@ -70,9 +70,9 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
     }
   }
 
-  private static String textForClient(XmlElement element, BucketVolume volume, S3Request request) {
+  private static String textForClient(XmlElement element, Volume volume, S3Request request) {
     String text = element.text();
-    String prefix = volume.location().prefix();
+    String prefix = volume.inBucket("");
     return switch (element.name()) {
       case "Bucket", "BucketName" -> volume.name();
       case "Key", "Prefix", "KeyMarker", "NextKeyMarker" ->

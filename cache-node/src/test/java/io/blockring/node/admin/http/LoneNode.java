@@ -27,7 +27,7 @@ import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.volumes.DeclaredVolumes;
-import io.blockring.node.volumes.Mirrors;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
@@ -48,6 +48,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
@@ -102,7 +103,11 @@ final class LoneNode implements AutoCloseable {
     Origin origin = Origins.open(OriginSettings.at("file://" + folder));
     VolumeTable volumes =
         new VolumeTable(
-            List.of(VolumeTable.bind(namespace.volumes().getFirst(), origin, Duration.ZERO)));
+            List.of(
+                TestVolumes.of(
+                    namespace.volumes().getFirst(),
+                    Objects.requireNonNull(own.volumes().get("own")),
+                    origin)));
     OwnerClient owners =
         new OwnerClient(cluster, control, namespace, new ChecksumComparison(namespace, volumes));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
@@ -127,10 +132,12 @@ final class LoneNode implements AutoCloseable {
                 ring.routes(),
                 new ReadsHandler(gatherer, namespace).routes(),
                 new VolumesHandler(
-                        cluster, volumes, name -> own.volumes().get("own"), new AllowedOrigins(own))
+                        cluster,
+                        volumes,
+                        TestVolumes.mirrors(cluster, clusterState),
+                        new AllowedOrigins(own))
                     .routes(),
-                List.of(
-                    new Mirrors(cluster, clusterState).route(), AdminServer.readiness(() -> true)),
+                List.of(AdminServer.readiness(() -> true)),
                 new DeclaredObjects(
                         clusterState,
                         Map.of(

@@ -7,7 +7,6 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.VolumeId;
-import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
@@ -27,8 +26,8 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
-import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
@@ -37,7 +36,6 @@ import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
 import io.blockring.node.read.ServedBlocks;
-import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Filling;
@@ -46,13 +44,16 @@ import io.blockring.node.serve.blocks.BlockPortSettings;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.serve.s3.S3Counters;
+import io.blockring.node.volumes.Budgets;
+import io.blockring.node.volumes.DeclaredVolumes;
+import io.blockring.node.volumes.LiveVolumes;
 import io.blockring.node.volumes.Mirrors;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
-import io.blockring.origin.OriginBudget;
-import io.blockring.origin.OriginCounters;
 import io.blockring.store.BlockLease;
 import io.blockring.store.StoreStatistics;
 import io.blockring.store.StoreStatistics.DiskState;
@@ -62,7 +63,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -83,11 +83,6 @@ class MetricsTest {
     StoreMeters.bind(metrics, MetricsTest::store);
     StoreMeters.bindMemory(
         metrics, new MemoryTier(1 << 20, 1 << 16), new ByteBudget(1 << 20, 1 << 16));
-    OriginMeters.bind(metrics, "models", TierName.ORIGIN, new OriginCounters());
-    OriginMeters.bindBudget(
-        metrics,
-        "models",
-        new OriginBudget("models", OriginBudget.Limits.NONE, () -> 1, () -> 0, () -> 0, () -> 0));
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
@@ -120,7 +115,7 @@ class MetricsTest {
                 Handoff.Limits.of(1 << 20)));
         ClusterMeters.bindDrift(metrics, () -> 0);
         bindListings(clusterState, cluster, client);
-        OriginMeters.bindMirror(metrics, mirrors(cluster, clusterState), "models", true);
+        bindVolumes(cluster, clusterState);
         WarmupMeters.bind(
             metrics,
             new Warmups(
@@ -150,17 +145,29 @@ class MetricsTest {
     }
   }
 
-  private static Mirrors mirrors(Cluster cluster, ClusterState clusterState) throws Exception {
-    VolumeSettings set =
-        Objects.requireNonNull(
-            Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of())
-                .volumes()
-                .get("models"));
-
-    VolumeInfo volume = new VolumeInfo("models", set.id(), 1 << 22);
-    Mirrors mirrors = new Mirrors(cluster, clusterState);
-    mirrors.add(VolumeTable.bind(volume, new FakeOrigin(), Duration.ZERO), set);
-    return mirrors;
+  private void bindVolumes(Cluster cluster, ClusterState clusterState) throws Exception {
+    NodeSettings settings =
+        Settings.read(
+            List.of(
+                "--volumes.models.source.url=file://" + directory,
+                "--volumes.models.origin.url=s3://near",
+                "--volumes.models.origin.region=us-east-1",
+                "--volumes.models.origin.credentials.anonymous=true"),
+            Map.of());
+    VolumeTable table = new VolumeTable(List.of());
+    Mirrors mirrors = TestVolumes.mirrors(cluster, clusterState);
+    try (Budgets budgets = new Budgets(directory.resolve("budgets"), () -> 1);
+        LiveVolumes live =
+            new LiveVolumes(
+                "a",
+                new DeclaredVolumes(clusterState, settings),
+                new VolumeFactory(settings, budgets, 4 << 20),
+                table,
+                mirrors,
+                _ -> {},
+                new OriginMeters(metrics, table, budgets, mirrors)::show)) {
+      live.start();
+    }
   }
 
   private void bindListings(ClusterState clusterState, Cluster cluster, MemberClient client)
@@ -169,11 +176,10 @@ class MetricsTest {
     ListingIndexes indexes =
         new ListingIndexes(
             directory.resolve("indexes"), 1 << 20, clusterState, volumes, cluster, client);
-    OriginMeters.bindOutage(metrics, "models", volumes);
     WarmupMeters.bindListings(
         metrics,
         indexes,
-        new Imports(indexes, volumes, cluster, name -> null),
+        new Imports(indexes, volumes, cluster),
         new VersionHandover(
             new KnownVersions(_ -> {}, System::nanoTime), volumes, client, cluster::view));
   }

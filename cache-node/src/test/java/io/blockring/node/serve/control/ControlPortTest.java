@@ -47,6 +47,8 @@ import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
 import io.blockring.node.volumes.BucketHealth;
+import io.blockring.node.volumes.TestVolumes;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginSource;
 import io.blockring.wire.v1.BlockOfferReply;
@@ -145,7 +147,7 @@ class ControlPortTest {
         new Resolver(
             new KnownVersions(_ -> {}, System::nanoTime),
             _ -> null,
-            fills,
+            fills::adopt,
             DEADLINE,
             name -> false,
             System::nanoTime);
@@ -154,9 +156,8 @@ class ControlPortTest {
     VolumeTable volumes =
         new VolumeTable(
             List.of(
-                VolumeTable.bind(VOLUME, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
-                VolumeTable.bind(
-                    ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
+                TestVolumes.of(VOLUME, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
+                TestVolumes.of(ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
     LocalResolver keys = new LocalResolver(volumes, resolver, cluster::view);
     Takeover takeover =
         new Takeover(
@@ -180,7 +181,7 @@ class ControlPortTest {
             keys,
             new VersionHandover(resolver.versions(), volumes, client, cluster::view),
             request -> stats(Duration.ofMillis(request.getWindowMillis())),
-            VolumeTable.Bound::list,
+            Volume::list,
             _ -> Warmup.getDefaultInstance()),
         new BlockService(
             keys,

@@ -1,0 +1,146 @@
+package io.blockring.node.volumes;
+
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.BlockSource;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.Tier;
+import io.blockring.client.read.TierName;
+import io.blockring.mirror.LocalBucket;
+import io.blockring.node.config.VolumeSettings;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginSource;
+import io.blockring.origin.PersistentSource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A name bound to an origin, as this node has it open: its settings, its connections and their
+ * health. It never changes; new settings give a new {@code Volume}. Safe for many threads.
+ */
+public final class Volume implements AutoCloseable {
+  private final VolumeInfo info;
+  private final VolumeSettings settings;
+  private final Origin origin;
+  private final @Nullable LocalBucket localBucket;
+  private final BucketHealth health;
+  private final List<Tier> tiers;
+
+  /** Takes over the origin and the local bucket, and closes them with itself. */
+  public Volume(
+      VolumeInfo info,
+      VolumeSettings settings,
+      Origin origin,
+      @Nullable LocalBucket localBucket,
+      BucketHealth health) {
+    this.info = info;
+    this.settings = settings;
+    this.origin = origin;
+    this.localBucket = localBucket;
+    this.health = health;
+
+    BlockSource source = new PersistentSource(new OriginSource(origin, tier()), origin.retries());
+    // Fills that wait for a hanging bucket would hold the buffers that resident blocks need.
+    BlockSource guarded =
+        (range, sink, scope) -> {
+          OriginException refusal = health.totalOutage();
+          return refusal != null ? OriginSource.answer(refusal) : source.read(range, sink, scope);
+        };
+    Tier last = new Tier(settings.isMirror() ? "source region" : "bucket", guarded);
+    this.tiers =
+        localBucket == null ? List.of(last) : List.of(new Tier("bucket", localBucket), last);
+  }
+
+  /** Returns this volume with other settings. Both share the connections, so close only one. */
+  Volume with(VolumeSettings changed) {
+    return new Volume(changed.info(name()), changed, origin, localBucket, health);
+  }
+
+  public String name() {
+    return info.name();
+  }
+
+  public VolumeId id() {
+    return info.id();
+  }
+
+  /** What readers learn of this volume. */
+  public VolumeInfo info() {
+    return info;
+  }
+
+  public VolumeSettings settings() {
+    return settings;
+  }
+
+  /** The origin whose versions count. For a mirror, that is the source region's. */
+  public Origin origin() {
+    return origin;
+  }
+
+  /** A mirror's bucket in this region; null when the volume has none. */
+  public @Nullable LocalBucket localBucket() {
+    return localBucket;
+  }
+
+  /** Says whether {@link #origin} answers. */
+  public BucketHealth health() {
+    return health;
+  }
+
+  /** The tiers below the cluster, in the order in which a fill asks them. */
+  public List<Tier> tiers() {
+    return tiers;
+  }
+
+  /** The name under which bytes of {@link #origin} are counted. */
+  public TierName tier() {
+    return tierOf(settings);
+  }
+
+  static TierName tierOf(VolumeSettings settings) {
+    return settings.isMirror() ? TierName.SOURCE_REGION : TierName.ORIGIN;
+  }
+
+  /** Asks the origin for one page of names: see {@link Origin#list}. */
+  public ListPage list(
+      String prefix, String delimiter, String startAfter, int maxKeys, long deadlineNanos)
+      throws OriginException {
+    return origin.list(
+        prefix, delimiter, startAfter.isEmpty() ? null : startAfter, maxKeys, deadlineNanos);
+  }
+
+  /** Says where {@link #origin} is. */
+  public OriginLocation location() {
+    return settings.authoritativeOrigin().location();
+  }
+
+  /** Returns the bucket's name for a key of this volume. */
+  public String inBucket(String key) {
+    return location().prefix() + key;
+  }
+
+  /** Whether one store has both buckets, so that it can copy between them. */
+  public boolean sharesStore(Volume other) {
+    String endpoint = settings.authoritativeOrigin().canonicalEndpoint();
+    return endpoint.equals(other.settings.authoritativeOrigin().canonicalEndpoint());
+  }
+
+  /** Whether both volumes show the same bucket, or parts of it. */
+  public boolean sharesBucket(Volume other) {
+    return location().provider() == other.location().provider()
+        && location().bucket().equals(other.location().bucket())
+        && sharesStore(other);
+  }
+
+  @Override
+  public void close() {
+
+    if (localBucket != null) {
+      localBucket.close();
+    }
+    origin.close();
+  }
+}

@@ -1,0 +1,156 @@
+package io.blockring.node.volumes;
+
+import io.blockring.client.flow.Breaker;
+import io.blockring.client.read.TierName;
+import io.blockring.mirror.LocalBucket;
+import io.blockring.node.config.AllowedOrigins;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.VolumeOrigin;
+import io.blockring.node.config.VolumeSettings;
+import io.blockring.origin.BudgetedOrigin;
+import io.blockring.origin.Copies;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginBudget;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Opens volumes: it connects their settings to the origins that they name. */
+public final class VolumeFactory {
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
+  /** The number of concurrent requests of a replicator. */
+  private static final int WRITES = 8;
+
+  private final NodeSettings settings;
+  private final Budgets budgets;
+  private final int largestBlock;
+
+  /**
+   * @param largestBlock the size of this node's buffers, in bytes
+   */
+  public VolumeFactory(NodeSettings settings, Budgets budgets, int largestBlock) {
+    this.settings = settings;
+    this.budgets = budgets;
+    this.largestBlock = largestBlock;
+  }
+
+  /**
+   * Opens a volume, and sends no request to its origins.
+   *
+   * @throws IllegalArgumentException when this node lacks something; the message names it
+   */
+  Volume open(String name, VolumeSettings set) {
+    OriginCounters counted = budgets.counters(name, Volume.tierOf(set));
+    Origin origin = Origins.open(set.authoritativeOrigin().settings(settings, set), counted);
+    try {
+      BucketHealth health =
+          new BucketHealth(
+              name,
+              deadlineNanos -> BucketHealth.probe(origin, deadlineNanos),
+              counted::progress,
+              set.isMirror() ? set.mirror().sourceTimeout() : BucketHealth.PROBE_TIMEOUT,
+              set.staleIfError(),
+              System::nanoTime);
+      return new Volume(
+          set.info(name),
+          set,
+          new BudgetedOrigin(origin, budget(name, set)),
+          set.isMirror() && set.origin().isGiven() ? localBucket(name, set) : null,
+          health);
+    } catch (RuntimeException e) {
+      origin.close();
+      throw e;
+    }
+  }
+
+  /** Gives a volume new settings. It keeps its connections where the settings allow that. */
+  Volume change(Volume before, VolumeSettings set) {
+    VolumeSettings old = before.settings();
+    boolean keepsConnections =
+        old.origin().equals(set.origin())
+            && old.source().equals(set.source())
+            && old.mirror().equals(set.mirror())
+            && old.staleIfError().equals(set.staleIfError())
+            && old.writable() == set.writable()
+            && old.id().equals(set.id());
+    if (!keepsConnections) {
+      return open(before.name(), set);
+    }
+    budget(before.name(), set);
+    return before.with(set);
+  }
+
+  private OriginBudget budget(String name, VolumeSettings set) {
+    OriginBudget.Limits limits =
+        new OriginBudget.Limits(
+            set.budget().bytesPerSecond().bytes(),
+            set.budget().bytesPerDay().bytes(),
+            set.budget().readerReserve());
+    OriginCounters counted = budgets.counters(name, Volume.tierOf(set));
+    return budgets.open(name, set.id(), (int) set.blockBytes().bytes(), limits, counted);
+  }
+
+  /** A read asks this bucket once and gives up soon, because it can still ask the source. */
+  private LocalBucket localBucket(String name, VolumeSettings set) {
+    Duration timeout = set.mirror().localTimeout();
+    OriginSettings usual = set.origin().settings(settings, set);
+    Duration connect = set.origin().connectTimeout();
+    OriginLimits limits =
+        usual
+            .limits()
+            .withMaxAttempts(1)
+            .withTimeouts(connect.compareTo(timeout) < 0 ? connect : timeout, timeout, timeout);
+    var copies =
+        Origins.openCopies(
+            usual.withLimits(limits),
+            set.source().settings(settings, set),
+            budgets.counters(name, TierName.ORIGIN));
+    return new LocalBucket(
+        copies,
+        new Breaker(FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime),
+        timeout,
+        set.origin().maxConcurrentRequests(),
+        System::nanoTime);
+  }
+
+  /**
+   * Opens a mirror's bucket for its replicator, whose uploads need longer timeouts than reads.
+   *
+   * @return null when nothing is to be copied there; the caller closes it
+   */
+  public @Nullable Copies writer(VolumeSettings set) {
+    if (!set.isMirror() || !set.origin().isGiven() || !set.mirror().replicate()) {
+      return null;
+    }
+    OriginSettings usual = set.origin().settings(settings, set);
+    OriginLimits limits = usual.limits().withMaxConcurrentRequests(WRITES);
+    return Origins.openCopies(
+        usual.withLimits(limits), set.source().settings(settings, set), new OriginCounters());
+  }
+
+  /**
+   * Refuses a declared volume that this node must not or cannot open.
+   *
+   * @throws IllegalArgumentException which says what is missing
+   */
+  void requireFit(VolumeSettings set) {
+    if (set.blockBytes().bytes() > largestBlock) {
+      throw new IllegalArgumentException(
+          "blockBytes is %d, and this node was started with buffers for %d: restart it"
+              .formatted(set.blockBytes().bytes(), largestBlock));
+    }
+    for (VolumeOrigin place : set.places()) {
+      String refusal = new AllowedOrigins(settings).refusal(place);
+      if (refusal != null) {
+        throw new IllegalArgumentException(refusal);
+      }
+      place.location().provider().requirePresent(place.location());
+      place.credentials().requirePresent(settings);
+    }
+  }
+}
