@@ -33,7 +33,7 @@ public final class SteadyLoad implements AutoCloseable {
   private OriginTraffic traffic;
   private volatile boolean isOver;
 
-  /** Of one phase; readers that are late count in the next one. */
+  /** The counts of one phase. Readers that are late count in the next one. */
   private static final class Tally {
     final long begunNanos = System.nanoTime();
     final LongAdder reads = new LongAdder();

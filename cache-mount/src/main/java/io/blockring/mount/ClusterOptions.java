@@ -27,9 +27,7 @@ final class ClusterOptions {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
-  /**
-   * Reads land in the mount's own buffers; this is what the client takes for itself at the least.
-   */
+  /** The client gets little memory, because reads land in the mount's own buffers. */
   private static final long BYTES_IN_FLIGHT = 16L << 20;
 
   private static final int SEGMENT_BYTES = 64 * 1024;
@@ -112,7 +110,8 @@ final class ClusterOptions {
   /**
    * Takes what the command line lacks from the environment, then from the context.
    *
-   * @return the same as options, so that later daemons do not depend on the then current context
+   * @return the added values as options, so that later daemons do not depend on the context of
+   *     their time
    */
   List<String> fillIn(Map<String, String> environment) throws MountFailure {
     List<String> added = new ArrayList<>();
@@ -165,7 +164,10 @@ final class ClusterOptions {
     }
   }
 
-  /** One attempt; see {@link CacheClient#connect(CacheClientSettings, Path)}. */
+  /**
+   * Connects once, without waiting for a node; see {@link CacheClient#connect(CacheClientSettings,
+   * Path)}.
+   */
   CacheClient connect(@Nullable Path topologyFile) throws MountFailure, IOException {
     // The page cache is this reader's memory, so the client keeps nothing itself.
     return CacheClient.connect(
@@ -256,7 +258,7 @@ final class ClusterOptions {
     return addresses;
   }
 
-  /** What the mount shows the cluster's ports. */
+  /** Returns the credentials that the mount presents to the nodes. */
   PeerCredentials credentials() throws MountFailure {
     String option = tokenFile != null ? "--token-file" : "--mtls-…";
     try {

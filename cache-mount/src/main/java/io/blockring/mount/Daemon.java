@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class Daemon {
   private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
-  /** The most that the kernel asks for at once: 256 pages. */
+  /** The largest read that the kernel sends: 256 pages. */
   private static final int MAX_READ_BYTES = 1 << 20;
 
   private static final int BACKGROUND_READS = 64;
@@ -55,7 +55,7 @@ final class Daemon {
     CacheDirectory cacheDirectory = options.fileCache.open();
     Path topologyFile = state == null ? null : state.topologyFile();
     try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
-      checkThatItIsThere(cluster);
+      checkPathExists(cluster);
       FuseDevice device = mountDevice(target);
       MountState.Mounted mounted =
           new MountState.Mounted(target.point().target(), target.point().device(), device.agreed());
@@ -121,7 +121,7 @@ final class Daemon {
     }
   }
 
-  private void checkThatItIsThere(CacheClient cluster) throws MountFailure {
+  private void checkPathExists(CacheClient cluster) throws MountFailure {
     if (options.volume().isEmpty()) {
       return;
     }

@@ -15,7 +15,7 @@ import picocli.CommandLine.TypeConversionException;
 /** The commands {@code cachectl mount}, {@code umount} and {@code csi}. */
 @Command(name = "cachectl", synopsisSubcommandLabel = "COMMAND")
 public final class Mount implements Runnable {
-  /** Of the one line that says what is wrong. */
+  /** Begins the one line that says what is wrong. */
   static final String PREFIX = "cachectl: ";
 
   // Read by picocli, which prints the help.
@@ -39,7 +39,7 @@ public final class Mount implements Runnable {
     System.exit(commandLine(arguments).execute(arguments));
   }
 
-  /** Also for the reference page. */
+  /** Builds the command line. The reference page is generated from it too. */
   static CommandLine commandLine(String... arguments) {
     CommandLine line =
         new CommandLine(new Mount())
@@ -69,7 +69,7 @@ public final class Mount implements Runnable {
     }
   }
 
-  /** No command was named. */
+  /** Runs only when no command was named. */
   @Override
   public void run() {
     throw new ParameterException(new CommandLine(this), "name a command: mount, umount or csi");

@@ -129,14 +129,14 @@ final class MountOptions {
     return slash < 0 ? path.substring(1) : path.substring(1, slash);
   }
 
-  /** Empty, or ending with a slash. */
+  /** Returns the directory within the volume: empty, or ending with a slash. */
   String prefix() {
     int slash = path.indexOf('/', 1);
     String below = slash < 0 ? "" : path.substring(slash + 1);
     return below.isEmpty() || below.endsWith("/") ? below : below + "/";
   }
 
-  /** As the table of mounts shows it. */
+  /** Returns the source that the kernel's table of mounts shows. */
   String source() {
     return "blockring:" + path;
   }

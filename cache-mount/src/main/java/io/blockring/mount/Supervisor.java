@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts {@code supervisor.sh}, which holds the mount and runs this program as its {@link Daemon}.
  *
- * @param options of {@code cachectl mount}, for each daemon
+ * @param options the options of {@code cachectl mount}, which each daemon gets
  */
 record Supervisor(List<String> options, Target target) {
   /** The daemon prints this line once the mount answers. Earlier lines are for the user. */
@@ -59,7 +59,7 @@ record Supervisor(List<String> options, Target target) {
   }
 
   private static boolean awaitReady(Process process) throws IOException {
-    // Nothing is mounted later, after the user has pressed Ctrl-C.
+    // After Ctrl-C the supervisor must not go on and mount.
     Thread cancel = new Thread(process.toHandle()::destroy, "cancel");
     Runtime.getRuntime().addShutdownHook(cancel);
     BufferedReader lines = process.inputReader(UTF_8);

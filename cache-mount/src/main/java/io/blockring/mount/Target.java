@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The directory that is mounted on, and what is there before and after. */
+/** The directory on which a mount is made. Turns what is found there into messages for the user. */
 final class Target {
   private final Path path;
   private final MountPoint point;
@@ -17,7 +17,10 @@ final class Target {
     this.point = new MountPoint(path);
   }
 
-  /** Looks only at what is above it: the directory itself may be a dead mount. */
+  /**
+   * Resolves links only in the parent directories, because the directory itself may be a dead
+   * mount.
+   */
   static Target of(Path written) throws MountFailure {
     Path absolute = written.toAbsolutePath().normalize();
     Path above = absolute.getParent();
@@ -46,7 +49,7 @@ final class Target {
   }
 
   /**
-   * Makes sure that it can be mounted on; takes a dead mount away.
+   * Makes sure that the directory is free for a mount, and removes a dead mount.
    *
    * @return whether there was a dead one
    */
@@ -102,7 +105,7 @@ final class Target {
         : new MountFailure(MountFailure.INTERNAL, String.valueOf(e.getMessage()), e);
   }
 
-  /** What is mounted there, for messages. */
+  /** Names what is mounted there, for messages. */
   String source() {
     try {
       MountPoint.Mounted mounted = point.mounted();

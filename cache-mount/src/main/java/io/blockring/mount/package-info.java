@@ -1,6 +1,7 @@
 /**
- * The programs {@code cachectl mount} and {@code cachectl umount}: command line, background
- * process, mounting and unmounting. What the file system answers is in {@code serve}.
+ * The programs {@code cachectl mount}, {@code umount} and {@code csi}: their command lines, the
+ * supervisor and its daemon, mounting and unmounting. No request of the kernel is answered here;
+ * {@code serve} does that.
  */
 @NullMarked
 package io.blockring.mount;

@@ -1,6 +1,9 @@
 package io.blockring.cachectl;
 
-/** A command that cannot do what was asked. The message is for people and stands by itself. */
+/**
+ * A command that cannot do what was asked. The message is shown to the user without any other
+ * context.
+ */
 public final class CommandFailure extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -13,5 +16,10 @@ public final class CommandFailure extends Exception {
 
   public ExitCode exitCode() {
     return exitCode;
+  }
+
+  /** Whether the same request may succeed later. */
+  public boolean isTransient() {
+    return exitCode == ExitCode.UNAVAILABLE || exitCode == ExitCode.BUSY;
   }
 }

@@ -12,12 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What surrounds the process.
+ * The variables, streams and clock of the process, which tests replace.
  *
- * @param out text; errors of it are found at the end of the command
+ * @param out takes text; a failed write is noticed at the end of the command
  * @param bytes the same place as {@code out}, for objects
  * @param isTerminal someone watches {@code err}, so a line may be redrawn
- * @param keyboard what someone types who is asked on {@code err}; null when nobody can be
+ * @param keyboard the user's answers to questions on {@code err}; null when nobody can be asked
  */
 public record Environment(
     Map<String, String> variables,
@@ -33,7 +33,7 @@ public record Environment(
     err = new EscapingStream(err);
   }
 
-  /** Where nobody can be asked anything. */
+  /** Creates an environment without a keyboard. */
   public Environment(
       Map<String, String> variables,
       PrintStream out,
@@ -44,13 +44,16 @@ public record Environment(
     this(variables, out, bytes, err, isTerminal, null, pause);
   }
 
-  /** Waits; tests do not. */
+  /** Sleeps between two polls. Tests replace it, so that they need not wait. */
   @FunctionalInterface
   public interface Pause {
     void pause(Duration length) throws InterruptedException;
   }
 
-  /** The real one. The launcher knows about the terminal: asking here would load a console. */
+  /**
+   * Returns the real environment. The launcher says whether there is a terminal, because asking
+   * here would load a console.
+   */
   public static Environment ofProcess() {
     FileOutputStream standardOutput = new FileOutputStream(FileDescriptor.out);
     return new Environment(
@@ -66,7 +69,7 @@ public record Environment(
   /**
    * Asks the user.
    *
-   * @return null when nobody is; what was typed up to the end of the line, without spaces around it
+   * @return the typed line without spaces around it; null when there is no keyboard
    */
   public @Nullable String ask(String question) throws IOException {
     if (keyboard == null) {
@@ -81,7 +84,7 @@ public record Environment(
     return typed.toString().strip();
   }
 
-  /** Empty when it is not set. */
+  /** Returns an environment variable; empty when it is not set. */
   public String variable(String name) {
     return variables.getOrDefault(name, "");
   }

@@ -33,7 +33,7 @@ final class EscapingStream extends PrintStream {
     super.print(shown.toString());
   }
 
-  /** One write for a line, where a subclass would get two. */
+  /** Writes a line in one call. {@link PrintStream} would use two in a subclass. */
   @Override
   public void println(@Nullable String line) {
     print(line + "\n");

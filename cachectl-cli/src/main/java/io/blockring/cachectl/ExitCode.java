@@ -1,8 +1,8 @@
 package io.blockring.cachectl;
 
 /**
- * The exit status of a command, for scripts. Those from 64 on are those of {@code sysexits.h} where
- * it has one that fits.
+ * The exit status of a command, for scripts. Statuses from 64 on follow {@code sysexits.h} where it
+ * has one that fits.
  */
 public enum ExitCode {
   OK(0, "done; `status`: all is well; `warmup --wait`, `gate`: complete"),
@@ -48,7 +48,7 @@ public enum ExitCode {
     return code;
   }
 
-  /** For the reference page; Markdown. */
+  /** Returns the status's meaning as Markdown, for the reference page. */
   public String meaning() {
     return meaning;
   }

@@ -1,6 +1,6 @@
 /**
  * What all parts of the command line share: the process around it, and how a command fails. The
- * entrance and the commands are in {@code command}; they reach the cluster through {@code admin}
+ * main class and the commands are in {@code command}; they reach the cluster through {@code admin}
  * only and know nothing of the node's code.
  */
 @NullMarked

@@ -48,7 +48,7 @@ class DashboardsIT {
   private static final String DEAD = "dead";
   private static final int LONGEST_READ_BYTES = 256 << 10;
 
-  /** Of Prometheus itself, wherever it runs. */
+  /** Prometheus makes these series itself, wherever it runs. */
   private static final Set<String> PROMETHEUS_OWN = Set.of("up", "ALERTS");
 
   /**

@@ -36,7 +36,7 @@ record Outcome(
   /** When phases began, as {@link System#nanoTime}. */
   record Marks(long quietNanos, long faultNanos, long afterNanos, long endNanos) {}
 
-  /** Of the bucket. */
+  /** What the scenario needed from the bucket. */
   record Needed(long bytes, long requests) {}
 
   /** Bytes that were wrong, mixed or missing without an error; the first ones of each reader. */

@@ -26,7 +26,7 @@ class PausedPeerIT {
   private static final int BLOCK_BYTES = 1 << 20;
   private static final int BLOCKS = 64;
 
-  /** Of each reader, from another block on than the last one's. */
+  /** Each reader reads this many blocks, and begins at another block than the reader before it. */
   private static final int BLOCKS_EACH = 16;
 
   @Test

@@ -24,7 +24,7 @@ final class RepeatedRequests {
   }
 
   /**
-   * Of those from now on.
+   * Watches the requests from now on.
    *
    * @param same equal for requests that repeat one another
    */

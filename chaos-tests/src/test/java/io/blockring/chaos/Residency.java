@@ -66,7 +66,7 @@ record Residency(Set<String> own, String ring) {
     return all;
   }
 
-  /** Of all blocks on a node's SSD, whosever they are. */
+  /** Returns the size of all blocks on a node's SSD, whoever owns them. */
   static long bytes(LocalNode node) throws CommandFailure {
     return Stage.status(node).object("stats").number("storeBytes");
   }

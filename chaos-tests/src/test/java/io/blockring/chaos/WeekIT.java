@@ -72,7 +72,10 @@ class WeekIT {
                       "set-" + i % 4 + "/" + i, i % 12 == 0 ? (5L << 20) + i : 5_000L * i, i))
           .toList();
 
-  /** Of one block each. Nobody reads them during the drain, so no fill can hide a loss. */
+  /**
+   * These files have one block each. Nobody reads them during the drain, so no fill can hide a
+   * loss.
+   */
   private static final List<SampleFile> RESTING =
       IntStream.range(0, 32).mapToObj(i -> SampleFile.ofBytes("resting/" + i, 100_000, i)).toList();
 

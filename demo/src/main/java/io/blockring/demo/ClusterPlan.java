@@ -65,7 +65,10 @@ public record ClusterPlan(
           "--add-opens=java.base/java.lang=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow");
 
-  /** Of every node: small enough that three fit on a laptop with its default limits. */
+  /**
+   * Every node gets these settings. They are small enough that three nodes fit on a laptop with its
+   * default limits.
+   */
   private static final Map<String, String> SETTINGS =
       Map.of(
           "memory.size",

@@ -65,7 +65,8 @@ final class DemoOptions {
   @Option(
       names = "--limit-mib",
       paramLabel = "MIB",
-      description = "Of --bucket or --dir read at most this many MiB in 1000 files. Default: 512.")
+      description =
+          "Read at most this many MiB, in 1000 files, of --bucket or --dir. Default: 512.")
   long limitMib = 512;
 
   @Option(

@@ -57,7 +57,7 @@ record DemoOrigin(
     return bucket == null ? 0 : bucket.traffic().objectBytes();
   }
 
-  /** Of the nodes: credentials. */
+  /** Returns the variables that give the nodes their credentials. */
   Map<String, String> environment() {
     return bucket == null ? Map.of() : bucket.environment();
   }

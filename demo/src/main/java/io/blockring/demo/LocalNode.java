@@ -99,7 +99,10 @@ public final class LocalNode implements AutoCloseable {
     start(classPath());
   }
 
-  /** Of this process's class path what a node needs: the jars, where the node's own is one. */
+  /**
+   * Returns the part of this process's class path that a node needs: only the jars, if the node's
+   * own classes are in one.
+   */
   public static String classPath() {
     String all = System.getProperty("java.class.path");
     List<String> jars =
@@ -147,7 +150,7 @@ public final class LocalNode implements AutoCloseable {
     }
   }
 
-  /** Of its process, which must run. */
+  /** Returns the id of the node's process, which must be running. */
   public long pid() {
     return running().pid();
   }

@@ -54,7 +54,7 @@ public final class SampleFiles {
     return files.values().stream().filter(file -> file.path().startsWith(prefix)).toList();
   }
 
-  /** Of all files together. */
+  /** Returns the size of all files together. */
   public long bytes() {
     return files.values().stream().mapToLong(SampleFile::size).sum();
   }

@@ -83,7 +83,7 @@ class DockerFilesTest {
     }
   }
 
-  /** Of a list, or the keys of a section. */
+  /** Returns the texts of a list, or the keys of a section. */
   private static List<String> texts(@Nullable Object value) {
     return switch (value) {
       case null -> List.of();

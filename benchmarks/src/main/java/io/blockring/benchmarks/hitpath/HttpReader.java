@@ -156,7 +156,7 @@ final class HttpReader implements RangeReader {
     wire.close();
   }
 
-  /** Of a file by its path, as nginx and S3 have it. */
+  /** Returns a source that asks for a file by its path, as nginx and S3 expect. */
   static Source file(Wire.Dial dial, String path) {
     return new Source(
         dial,

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 final class Processor {
   private Processor() {}
 
-  /** Of all of them, in steps of 10 ms. */
+  /** Returns the CPU time of all these processes, in steps of 10 ms. */
   static double seconds(List<Long> pids) {
     return pids.stream()
         .map(pid -> ProcessHandle.of(pid).orElseThrow().info().totalCpuDuration().orElseThrow())

@@ -220,7 +220,10 @@ public final class ImportBenchmark {
     return micros.getValueAtPercentile(99) / 1000.0;
   }
 
-  /** Of this process, which a busy machine changes less than the time on the clock. */
+  /**
+   * Returns the CPU time of this process, which a busy machine changes less than the time on the
+   * clock.
+   */
   private static double cpuSeconds() {
     return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
   }

@@ -91,7 +91,10 @@ public final class RestartBenchmark {
     return Programs.run(command);
   }
 
-  /** Of all objects, without what the collector puts in place of dead ones. */
+  /**
+   * Returns the size of all objects, without the filler that the collector puts in place of dead
+   * ones.
+   */
   private static long liveBytes(String histogram) {
     return CLASS
         .matcher(histogram)

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /** The server that the kubelet calls. One socket serves both the registration and CSI. */
 public final class CsiPlugin implements AutoCloseable {
-  /** The driver's name in volumes and in the CSIDriver object. */
+  /** The driver's name in CSI volumes and in the CSIDriver object. */
   public static final String NAME = "csi.blockring.io";
 
   private static final Logger LOG = LoggerFactory.getLogger(CsiPlugin.class);
@@ -66,7 +66,8 @@ public final class CsiPlugin implements AutoCloseable {
   }
 
   /**
-   * Repairs volumes each second. Returns only when the kubelet refuses the plugin, and says why.
+   * Repairs CSI volumes each second. Returns only when the kubelet refuses the plugin, and says
+   * why.
    */
   public String run() throws IOException, InterruptedException {
     String reason;

@@ -22,11 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The volumes of this host's pods. Each is a bind mount, and read-only because the host's mount is.
- * The kernel's table of mounts is the only record of them. Safe for many threads.
+ * The CSI volumes of this host's pods: volumes in Kubernetes' sense, not Blockring's. Each is a
+ * bind mount, and read-only because the host's mount is. The kernel's table of mounts is the only
+ * record of them. Safe for many threads.
  */
 final class CsiVolumes {
-  private static final Logger LOG = LoggerFactory.getLogger(CsiVolumes.class);
+  private static final Logger log = LoggerFactory.getLogger(CsiVolumes.class);
 
   /** A look-up in a mount that hangs cannot be broken off, and keeps its thread. */
   static final int MAX_LOOKUPS = 32;
@@ -66,7 +67,10 @@ final class CsiVolumes {
         });
   }
 
-  /** Removes a volume and its directory, also when the host's mount is dead. Harmless twice. */
+  /**
+   * Removes a CSI volume and its directory, also when the host's mount is dead. A second call is
+   * harmless.
+   */
   void unpublish(Path directory) throws IOException, StatusException {
     if (Files.notExists(directory.resolveSibling("."))) {
       return;
@@ -77,11 +81,14 @@ final class CsiVolumes {
         () -> {
           detachAll(volume);
           Files.deleteIfExists(volume.target());
-          LOG.info("removed {}", directory);
+          log.info("removed {}", directory);
         });
   }
 
-  /** Binds the host's mount over the volumes that an earlier mount has left. For one thread. */
+  /**
+   * Binds the host's mount over the CSI volumes that an earlier mount has left. Only one thread may
+   * call it.
+   */
   void repair() throws IOException {
     Map<String, Mounted> table = MountPoint.table();
     reported.retainAll(table.values());
@@ -96,7 +103,7 @@ final class CsiVolumes {
         }
       } catch (IOException | StatusException e) {
         if (reported.add(old)) {
-          LOG.warn("{} is not repaired yet: {}", old.target(), e.getMessage());
+          log.warn("{} is not repaired yet: {}", old.target(), e.getMessage());
         }
       }
     }
@@ -152,7 +159,8 @@ final class CsiVolumes {
   }
 
   /**
-   * An old mount stays below the new one: it is the way by which the new one reaches containers.
+   * Leaves an old mount below the new one, because the new one propagates into containers through
+   * it.
    */
   private void bind(Path path, Path folder, MountPoint volume) throws IOException, StatusException {
     try {
@@ -162,7 +170,7 @@ final class CsiVolumes {
       if (e.errno() != Errno.ENOENT || old == null || !old.isDeleted()) {
         throw e;
       }
-      LOG.warn("the kernel has dropped the folder of {}: restart its containers", volume.target());
+      log.warn("the kernel has dropped the folder of {}: restart its containers", volume.target());
       detachAll(volume);
       volume.bind(folder);
     }
@@ -172,7 +180,7 @@ final class CsiVolumes {
       volume.detach();
       throw unavailable("does not serve " + folder);
     }
-    LOG.info("bound {} at {}", path, volume.target());
+    log.info("bound {} at {}", path, volume.target());
   }
 
   private static void detachAll(MountPoint volume) throws IOException {

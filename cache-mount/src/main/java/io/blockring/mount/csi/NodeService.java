@@ -11,7 +11,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Checks the kubelet's requests for volumes. The kubelet shows errors as events of the pod. */
+/** Checks the kubelet's requests for CSI volumes. The kubelet shows errors as events of the pod. */
 final class NodeService extends NodeGrpc.NodeImplBase {
   private final String nodeName;
   private final CsiVolumes volumes;

@@ -13,9 +13,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * The blocks of a copy that nobody fetches yet. The next one is a random block of the owner that
- * has sent the smallest part of its share. So hosts that start one file together ask for different
- * blocks, and each host uses all owners evenly. Not safe for many threads.
+ * The blocks of a cached file that nobody fetches yet. The next one is a random block of the owner
+ * that has sent the smallest part of its share. So hosts that start one file together ask for
+ * different blocks, and each host uses all owners evenly. Not safe for many threads.
  */
 final class BlockOrder {
   private static final class Owner {
@@ -74,7 +74,7 @@ final class BlockOrder {
     return -1;
   }
 
-  /** Returns a block whose fetch failed. */
+  /** Puts back a block whose fetch failed. */
   void putBack(int block) {
     Owner owner = ownerOfBlock[block];
     taken.clear(block);

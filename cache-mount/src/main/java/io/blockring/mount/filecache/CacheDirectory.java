@@ -26,9 +26,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copies on the disk, within a size. A version has up to two files, named by its digest: {@code
- * .part} while it is filled or {@code .data} when it is complete, and {@code .sums}. The names are
- * the only index, and the modification time is the last use. Safe for many threads.
+ * The directory of the file cache, which it keeps within a size. A version has up to two files,
+ * named by its digest: {@code .part} while it is filled or {@code .data} when it is complete, and
+ * {@code .sums}. The names are the only index, and the modification time is the last use. Safe for
+ * many threads.
  */
 public final class CacheDirectory implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
@@ -39,7 +40,7 @@ public final class CacheDirectory implements AutoCloseable {
   private final long limitBytes;
   private final FileChannel lock;
 
-  // Bytes of each copy, least recently used first.
+  // The size of each cached file, least recently used first.
   @GuardedBy("this")
   private final Map<Digest, Long> sizes = new LinkedHashMap<>(64, 0.75f, true);
 
@@ -52,14 +53,15 @@ public final class CacheDirectory implements AutoCloseable {
   /**
    * Creates the directory if it is missing, and locks it.
    *
-   * @param limitBytes of all copies together; an unfinished copy counts with its full size
+   * @param limitBytes the size of all cached files together; an unfinished file counts with its
+   *     full size
    * @throws IOException also when another process uses the directory, or another user has prepared
    *     it
    */
   public CacheDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
     this.folder = Files.createDirectories(directory.resolve("copies"));
     this.limitBytes = limitBytes;
-    // Another owner could plant wrong copies here, or links to files that this process overwrites.
+    // Another owner could plant wrong files here, or links to files that this process overwrites.
     int owner = (int) Files.getAttribute(folder, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     if (Files.isSymbolicLink(folder) || owner != ThisProcess.userId()) {
       throw new IOException(
@@ -85,13 +87,13 @@ public final class CacheDirectory implements AutoCloseable {
     return Files.write(folder.resolve("probe"), new byte[0]);
   }
 
-  /** The complete copy of a version; null when there is none. */
+  /** Returns the complete file of a version; null when there is none. */
   @Nullable Path complete(Version version) {
     Path data = path(version.digest(), "data");
     return data.toFile().length() == version.size() ? data : null;
   }
 
-  /** Notes a use, and tells whether the version has a copy, complete or not. */
+  /** Notes a use, and tells whether the version has a file, complete or not. */
   synchronized boolean touch(Digest digest) {
     sizes.computeIfPresent(digest, (_, bytes) -> bytes);
     long now = System.currentTimeMillis();
@@ -100,9 +102,9 @@ public final class CacheDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens a version's copy, or makes room for a new one.
+   * Opens a version's file, or makes room for a new one.
    *
-   * @param isOpen names the copies that must not be evicted
+   * @param isOpen names the files that must not be evicted
    * @throws IOException also when there is no room; nothing was evicted then
    */
   synchronized ChecksummedFile open(Version version, Predicate<Digest> isOpen) throws IOException {
@@ -125,7 +127,7 @@ public final class CacheDirectory implements AutoCloseable {
     return new ChecksummedFile(version, part, path(digest, "sums"));
   }
 
-  /** Marks a copy complete. All of its bytes must have been forced to the disk. */
+  /** Marks a file as complete. All of its bytes must have been forced to the disk. */
   synchronized void commit(Digest digest) throws IOException {
     Files.move(path(digest, "part"), path(digest, "data"), StandardCopyOption.ATOMIC_MOVE);
   }
@@ -138,7 +140,7 @@ public final class CacheDirectory implements AutoCloseable {
     usedBytes -= Objects.requireNonNullElse(sizes.remove(digest), 0L);
   }
 
-  /** How much of a version is here; 100 only when the copy is complete. */
+  /** Returns the percentage of a version that is here; 100 only when the file is complete. */
   int percent(Version version) {
     return complete(version) != null
         ? 100
@@ -167,7 +169,7 @@ public final class CacheDirectory implements AutoCloseable {
     }
   }
 
-  /** Only a new copy needs the sizes of the others, so a restart does not wait for the scan. */
+  /** Only a new file needs the sizes of the others, so a restart does not wait for the scan. */
   @GuardedBy("this")
   private void scanOnce() throws IOException {
     if (isScanned) {

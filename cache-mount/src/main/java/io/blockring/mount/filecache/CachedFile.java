@@ -13,13 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 /**
- * A copy that is in use: which blocks are there, which are on their way, and which come next. The
- * caller that takes a block fetches it and calls {@link #finish}. Safe for many threads.
+ * A cached file that is in use. It knows which blocks are there, which are on their way, and which
+ * come next. The caller that takes a block fetches it and calls {@link #finish}. Safe for many
+ * threads.
  */
 final class CachedFile {
   private static final int MAX_WANTED = 256;
 
-  /** Failed fetches in a row, after which only readers go on asking. */
+  /** After this many failed fetches in a row, only the blocks that readers ask for are fetched. */
   private static final int MAX_FAILURES = 32;
 
   final OpenObject object;
@@ -118,7 +119,7 @@ final class CachedFile {
     return missing > 0 && failures < MAX_FAILURES && !isDiscarded;
   }
 
-  /** Ends all use of this copy; true for the first caller. */
+  /** Ends all use of this file; true for the first caller. */
   synchronized boolean discard() {
     boolean isFirst = !isDiscarded;
     isDiscarded = true;

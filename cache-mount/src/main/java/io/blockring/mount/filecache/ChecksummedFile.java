@@ -40,7 +40,7 @@ final class ChecksummedFile implements AutoCloseable {
     return size + sumOffset(size + CELL - 1);
   }
 
-  /** The share of the blocks whose last cell has a checksum. Verifies nothing. */
+  /** Returns the percentage of the blocks whose last cell has a checksum. Verifies nothing. */
   static int percentWritten(Version version, Path sums) {
     try (FileChannel file = FileChannel.open(sums)) {
       long written = 0;
@@ -79,7 +79,9 @@ final class ChecksummedFile implements AutoCloseable {
         && stored.flip().equals(sumsOf(offset, target));
   }
 
-  /** A sink that writes the range through a buffer, whose capacity is a multiple of a cell. */
+  /**
+   * Returns a sink that writes the range through a buffer, whose capacity is a multiple of a cell.
+   */
   ByteSink writer(long offset, int length, ByteBuffer buffer) {
     return new ByteSink() {
       private int written;

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings blocks from the cluster into copies. Blocks that a program waits for have their own
+ * Brings blocks from the cluster into cached files. Blocks that a program waits for have their own
  * workers and buffers, so they never queue behind prefetching. Safe for many threads. Lock order:
- * this, then a copy.
+ * this, then a cached file.
  */
 final class Fetcher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Fetcher.class);
@@ -50,7 +50,7 @@ final class Fetcher implements AutoCloseable {
   private final ExecutorService prefetch = workers("copy-prefetch-", PREFETCH_WORKERS);
   private final ExecutorService sync = workers("copy-sync-", SYNC_WORKERS);
 
-  // Oldest first; each copy is held.
+  // Oldest first; each file is held.
   @GuardedBy("this")
   private final Set<CachedFile> filling = new LinkedHashSet<>();
 
@@ -86,7 +86,7 @@ final class Fetcher implements AutoCloseable {
     return isTaken;
   }
 
-  /** Fetches the rest of a held copy in the background, also after its file is closed. */
+  /** Fetches the rest of a held file in the background, also after the program has closed it. */
   synchronized void fill(CachedFile cached) {
     if (cached.isFilling() && filling.size() < MAX_FILLING && filling.add(cached)) {
       held.hold(cached.version.digest());
@@ -170,7 +170,10 @@ final class Fetcher implements AutoCloseable {
     return isPresent;
   }
 
-  /** Call after a copy has changed: it may have ended, or have a block to fetch again. */
+  /**
+   * Must be called after a cached file has changed: its fill may have ended, or have a block to
+   * fetch again.
+   */
   synchronized void review(CachedFile cached) {
     if (cached.isFilling()) {
       notifyAll();

@@ -25,11 +25,11 @@ import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whole-file copies of the files that programs read. A fault of the disk is a miss: the caller then
- * reads from the cluster. Safe for many threads.
+ * Keeps the files that programs read, whole, on this host's disk. A fault of the disk is a miss:
+ * the caller then reads from the cluster. Safe for many threads.
  */
 public final class FileCache implements AutoCloseable {
-  /** Smaller files get no copy. */
+  /** Smaller files are not cached. */
   public static final long MIN_FILE_BYTES = 1 << 20;
 
   private static final int CELL = Blocks.CELL_BYTES;
@@ -39,11 +39,12 @@ public final class FileCache implements AutoCloseable {
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(MAX_READ_BYTES + CELL));
 
   /**
-   * Where copies are kept and how they are fetched.
+   * Where files are kept and how they are fetched.
    *
    * @param ownerOf gives blocks of one owner the same number
-   * @param aheadBytes how far behind a read the blocks are fetched first
-   * @param deadline of one fetch in the background; a call to the disk gets a quarter of it
+   * @param aheadBytes this many bytes after a read are fetched before the rest of the file
+   * @param deadline the time for one fetch in the background; a call to the disk gets a quarter of
+   *     it
    */
   public record Options(
       CacheDirectory directory,
@@ -64,7 +65,7 @@ public final class FileCache implements AutoCloseable {
   private final DiskCalls disk = new DiskCalls();
 
   /**
-   * @param onComplete is called on a worker for each copy that becomes complete
+   * @param onComplete is called on a worker for each cached file that becomes complete
    */
   public FileCache(Namespace cluster, Options options, Consumer<Version> onComplete) {
     this.cluster = cluster;
@@ -74,7 +75,7 @@ public final class FileCache implements AutoCloseable {
     this.models = new Models(cluster, options.deadline(), this::prefetch);
   }
 
-  /** Protects a version's copy from eviction until {@link #release}. */
+  /** Protects a version's cached file from eviction until {@link #release}. */
   public void hold(Digest version) {
     held.hold(version);
   }
@@ -89,14 +90,16 @@ public final class FileCache implements AutoCloseable {
     models.opened(object);
   }
 
-  /** Notes a use of a held version, and returns its copy if that is complete. */
+  /** Notes a use of a held version, and returns the path of its cached file if that is complete. */
   public @Nullable Path use(Version version) {
     CacheDirectory directory = options.directory();
     return disk.within(
         diskMillis(), () -> directory.touch(version.digest()) ? directory.complete(version) : null);
   }
 
-  /** How much of an object is on the disk; 100 only when the copy is complete. */
+  /**
+   * Returns the percentage of an object that is on the disk; 100 only when the file is complete.
+   */
   public int percent(OpenObject object) {
     Version version = object.version();
     return version == null || version.size() < MIN_FILE_BYTES
@@ -106,10 +109,10 @@ public final class FileCache implements AutoCloseable {
   }
 
   /**
-   * Reads from the object's copy, which this call may begin. Waits for at most three quarters of
-   * the scope's time, so that the caller can still ask the cluster.
+   * Reads from the object's cached file, which this call may begin. Waits for at most three
+   * quarters of the scope's time, so that the caller can still ask the cluster.
    *
-   * @param most bytes, at most 1 MiB; fewer come only at the end of the object
+   * @param maxBytes at most 1 MiB; fewer come only at the end of the object
    * @return false when the receiver did not get the bytes; a slow disk may still deliver them later
    */
   public boolean read(
@@ -241,7 +244,7 @@ public final class FileCache implements AutoCloseable {
     }
   }
 
-  /** Stops the workers. Copies are just as right when the process ends without this call. */
+  /** Stops the workers. Cached files stay valid even if the process ends without this call. */
   @Override
   public void close() {
     models.close();

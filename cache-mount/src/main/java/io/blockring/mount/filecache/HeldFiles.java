@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The versions that programs or workers use. A version that is held is not evicted, and the files
- * of its copy stay open. Safe for many threads. Lock order: a version's use, then the directory.
+ * The versions that programs or workers use. A version that is held is not evicted, and its cached
+ * file stays open. Safe for many threads. Lock order: a version's use, then the directory.
  */
 final class HeldFiles {
   private static final Logger log = LoggerFactory.getLogger(HeldFiles.class);
@@ -66,10 +66,10 @@ final class HeldFiles {
   }
 
   /**
-   * Counts a read of a held version. A new copy begins when programs have read a thousandth of the
+   * Counts a read of a held version. Caching begins when programs have read a thousandth of the
    * file and at least 256 KiB, so a look at the first bytes evicts nothing.
    *
-   * @return null when the version has no copy
+   * @return null when the version has no cached file
    */
   @Nullable CachedFile afterRead(OpenObject object, long bytes) {
     Version version = Objects.requireNonNull(object.version());
@@ -86,7 +86,7 @@ final class HeldFiles {
     return current(version.digest());
   }
 
-  /** The open copy of a held version, or null. Never waits for the disk. */
+  /** Returns the open cached file of a held version, or null. Never waits for the disk. */
   @Nullable CachedFile current(Digest digest) {
     CachedFile cached = Objects.requireNonNull(uses.get(digest)).cached;
     return cached == null || cached.isDiscarded() ? null : cached;
@@ -107,7 +107,7 @@ final class HeldFiles {
     }
   }
 
-  /** Marks a copy that has all of its blocks complete; false when the disk failed. */
+  /** Marks a file as complete once it has all of its blocks. Returns false when the disk failed. */
   boolean commit(CachedFile cached) {
     try {
       cached.file.force();
@@ -119,7 +119,7 @@ final class HeldFiles {
     }
   }
 
-  /** Deletes a copy whose disk failed. The version gets no other copy while it is held. */
+  /** Deletes a cached file whose disk failed. The version is not cached again while it is held. */
   void discard(CachedFile cached, IOException cause) {
     if (cached.discard()) {
       warn(cached.version, cause);

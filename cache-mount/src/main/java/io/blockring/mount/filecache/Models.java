@@ -103,7 +103,7 @@ final class Models implements AutoCloseable {
         || (length > 0 && length < size && head[Long.BYTES] == '{');
   }
 
-  /** The keys that follow one like {@code model-00002-of-00008.gguf}. */
+  /** Returns the keys that follow one like {@code model-00002-of-00008.gguf}. */
   private static List<String> numberedAfter(String key) {
     Matcher name = NUMBERED.matcher(key);
     if (!name.matches()) {

@@ -6,7 +6,7 @@ import java.time.Duration;
  * What {@code stat} shows.
  *
  * @param inode the number that programs see; not the id that the kernel uses with us
- * @param size bytes; 0 of a directory
+ * @param size bytes; 0 for a directory
  * @param modifiedEpochMillis 0 when unknown
  */
 public record Attributes(long inode, boolean isDirectory, long size, long modifiedEpochMillis) {
@@ -14,9 +14,10 @@ public record Attributes(long inode, boolean isDirectory, long size, long modifi
   /**
    * An inode for the kernel.
    *
-   * @param id by which the kernel names it from now on; 0 in an entry that is only shown
-   * @param nameValid how long the kernel may take the name for granted
-   * @param attributesValid how long it may take the attributes for granted
+   * @param id the kernel names the inode by this number from now on; 0 in an entry that is only
+   *     shown
+   * @param nameValid how long the kernel may cache the name
+   * @param attributesValid how long it may cache the attributes
    */
   public record Entry(
       long id, Attributes attributes, Duration nameValid, Duration attributesValid) {}

@@ -11,7 +11,9 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   private static final String PATH = "/dev/fuse";
   private static final int OUT_HEADER_BYTES = 16;
 
-  /** Above the least that the kernel takes, so that a long list of forgotten inodes fits. */
+  /**
+   * The buffer is larger than the kernel's minimum, so that a long list of forgotten inodes fits.
+   */
   private static final int REQUEST_BYTES = 64 * 1024;
 
   private final int fd;
@@ -42,13 +44,14 @@ public final class FuseDevice implements KernelChannel, Passthrough {
     return inherit(Libc.open(PATH, Libc.O_RDWR | Libc.O_CLOEXEC));
   }
 
-  /** A device that is open, but not mounted yet. */
+  /** Wraps a descriptor that is open, but not mounted yet. */
   public static FuseDevice inherit(int fd) {
     return new FuseDevice(fd, 0, _ -> true);
   }
 
   /**
-   * The device of a dead daemon. The requests that the daemon had not answered come again.
+   * Takes over the device of a dead daemon. The requests that the daemon had not answered come
+   * again.
    *
    * @param agreed that daemon's {@link #agreed}
    */
@@ -66,8 +69,8 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   }
 
   /**
-   * A channel for one more thread; after {@link #handshake}. It shares the descriptor, because the
-   * requests on a clone would fail when this process dies.
+   * Returns a channel for one more thread; call it after {@link #handshake}. It shares the
+   * descriptor, because the requests on a clone would fail when this process dies.
    */
   public FuseDevice another() {
     return new FuseDevice(fd, agreed, resends);
@@ -103,7 +106,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   }
 
   /**
-   * Agrees with the kernel on how to speak: the first request of a mount.
+   * Answers INIT, the first request of a mount, which settles the protocol's version and features.
    *
    * @param largestRead bytes of one read request
    * @param background how many reads ahead may be under way

@@ -13,7 +13,7 @@ public sealed interface FuseRequest {
    *
    * @param unique names the request in its answer
    * @param inode the id of the inode that it is about; 1 is the root
-   * @param processId of the thread that asks; 0 when the kernel asks for itself
+   * @param processId the id of the thread that asks; 0 when the kernel asks for itself
    */
   record Header(int opcode, long unique, long inode, int processId) {
     /** Names one request for the life of the mount, also when a new daemon gets it again. */
@@ -29,11 +29,11 @@ public sealed interface FuseRequest {
   /**
    * Asks for a name in a directory.
    *
-   * @param name as the bytes say; null when they are no UTF-8, which no key can be
+   * @param name null when the name is not UTF-8, which every key is
    */
   record Lookup(Header header, @Nullable String name) implements FuseRequest {}
 
-  /** Look-ups that the kernel no longer counts on. Has no answer. */
+  /** The kernel drops references that look-ups gave it. This request gets no reply. */
   record Forget(Header header, List<Forgotten> inodes) implements FuseRequest {}
 
   /** How many look-ups of one inode are taken back. */
@@ -71,9 +71,9 @@ public sealed interface FuseRequest {
   record StatFs(Header header) implements FuseRequest {}
 
   /**
-   * A signal came for who waits for another request.
+   * The program that waits for another request got a signal.
    *
-   * @param target that request's unique
+   * @param target the {@code unique} of that request
    */
   record Interrupt(Header header, long target) implements FuseRequest {}
 
@@ -86,9 +86,9 @@ public sealed interface FuseRequest {
   /** An ioctl on a file. */
   record DeviceControl(Header header) implements FuseRequest {}
 
-  /** Symbolic links are read; there are none. */
+  /** Asks for the target of a symbolic link. A mount has none. */
   record ReadLink(Header header) implements FuseRequest {}
 
-  /** What is better left to the kernel: after one ENOSYS the kernel does not ask again. */
+  /** A request that the kernel can handle itself. After one ENOSYS it does not ask again. */
   record LeftToKernel(Header header) implements FuseRequest {}
 }

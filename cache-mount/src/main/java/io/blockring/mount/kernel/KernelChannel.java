@@ -20,7 +20,8 @@ public interface KernelChannel {
   /**
    * Answers with what remains of these buffers, one after the other.
    *
-   * @return false when nobody waits for it any more: what the answer promised does not count
+   * @return false when the kernel no longer waits; the caller must then undo what the reply gave,
+   *     such as a handle
    */
   boolean answer(long unique, ByteBuffer... pieces) throws IOException;
 

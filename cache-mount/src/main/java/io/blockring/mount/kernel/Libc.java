@@ -16,7 +16,7 @@ import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The system calls of this module. Each throws what the kernel refuses. */
+/** The system calls of this module. Each throws an exception when the kernel returns an error. */
 final class Libc {
   static final int O_RDONLY = 0;
   static final int O_RDWR = 2;
@@ -74,7 +74,7 @@ final class Libc {
                     IOCTL.invokeExact(state, fd, request, arena.allocateFrom(JAVA_INT, argument)));
   }
 
-  /** Reads into a direct buffer, from its start; its limit says how much came. */
+  /** Reads into a direct buffer, from its start, and sets its limit to the number of bytes read. */
   static void read(int fd, ByteBuffer direct) throws SystemCallException {
     MemorySegment room = MemorySegment.ofBuffer(direct.clear());
     long count =
@@ -95,7 +95,7 @@ final class Libc {
     }
   }
 
-  /** An array of {@code struct iovec}: the address and the length of each buffer. */
+  /** Builds an array of {@code struct iovec}: the address and the length of each buffer. */
   private static MemorySegment vector(Arena arena, ByteBuffer[] buffers) {
     MemorySegment vector = arena.allocate((long) IOVEC_BYTES * buffers.length, 8);
     for (int i = 0; i < buffers.length; i++) {
@@ -130,7 +130,7 @@ final class Libc {
         (arena, state) -> (int) UMOUNT2.invokeExact(state, arena.allocateFrom(target), flags));
   }
 
-  /** Only whether it works is of interest. */
+  /** Calls statfs only to see whether it succeeds. */
   static void statfs(String path) throws SystemCallException {
     run(
         "statfs " + path,

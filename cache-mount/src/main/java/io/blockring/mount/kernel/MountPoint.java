@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory that something of ours is or may be mounted on.
+ * A directory that has a Blockring mount, or may get one.
  *
  * @param target absolute, without symbolic links
  */
@@ -37,7 +37,7 @@ public record MountPoint(Path target) {
       return type.equals(TYPE);
     }
 
-    /** The path of the cluster that a mount of ours shows. */
+    /** The path of the cluster that a Blockring mount shows. */
     public Path path() {
       return Path.of("/", source.replaceFirst("^blockring:", ""), root.replace(DELETED, ""));
     }
@@ -54,7 +54,7 @@ public record MountPoint(Path target) {
 
   /** What a probe finds. */
   public enum State {
-    /** Nothing of ours is mounted there. */
+    /** The directory has no Blockring mount. */
     FREE,
     /** It is mounted and answers. */
     ALIVE,
@@ -64,7 +64,7 @@ public record MountPoint(Path target) {
     SILENT
   }
 
-  /** Asks whether what is mounted there lives; takes at most 5 s. */
+  /** Checks whether the mount at this directory answers. Takes at most 5 s. */
   public State probe() throws IOException, InterruptedException {
     Mounted mounted = mounted();
     if (mounted == null || !mounted.isOurs()) {
@@ -98,13 +98,16 @@ public record MountPoint(Path target) {
     Libc.umount2(target.toString(), 0);
   }
 
-  /** Takes it out of the tree now; it ends when the last open file is closed. */
+  /**
+   * Unmounts lazily: the directory is free now, and the mount ends when the last open file is
+   * closed.
+   */
   public void detach() throws SystemCallException {
     Libc.umount2(target.toString(), Libc.MNT_DETACH);
   }
 
   /**
-   * How far the kernel reads ahead of readers of this mount.
+   * Sets how far the kernel reads ahead of readers of this mount.
    *
    * @throws IOException when it may not be set here
    */
@@ -117,18 +120,18 @@ public record MountPoint(Path target) {
         Path.of("/sys/class/bdi", mounted.device(), "read_ahead_kb"), bytes / 1024 + "\n");
   }
 
-  /** The {@code major:minor} of what is mounted here; empty for nothing. */
+  /** Returns the {@code major:minor} of the mount here; empty when there is none. */
   public String device() throws IOException {
     Mounted mounted = mounted();
     return mounted == null ? "" : mounted.device();
   }
 
-  /** What is mounted at exactly this directory; the topmost of several. */
+  /** Returns the topmost mount at exactly this directory, or null. */
   public @Nullable Mounted mounted() throws IOException {
     return table().get(target.toString());
   }
 
-  /** The topmost mount at each directory that has one. */
+  /** Returns the topmost mount at each directory that has one. */
   public static Map<String, Mounted> table() throws IOException {
     // Not readAllLines, which fails when anybody has mounted at a name that is not UTF-8.
     byte[] bytes = Files.readAllBytes(Path.of("/proc/self/mountinfo"));

@@ -4,7 +4,9 @@ package io.blockring.mount.kernel;
 final class Protocol {
   static final int MAJOR = 7;
 
-  /** What this code was written to; an older kernel, from 7.31, is answered in its own. */
+  /**
+   * This code speaks protocol 7.38. An older kernel, from 7.31 on, is answered in its own version.
+   */
   static final int MINOR = 38;
 
   static final int OLDEST_MINOR = 31;
@@ -18,9 +20,9 @@ final class Protocol {
   static final long PASSTHROUGH = 1L << 37;
 
   /**
-   * Not among them: POSIX_LOCKS and FLOCK_LOCKS, so that the kernel itself grants locks;
-   * AUTO_INVAL_DATA, as an inode's bytes never change; NO_OPEN_SUPPORT, as an open asks for the
-   * current version.
+   * The features that we ask for. We leave out POSIX_LOCKS and FLOCK_LOCKS, so that the kernel
+   * itself grants locks; AUTO_INVAL_DATA, as an inode's bytes never change; NO_OPEN_SUPPORT, as an
+   * open asks for the current version.
    */
   static final long WANTED =
       ASYNC_READ

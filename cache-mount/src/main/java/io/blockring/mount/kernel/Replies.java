@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Encodes what follows the header of an answer. */
+/** Encodes the bodies of replies to the kernel. {@link FuseDevice} adds the header. */
 public record Replies(Ownership owner) {
   static final int ENTRY_BYTES = 128;
   static final int ATTRIBUTES_BYTES = 88;
@@ -15,7 +15,7 @@ public record Replies(Ownership owner) {
   private static final int LONGEST_NAME = 255;
 
   /**
-   * To INIT.
+   * Encodes the reply to INIT.
    *
    * @param largestRead bytes of one read request
    * @param background how many reads ahead the kernel may have under way
@@ -38,42 +38,48 @@ public record Replies(Ownership owner) {
         .clear();
   }
 
-  /** To LOOKUP. */
+  /** Encodes the reply to LOOKUP. */
   public ByteBuffer entry(Attributes.Entry entry) {
     return put(buffer(ENTRY_BYTES), entry).flip();
   }
 
-  /** To LOOKUP of a name that is not there: the kernel may believe it for this time. */
+  /**
+   * Encodes the reply to LOOKUP of a missing name. The kernel may cache the absence for this time.
+   */
   public static ByteBuffer noEntry(Duration valid) {
     return buffer(ENTRY_BYTES).putLong(16, valid.toSeconds()).putInt(32, valid.toNanosPart());
   }
 
-  /** To GETATTR. */
+  /** Encodes the reply to GETATTR. */
   public ByteBuffer attributes(Attributes attributes, Duration valid) {
     ByteBuffer out = buffer(16 + ATTRIBUTES_BYTES);
     out.putLong(valid.toSeconds()).putInt(valid.toNanosPart()).putInt(0);
     return put(out, attributes).flip();
   }
 
-  /** To OPEN of a file whose pages stay right for ever. A backing id above 0 means passthrough. */
+  /**
+   * Encodes the reply to OPEN. The file's cached pages stay valid for ever. A backing id above 0
+   * means passthrough.
+   */
   public static ByteBuffer opened(long handle, int backingId) {
     int flags = backingId > 0 ? Protocol.FOPEN_PASSTHROUGH : Protocol.FOPEN_KEEP_CACHE;
     return buffer(16).putLong(handle).putInt(flags).putInt(backingId).clear();
   }
 
-  /** To a GETXATTR that asks only how long the value is. */
+  /** Encodes the reply to a GETXATTR that asks only how long the value is. */
   public static ByteBuffer valueLength(int bytes) {
     return buffer(8).putInt(0, bytes);
   }
 
-  /** To OPENDIR. */
+  /** Encodes the reply to OPENDIR. */
   public static ByteBuffer openedDirectory(long handle) {
     return buffer(16).putLong(handle).clear();
   }
 
   /**
-   * To STATFS. A bucket has no size, but {@code df} hides a file system of 0 blocks, and monitoring
-   * agents raise an alarm for a full one. So the answer is 1 PiB, all of it free.
+   * Encodes the reply to STATFS. A bucket has no size, but {@code df} hides a file system of 0
+   * blocks, and monitoring agents raise an alarm for a full one. So the answer is 1 PiB, all of it
+   * free.
    */
   public static ByteBuffer fileSystem() {
     long blocks = (1L << 50) / CACHE_PAGE;
@@ -83,7 +89,7 @@ public record Replies(Ownership owner) {
     return out.putInt(CACHE_PAGE).putInt(LONGEST_NAME).putInt(CACHE_PAGE).clear();
   }
 
-  /** Collects an answer to READDIR or READDIRPLUS. */
+  /** Collects a reply to READDIR or READDIRPLUS. */
   public final class Names {
     private final ByteBuffer out;
     private final boolean isWithEntries;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes messages of {@code linux/fuse.h}, protocol 7. Nothing decoded refers to the buffer. */
 final class RequestReader {
-  /** Of {@code fuse_in_header}. */
+  /** The size of {@code fuse_in_header}. */
   static final int HEADER_BYTES = 40;
 
   static final int LOOKUP = 1;

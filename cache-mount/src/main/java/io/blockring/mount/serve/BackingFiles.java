@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides for each open file whether the kernel reads its local copy directly.
+ * Decides for each open file whether the kernel reads it directly from the file cache
+ * (passthrough).
  *
  * <p>The kernel fails an open with EIO unless all open handles of the inode have the same backing
  * id, or none. So the first open decides until the last close. The next daemon must know these
@@ -75,7 +76,7 @@ public final class BackingFiles implements AutoCloseable {
     this.hasPassthrough = probe(options.directory());
   }
 
-  /** How complete copies are read, for the operator. */
+  /** Tells the operator how complete files are read. */
   public String describe() {
     return hasPassthrough
         ? "the file cache is read by passthrough"
@@ -158,8 +159,8 @@ public final class BackingFiles implements AutoCloseable {
   }
 
   /**
-   * A closed file's pages are useless once its copy is complete; the next open would wait to free
-   * them.
+   * A closed file's pages are useless once the file cache has all of it; the next open would wait
+   * to free them.
    */
   private void dropPages(Version version) {
     Long inode = cached.asMap().remove(version.digest());

@@ -39,7 +39,7 @@ final class DirectoryStream {
     rewind();
   }
 
-  /** The directory of all mounts. */
+  /** Lists the directory of all volumes. */
   DirectoryStream(Listings listings, List<VolumeInfo> volumes) {
     this.listings = listings;
     this.volume = null;
@@ -55,7 +55,7 @@ final class DirectoryStream {
     return (hash.getValue() >>> 1) << 32 | (position + 1);
   }
 
-  /** The position at which a cookie goes on. */
+  /** Returns the position at which the listing continues after a cookie. */
   long seek(long cookie, ReadScope scope) throws ErrnoException {
     if (cookie == 0) {
       rewind();
@@ -80,7 +80,9 @@ final class DirectoryStream {
     return found;
   }
 
-  /** The names from a position to the end of its page; empty at the end of the directory. */
+  /**
+   * Returns the names from a position to the end of its page; empty at the end of the directory.
+   */
   List<Children.Child> from(long position, ReadScope scope) throws ErrnoException {
     if (position < firstPosition) {
       rewind();

@@ -41,7 +41,7 @@ final class ErrnoException extends Exception {
     return errno;
   }
 
-  /** Whether somebody should read of it in the log: the cluster failed, nobody asked wrongly. */
+  /** Whether the error belongs in the log: the cluster failed, and the program made no mistake. */
   boolean isTrouble() {
     return errno == Errno.EIO || errno == Errno.EACCES;
   }

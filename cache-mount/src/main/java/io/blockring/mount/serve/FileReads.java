@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Reads of open files. Who reads on and on gets whole windows and more of them ahead; any other
- * read fetches what it asks for and no more. Bytes go from the buffer they arrived in to the
- * kernel.
+ * Answers reads of open files. A sequential reader gets whole windows, and more of them are fetched
+ * ahead; any other read fetches what it asks for and no more. Bytes go from the buffer they arrived
+ * in to the kernel.
  */
 record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
   private record Piece(Window window, long offset, int count) {
@@ -111,9 +111,12 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
     return new Piece(own, piece.offset(), piece.count());
   }
 
-  /** A handle: the version it reads for as long as it is open, and how it is read. */
+  /**
+   * An open handle. It reads one version until it is closed, and notes whether its reads are
+   * sequential.
+   */
   static final class OpenFile {
-    /** From here on a reader is taken to go on to the end. */
+    /** After this many sequential bytes, we expect the reader to read to the end. */
     private static final long RUN_BYTES = 1 << 20;
 
     private final OpenObject object;
@@ -136,7 +139,7 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
      * Notes a read. The kernel's own read-ahead sends several at once, in no strict order.
      *
      * @return how many bytes ahead of it are worth fetching; -1 when not even the rest of its
-     *     window
+     *     window is
      */
     synchronized long note(long offset, int count, long maxAhead) {
       boolean isNear = Math.abs(offset - frontier) <= 2L * Windows.BYTES;

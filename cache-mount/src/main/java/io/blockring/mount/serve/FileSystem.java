@@ -60,7 +60,7 @@ public final class FileSystem {
         new FileReads(cluster, new Windows(cluster, settings.memoryBytes()), settings.aheadBytes());
   }
 
-  /** Whether it is answered without asking anyone. */
+  /** Whether the request can be answered without asking the cluster. */
   static boolean isQuick(FuseRequest request) {
     return switch (request) {
       case FuseRequest.GetXattr asked -> !BackingFiles.ATTRIBUTE.equals(asked.name());
@@ -89,7 +89,7 @@ public final class FileSystem {
   /**
    * Answers one request.
    *
-   * @throws ErrnoException what it is to be answered with instead
+   * @throws ErrnoException with the error that the kernel must get instead
    */
   void handle(PendingRequest pending) throws ErrnoException, IOException {
     switch (pending.request()) {
@@ -288,11 +288,11 @@ public final class FileSystem {
   /**
    * How a mounted file system behaves.
    *
-   * @param volume the cluster's mount; empty for a directory of all mounts
-   * @param prefix below it; empty, or ending with a slash
-   * @param deadline of each request of the kernel
-   * @param freshness how long names are cached; null to follow each mount's setting
-   * @param memoryBytes of buffers for reads; at least 16 MiB
+   * @param volume the volume's name; empty for a directory of all volumes
+   * @param prefix the directory within the volume; empty, or ending with a slash
+   * @param deadline the time for each request of the kernel
+   * @param freshness how long names are cached; null to follow each volume's setting
+   * @param memoryBytes the size of all buffers for reads; at least 16 MiB
    * @param aheadBytes how far to read ahead of one reader
    * @param stateDirectory for what the next daemon of this mount must know; null when none follows
    */

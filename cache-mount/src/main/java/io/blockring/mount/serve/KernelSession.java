@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes requests from the kernel until it unmounts: one platform thread for each channel takes them
- * and answers what needs nobody; the rest runs on virtual threads, a bounded number at once.
+ * Takes requests from the kernel until the directory is unmounted. Each channel has a platform
+ * thread, which takes requests and answers those that cannot block. The others run on a bounded
+ * number of virtual threads.
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
@@ -130,7 +131,7 @@ public final class KernelSession {
     }
   }
 
-  /** Has no answer of its own, unless the kernel should repeat it. */
+  /** Handles INTERRUPT, which gets a reply only when the kernel should send it again. */
   private void interrupt(FuseRequest.Interrupt interrupt, PendingRequest itself) {
     PendingRequest target = waiting.get(interrupt.target());
     if (target == null) {
@@ -144,7 +145,9 @@ public final class KernelSession {
     Thread.ofVirtual().name("interrupt-" + interrupt.target()).start(() -> breakOff(target));
   }
 
-  /** The kernel reports only the first signal, so whether a deadly one follows is looked for. */
+  /**
+   * The kernel reports only the first signal, so this keeps checking whether a fatal one follows.
+   */
   private void breakOff(PendingRequest target) {
     try {
       while (!target.isAnswered()) {
@@ -161,8 +164,8 @@ public final class KernelSession {
   }
 
   /**
-   * Whether a process is being killed. Only then may its read be broken off: to one that merely got
-   * a signal, EINTR from a file would be news, and SIGBUS from a map the end.
+   * Whether a process is being killed. Only then may its read be broken off: a process that merely
+   * got a signal does not expect EINTR from a file, and would die of SIGBUS in a memory map.
    */
   private static boolean isBeingKilled(int processId) {
     try {
@@ -174,12 +177,12 @@ public final class KernelSession {
       }
       return false;
     } catch (IOException | NumberFormatException e) {
-      // It is not in our sight: let the request's own deadline end it.
+      // We cannot see the process, so the request's own deadline ends it.
       return false;
     }
   }
 
-  /** One request and its one answer, which the first to give it gives. */
+  /** A request that waits for its reply. Only the first reply counts. */
   static final class PendingRequest {
     private final KernelChannel channel;
     private final FuseRequest request;
@@ -199,7 +202,7 @@ public final class KernelSession {
     }
 
     /**
-     * Answers what was asked.
+     * Sends the reply, unless there is one already.
      *
      * @return false when the answer reached nobody
      */

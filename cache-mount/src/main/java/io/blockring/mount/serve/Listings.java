@@ -31,10 +31,10 @@ final class Listings {
 
   private static final int MAX_AHEAD = 8;
 
-  /** Without a lower bound, each open in a mount with {@code always} would list each folder. */
+  /** Without a lower bound, each open in a volume with {@code always} would list each folder. */
   private static final Duration MIN_LIFETIME = Duration.ofSeconds(5);
 
-  /** New keys appear in immutable mounts too. */
+  /** New keys appear in immutable volumes too. */
   static final Duration MAX_LIFETIME = Duration.ofMinutes(1);
 
   private static final long OLD_INDEX_LIFETIME_NANOS = Duration.ofSeconds(1).toNanos();
@@ -55,7 +55,7 @@ final class Listings {
   private long bytes;
 
   /**
-   * @param freshness the lifetime of a page; null to follow each mount's setting
+   * @param freshness the lifetime of a page; null to follow each volume's setting
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   Listings(Namespace cluster, @Nullable Duration freshness, LongSupplier nanoTime) {
@@ -64,7 +64,7 @@ final class Listings {
     this.nanoTime = nanoTime;
   }
 
-  /** How long the names of a mount are valid. */
+  /** How long the names of a volume are valid. */
   Duration lifetime(VolumeInfo volume) {
     return freshness != null
         ? freshness
@@ -95,7 +95,7 @@ final class Listings {
         : null;
   }
 
-  /** A valid page for a program that reads the directory. */
+  /** Returns a valid page for a program that reads the directory. */
   Page get(VolumeInfo volume, Page.Start start, ReadScope scope) throws ErrnoException {
     if (start.after().isEmpty()) {
       listSiblingsAhead(volume, start.prefix(), scope);
@@ -174,7 +174,7 @@ final class Listings {
     return page;
   }
 
-  /** The page replaces all pages that start within its range. */
+  /** Adds a page, which replaces all pages that start within its range. */
   private synchronized void add(Page page) {
     Page.Start start = page.start();
     Page.Start end = page.next();

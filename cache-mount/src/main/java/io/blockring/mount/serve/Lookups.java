@@ -56,7 +56,7 @@ final class Lookups {
     this.timing = timing;
   }
 
-  /** Does not block. Null when the cluster must be asked. */
+  /** Looks a name up without blocking. Returns null when the cluster must be asked. */
   @Nullable Found cached(Inode.Directory parent, @Nullable String name) throws ErrnoException {
     if (name != null && Children.isTooLong(name)) {
       throw new ErrnoException(Errno.ENAMETOOLONG, "a name has at most 255 bytes");
@@ -92,7 +92,7 @@ final class Lookups {
     return found != null ? found : findAlone(volume, parent, name, scope);
   }
 
-  /** The mount as it is now; a removed mount leaves stale directories behind. */
+  /** Returns the volume as it is now. A removed volume leaves stale directories behind. */
   VolumeInfo volume(String name) throws ErrnoException {
     VolumeInfo volume = cluster.volume(name);
     if (volume == null) {
@@ -101,7 +101,10 @@ final class Lookups {
     return volume;
   }
 
-  /** A key hides the keys below it, as in {@link Children}. Null when the page cannot tell. */
+  /**
+   * Looks a name up on a page. A key hides the keys below it, as in {@link Children}. Returns null
+   * when the page cannot tell.
+   */
   private @Nullable Found onPage(
       VolumeInfo volume, @Nullable Page page, String name, long startNanos) {
     if (page == null) {
@@ -124,7 +127,9 @@ final class Lookups {
         : null;
   }
 
-  /** Null when a page would not help, or is not worth its request yet. */
+  /**
+   * Returns the page to request; null when a page would not help, or is not worth its request yet.
+   */
   private Page.@Nullable Start pageToList(
       VolumeInfo volume, String prefix, String name, @Nullable Page old) {
     if (listings.lifetime(volume).isZero() || versions.isReplaced(volume, prefix + name)) {
@@ -170,7 +175,10 @@ final class Lookups {
     return request.await(scope.deadlineNanos());
   }
 
-  /** When a bucket begins to hang, the index answers 10 s before an unknown key is refused. */
+  /**
+   * Also asks for a listing when the request for a name is slow. When a bucket begins to hang, the
+   * index answers 10 s earlier than an unknown key is refused.
+   */
   private void hedge(
       Request<Found> slow, VolumeInfo volume, String key, String name, ReadScope scope) {
     try {
@@ -207,7 +215,7 @@ final class Lookups {
     return cluster.list(volume, key + "/", ListPage.ANY_NAME, "", 1, scope);
   }
 
-  /** Null when the request fails or is late. */
+  /** Waits briefly for a request. Returns null when it fails or is late. */
   private <T> @Nullable T soon(Request<T> request, ReadScope scope) {
     T result =
         request.resultWithin(

@@ -59,7 +59,7 @@ final class Request<T> {
     }
   }
 
-  /** The first result counts. */
+  /** Sets the result, unless there is one already. */
   void complete(T value) {
     result.complete(value);
   }
@@ -68,12 +68,15 @@ final class Request<T> {
     return result.isDone();
   }
 
-  /** Null while the request runs, and after a failure. */
+  /** Returns the result; null while the request runs, and after a failure. */
   @Nullable T resultNow() {
     return result.state() == Future.State.SUCCESS ? result.resultNow() : null;
   }
 
-  /** Waits until the request is this old at most. Null when the request is late or has failed. */
+  /**
+   * Waits until the request is this old at most. Returns null when the request is late or has
+   * failed.
+   */
   @Nullable T resultWithin(Duration age) {
     try {
       return await(startNanos + age.toNanos());

@@ -62,7 +62,7 @@ final class SmallFiles {
     this.inodes = inodes;
   }
 
-  /** The current version, if it is known and needs no fetch. Does not block. */
+  /** Returns the current version, if it is known and needs no fetch. Does not block. */
   @Nullable OpenObject openCached(VolumeInfo volume, Inode.File file, ReadScope scope) {
     Page page = pageOf(volume, file);
     if (page == null) {
@@ -111,7 +111,7 @@ final class SmallFiles {
     }
   }
 
-  /** Does not block. Null when the bytes of this version are not here. */
+  /** Reads without blocking. Returns null when the bytes of this version are not here. */
   @Nullable ByteBuffer read(OpenObject object, long offset, int size) {
     Content content = object.size() > LARGEST_BYTES ? null : content(object.name());
     if (content == null || !Objects.equals(content.object().version(), object.version())) {
@@ -125,7 +125,7 @@ final class SmallFiles {
     return content.bytes().slice(from, count);
   }
 
-  /** The fresh page that lists this version of a small file, else null. */
+  /** Returns the fresh page that lists this version of a small file, else null. */
   private @Nullable Page pageOf(VolumeInfo volume, Inode.File file) {
     Page page = file.stamp().size() > LARGEST_BYTES ? null : listings.before(volume, file.key());
     return page != null && versions.isCurrent(volume, file, page) ? page : null;

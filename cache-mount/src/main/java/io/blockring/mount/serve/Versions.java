@@ -30,7 +30,7 @@ final class Versions {
   private final Listings listings;
   private final LongSupplier nanoTime;
 
-  /** The last version that a resolver named in a mount. */
+  /** The last version that a resolver named in a volume. */
   private record Resolved(Identity.@Nullable Kind kind, long nanos) {}
 
   private final Map<VolumeId, Resolved> lastResolved = new ConcurrentHashMap<>();
@@ -97,7 +97,7 @@ final class Versions {
     return Math.min(volume.freshness().toNanos(), listings.lifetime(volume).toNanos());
   }
 
-  /** An open found that a key was overwritten or deleted. */
+  /** Notes that an open found that a key was overwritten or deleted. */
   void noteReplaced(VolumeInfo volume, String key) {
     replaced.put(new ObjectName(volume.id(), key), true);
     Page page = listings.before(volume, key);

@@ -81,7 +81,7 @@ final class Window {
     }
   }
 
-  /** Fetches everything, going on at the first missing byte while that may help. */
+  /** Fetches the whole range. A retry continues at the first missing byte. */
   void fetch(Namespace cluster, ReadScope scope) throws ErrnoException {
     Arrival arrival = new Arrival();
     try {
@@ -136,9 +136,9 @@ final class Window {
   }
 
   /**
-   * The kernel has taken this number of bytes.
+   * Notes that the kernel has taken this number of bytes.
    *
-   * @return whether it has taken as many as there are: it keeps them itself now
+   * @return whether the kernel has taken the whole window, and so has it in its page cache
    */
   boolean isTakenAfter(int count) {
     noteWanted();

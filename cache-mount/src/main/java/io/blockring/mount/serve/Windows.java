@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The windows of all open files, in a bounded number of buffers. A window that the kernel has taken
- * is dropped; of the others the one unused for longest makes room. Safe for many threads.
+ * is dropped. When buffers run out, the least recently used window makes room. Safe for many
+ * threads.
  */
 final class Windows {
-  /** Of a window, and of a buffer. */
+  /** The size of the largest window, and of each buffer. */
   static final int BYTES = 4 * 1024 * 1024;
 
   /** Read-ahead evicts no younger window, or many streams would evict each other's next bytes. */
@@ -45,19 +46,21 @@ final class Windows {
   private final SequencedSet<Place> taken = new LinkedHashSet<>();
 
   /**
-   * @param memoryBytes of all buffers together; at least four of them
+   * @param memoryBytes the size of all buffers together; enough for at least four
    */
   Windows(Namespace cluster, long memoryBytes) {
     this.cluster = cluster;
     this.budget = new ByteBudget(memoryBytes, BYTES);
   }
 
-  /** Bytes of a window of this version: a window is part of one block. */
+  /** Returns the size of this version's windows. A window never spans two blocks. */
   static int bytes(Version version) {
     return Math.min(BYTES, version.blockBytes());
   }
 
-  /** A shared window that has or will have all of the range, held for the caller; or null. */
+  /**
+   * Returns a shared window that has or will have all of the range, held for the caller; or null.
+   */
   synchronized @Nullable Window find(OpenObject object, long offset, int count) {
     Window window = shared.get(place(object, offset));
     return window != null && !window.isFailed() && window.covers(offset, count) && window.hold()
@@ -66,7 +69,8 @@ final class Windows {
   }
 
   /**
-   * A shared window from the offset to the end of its place, being fetched; held for the caller.
+   * Starts to fetch a shared window from the offset to the next window boundary, and holds it for
+   * the caller.
    */
   Window open(OpenObject object, long offset, ReadScope scope) throws ErrnoException {
     ByteBudget.Loan loan = borrow(scope);
@@ -119,12 +123,12 @@ final class Windows {
         new ReadScope(ReadScope.newTraceId(), TrafficClass.READ_AHEAD, scope.deadlineNanos()));
   }
 
-  /** A window of exactly this range, for the caller alone; not yet fetched. */
+  /** Returns a window of exactly this range, for the caller alone. The caller fetches it. */
   Window alone(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
     return new Window(object, offset, count, borrow(scope));
   }
 
-  /** Nobody needs the window's bytes here any more. */
+  /** Drops a window whose bytes nobody needs any more. */
   synchronized void drop(OpenObject object, Window window) {
     if (shared.remove(place(object, window.start()), window)) {
       window.release();
@@ -171,7 +175,8 @@ final class Windows {
               try {
                 window.fetch(cluster, scope);
               } catch (ErrnoException e) {
-                // Who waits for it hears of it, and asks once more by itself.
+                // A reader that waits for the window gets the error, and then asks once more by
+                // itself.
                 return;
               } finally {
                 window.release();
@@ -195,7 +200,10 @@ final class Windows {
     return loan;
   }
 
-  /** False when no window has ended and was unwanted for that long. */
+  /**
+   * Drops the eldest fetched window that nobody has wanted for that long. Returns false when there
+   * is none.
+   */
   private synchronized boolean dropEldest(Duration unwanted) {
     for (Iterator<Window> windows = shared.values().iterator(); windows.hasNext(); ) {
       Window window = windows.next();

@@ -1,6 +1,7 @@
 /**
  * Answers the kernel's requests from the cluster: look-ups, directories, opens, reads ahead. Each
- * request has a deadline; none holds a thread that takes requests.
+ * request has a deadline; none blocks a thread that receives requests. System calls and the
+ * encoding of messages belong in {@code kernel}.
  */
 @NullMarked
 package io.blockring.mount.serve;

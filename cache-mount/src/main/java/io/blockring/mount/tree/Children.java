@@ -15,20 +15,22 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>a key that ends with a slash is a marker and no file;
  *   <li>a part that {@link #isPossible} refuses is hidden, with all that is below it;
- *   <li>of a key {@code a} beside keys below {@code a/} the file is shown and the directory hidden.
+ *   <li>when a key {@code a} stands beside keys below {@code a/}, the file is shown and the
+ *       directory is hidden.
  * </ul>
  *
  * Used by one thread at a time.
  */
 public final class Children {
-  /** In UTF-8. */
+  /** The length of the longest name, in bytes of UTF-8. */
   private static final int MAX_NAME_BYTES = 255;
 
   private final String prefix;
 
   /**
-   * Files whose names begin the last name, the longest last: in byte order {@code a/} comes later
-   * than {@code a}, but all that is between begins with {@code a}.
+   * The files that may still hide a directory: those whose names are prefixes of the last name, the
+   * longest last. In byte order {@code a/} comes later than {@code a}, but every name between them
+   * begins with {@code a}.
    */
   private final Deque<String> files = new ArrayDeque<>();
 
@@ -40,10 +42,10 @@ public final class Children {
   }
 
   /**
-   * Whether a file can be called that. An empty part ({@code a//b}), {@code .} and {@code ..}, more
-   * than 255 bytes and a NUL cannot be names.
+   * Whether a part of a key is a legal file name. An empty part ({@code a//b}), {@code .} and
+   * {@code ..}, more than 255 bytes and a NUL cannot be names.
    *
-   * @param part of a key, without slashes
+   * @param part has no slashes
    */
   public static boolean isPossible(String part) {
     return !part.isEmpty()
@@ -59,7 +61,7 @@ public final class Children {
         && part.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES;
   }
 
-  /** The next page's names. */
+  /** Returns the names on the next page. */
   public List<Child> of(List<ListPage.Entry> page) {
     List<Child> children = new ArrayList<>();
     for (ListPage.Entry entry : page) {
@@ -93,7 +95,7 @@ public final class Children {
   /**
    * A name in a directory.
    *
-   * @param stamp of a file; null of a directory
+   * @param stamp null for a directory
    */
   public record Child(String name, @Nullable Stamp stamp) {
 

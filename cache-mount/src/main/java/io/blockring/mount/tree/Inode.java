@@ -15,9 +15,9 @@ public sealed interface Inode {
   Attributes attributes();
 
   /**
-   * A prefix of a mount.
+   * A prefix of a volume.
    *
-   * @param volume the mount's name; empty for the directory of all mounts
+   * @param volume the volume's name; empty for the directory of all volumes
    * @param prefix empty, or ending with a slash
    */
   record Directory(long id, String volume, String prefix) implements Inode {
@@ -31,7 +31,7 @@ public sealed interface Inode {
       return new Attributes(number(volume, prefix), true, 0, 0);
     }
 
-    /** What {@code stat} and listings show for a name in here. */
+    /** Returns what {@code stat} and listings show for a name in this directory. */
     public Attributes attributesOf(Children.Child child) {
       Stamp stamp = child.stamp();
       String path = prefix + child.name();
@@ -61,8 +61,8 @@ public sealed interface Inode {
   }
 
   /**
-   * The number that programs see: the same for the same version on every host and after every
-   * remount, another one for another version, as if a file had been replaced.
+   * Returns the inode number that programs see. A version has the same number on every host and
+   * after every remount. Another version has another number, as if a file had been replaced.
    */
   private static long number(String... names) {
     long hash = 0xcbf29ce484222325L;
@@ -72,7 +72,7 @@ public sealed interface Inode {
       }
       hash = (hash ^ 0x100) * 0x100000001b3L;
     }
-    // 0 is no number, 1 is often taken for the root.
+    // 0 is not a valid inode number, and 1 is often taken for the root.
     return (hash >>> 1) | 2;
   }
 }

@@ -31,7 +31,7 @@ public final class InodeTable {
   private static final int IDENTITY = 24;
   private static final int VOLUME_ID = 28;
   private static final int IS_RETIRED = 36;
-  // The rest is the inode's name: size (-1 for a directory), seconds, "mount/key\0etag".
+  // The rest is the inode's name: size (-1 for a directory), seconds, "volume/key\0etag".
   private static final int SIZE = 37;
   private static final int SECONDS = 45;
   private static final int TEXT = 53;
@@ -54,7 +54,7 @@ public final class InodeTable {
   private int size;
 
   /**
-   * A table with a root that is never forgotten.
+   * Opens a table, with a root that is never forgotten.
    *
    * @param file is loaded if it exists; null for a table that ends with this process
    * @throws java.io.UncheckedIOException when the file cannot be read or written
@@ -70,7 +70,7 @@ public final class InodeTable {
     rehash();
   }
 
-  /** Null when the kernel never knew the inode or has forgotten it. */
+  /** Returns null when the kernel never knew the inode or has forgotten it. */
   public synchronized @Nullable Inode get(long id) {
     ByteBuffer record = record(id);
     if (record == null) {
@@ -88,7 +88,7 @@ public final class InodeTable {
     return inode(id, text.substring(0, slash), text.substring(slash + 1, end), stamp);
   }
 
-  /** The inode of a name in a directory, with one look-up more. */
+  /** Returns the inode of a name in a directory, and counts one more look-up of it. */
   public Inode lookUp(Inode.Directory parent, Children.Child child) {
     Stamp stamp = child.stamp();
     if (parent.isListOfVolumes()) {
@@ -105,14 +105,15 @@ public final class InodeTable {
     int address = found != 0 ? found : add(wanted);
     ByteBuffer record = records.get(address);
     record.putLong(LOOKUPS, record.getLong(LOOKUPS) + 1);
-    // The first time stays: tar and git take another time for a change of the file.
+    // An inode keeps its first modification time: with another, tar and git would think that the
+    // file changed.
     long millis = record.getLong(MODIFIED_MILLIS);
     Stamp first = new Stamp(stamp.etag(), stamp.size(), stamp.modifiedEpochSeconds(), millis);
     return inode((long) record.getInt(SERIAL) << 32 | address, volume, key, first);
   }
 
   /**
-   * The kernel has dropped this number of look-ups.
+   * Notes that the kernel has dropped this number of look-ups.
    *
    * @return whether these were the inode's last look-ups
    */
@@ -134,7 +135,10 @@ public final class InodeTable {
     return true;
   }
 
-  /** The next look-up of this file's name makes a new inode, even if all that is known is alike. */
+  /**
+   * Makes the next look-up of this file's name create a new inode, even if ETag, size and time are
+   * the same.
+   */
   public synchronized void retire(Inode.File file) {
     ByteBuffer record = record(file.id());
     if (record != null) {
@@ -181,7 +185,7 @@ public final class InodeTable {
     return size + 1;
   }
 
-  /** An identity means nothing after the mount's name was given to another origin. */
+  /** An identity means nothing after the volume's name was given to another origin. */
   private synchronized @Nullable Identity identity(Inode.File file, VolumeInfo volume) {
     ByteBuffer record = record(file.id());
     int identity =

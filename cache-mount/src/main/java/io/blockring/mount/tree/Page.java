@@ -38,7 +38,7 @@ public final class Page {
                 Start::volume, (a, b) -> a.equals(b) ? 0 : a.toString().compareTo(b.toString()))
             .thenComparing(Start::after, KeyOrder.UTF_8);
 
-    /** Another place in the same directory. */
+    /** Returns the start after another key of the same directory. */
     public Start at(String key) {
       return new Start(volume, prefix, key);
     }
@@ -84,7 +84,7 @@ public final class Page {
     return start;
   }
 
-  /** Null after the last page. */
+  /** Returns where the next page starts; null after the last page. */
   public @Nullable Start next() {
     return next;
   }
@@ -93,7 +93,9 @@ public final class Page {
     return askedNanos;
   }
 
-  /** When the entries were true: for the listing index, the time of its import. */
+  /**
+   * Returns when the entries were current. For the listing index that is the time of its import.
+   */
   public long asOfNanos() {
     return asOfNanos;
   }
@@ -133,7 +135,7 @@ public final class Page {
     return low < size() && compare(low, name) == 0 ? low : -1;
   }
 
-  /** Null when the page has no such file. */
+  /** Returns a file's stamp; null when the page has no such file. */
   public @Nullable Stamp stampOf(String key) {
     int index = indexOf(key);
     return index < 0 ? null : Stamp.of(entry(index));

@@ -9,13 +9,13 @@ import io.blockring.client.read.OpenObject;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a version before it is opened, the same from a listing and from a metadata
- * request: enough to distinguish two versions whenever the bucket gives ETags, and else as good as
- * size and seconds are. The exact version is bound at the first open, see {@link InodeTable#bind}.
+ * What is known of a version before it is opened. A listing and a metadata request give the same
+ * stamp. It tells two versions apart by their ETags, or by size and seconds where the bucket gives
+ * no ETags. The exact version is bound at the first open, see {@link InodeTable#bind}.
  *
  * @param etag with quotes; empty when there is none
  * @param size in bytes
- * @param modifiedEpochSeconds 0 where the ETag says it all: listings and metadata requests give
+ * @param modifiedEpochSeconds 0 when there is an ETag, because listings and metadata requests give
  *     times of different precision
  * @param modifiedEpochMillis what is shown; not compared
  * @param identity the one that a listing gave, else that of a strong ETag
@@ -45,7 +45,7 @@ public record Stamp(
     return new Stamp(etag, size, seconds, millis, identity);
   }
 
-  /** This version of a key, ready to be read. */
+  /** Returns this version of a key, ready to be read. */
   public OpenObject object(VolumeInfo volume, String key, Identity bound) {
     return OpenObject.of(
         volume,

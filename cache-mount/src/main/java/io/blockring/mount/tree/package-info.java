@@ -1,6 +1,6 @@
 /**
- * Buckets have keys, kernels have inodes: names, directories, inodes and their ids. No kernel
- * messages here and no bytes of files.
+ * Maps a volume's keys to the kernel's names, directories and inodes. Nothing here handles the
+ * kernel's messages or the bytes of files.
  */
 @NullMarked
 package io.blockring.mount.tree;

@@ -7,18 +7,18 @@ import io.blockring.cachectl.ExitCode;
  * Where a node's admin API listens.
  *
  * @param host a name or an address; IPv6 without brackets
- * @param isTls whether it is spoken to over TLS
+ * @param isTls whether the port speaks TLS
  */
 public record Address(String host, int port, boolean isTls) {
   public static final int DEFAULT_PORT = 7073;
   private static final String FORM = "[http[s]://]HOST[:PORT], IPv6 in brackets";
 
-  /** Over plain HTTP. */
+  /** Creates an address without TLS. */
   public Address(String host, int port) {
     this(host, port, false);
   }
 
-  /** Reads what people write. */
+  /** Parses {@code [http[s]://]HOST[:PORT]}. */
   public static Address parse(String text) throws CommandFailure {
     boolean isTls = text.startsWith("https://");
     String rest =
@@ -41,7 +41,7 @@ public record Address(String host, int port, boolean isTls) {
     return new Address(host, port, isTls);
   }
 
-  /** 0 when it is none. */
+  /** Returns 0 when the text is not a number. */
   private static int portOf(String digits) {
     try {
       return Integer.parseInt(digits);
@@ -50,7 +50,7 @@ public record Address(String host, int port, boolean isTls) {
     }
   }
 
-  /** As in a Host header. */
+  /** Returns host and port as a Host header has them. */
   String authority() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }

@@ -7,14 +7,16 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Asks the nodes of one cluster, the first that can be reached; the next only when nothing was sent
- * or asking twice is harmless. Stays with the node that answered, which knows first what was asked
- * of it. For one thread.
+ * Sends each request to the first node of a cluster that can be reached. It tries the next node
+ * only when nothing was sent, or when the request can be repeated safely. Later requests go to the
+ * node that answered, because that node is the first to know of a change. Not safe for many
+ * threads.
  */
 public final class AdminClient {
   private static final Duration MAX_CONNECT = Duration.ofSeconds(3);
@@ -26,14 +28,14 @@ public final class AdminClient {
 
   /**
    * @param addresses at least one, in the order in which they are tried
-   * @param timeout of one answer; of silence while an object is read
+   * @param timeout the longest wait for an answer, or for the next bytes of an object
    */
   public AdminClient(List<Address> addresses, Duration timeout) {
     this(addresses, timeout, Login.NONE);
   }
 
   /**
-   * @param login shown to each node
+   * @param login the credentials for all nodes
    */
   public AdminClient(List<Address> addresses, Duration timeout, Login login) {
     this.login = login;
@@ -68,7 +70,9 @@ public final class AdminClient {
       Address address = addresses.get(index);
       boolean isSent = false;
       try {
-        Socket socket = Response.connect(login.resolve(address), least(timeout, MAX_CONNECT));
+        Socket socket =
+            Response.connect(
+                login.resolve(address), Collections.min(List.of(timeout, MAX_CONNECT)));
         Socket connection = address.isTls() ? encrypted(socket, address) : socket;
         isSent = true;
         Response response = exchange(connection, address, request);
@@ -101,7 +105,10 @@ public final class AdminClient {
             + " --help).");
   }
 
-  /** A person has to mend a wrong certificate or scheme. Any other failed handshake may pass. */
+  /**
+   * Starts TLS. A wrong certificate or scheme ends the command; after any other failure the next
+   * node is tried.
+   */
   private Socket encrypted(Socket socket, Address address) throws IOException, CommandFailure {
     try {
       socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
@@ -133,10 +140,6 @@ public final class AdminClient {
       socket.close();
       throw e;
     }
-  }
-
-  private static Duration least(Duration a, Duration b) {
-    return a.compareTo(b) <= 0 ? a : b;
   }
 
   private String reasonOf(IOException e) {

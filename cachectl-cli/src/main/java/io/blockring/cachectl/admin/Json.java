@@ -15,10 +15,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON object that was read. Getters insist on the type; a field that lacks means that the node
- * is of another version, and says so.
+ * A JSON object that was read. Getters check the type. A missing field is reported as a node of
+ * another version.
  *
- * <p>Made on jackson-core alone: databind would double the time that cachectl needs to start.
+ * <p>It uses only jackson-core: databind would double the time that cachectl needs to start.
  */
 public final class Json {
   private static final JsonFactory FACTORY = new JsonFactory();
@@ -121,7 +121,8 @@ public final class Json {
   }
 
   /**
-   * As the node sent it: what {@code --output json} prints, to the digit. Only of a whole answer.
+   * Returns the text exactly as the node sent it, for {@code --output json}. It is empty for a
+   * nested object.
    */
   public String source() {
     return source;
@@ -144,12 +145,12 @@ public final class Json {
     return required(name, Boolean.class);
   }
 
-  /** A number with digits after the point, or null where the field is. */
+  /** Returns a decimal number; null when the field is null or missing. */
   public @Nullable Double decimal(String name) throws CommandFailure {
     return fields.get(name) == null ? null : (Double) required(name, Number.class).doubleValue();
   }
 
-  /** A whole number, or null where the field is. */
+  /** Returns a whole number; null when the field is null or missing. */
   public @Nullable Long numberOrNull(String name) throws CommandFailure {
     return fields.get(name) == null ? null : (Long) number(name);
   }
@@ -158,7 +159,7 @@ public final class Json {
     return required(name, Json.class);
   }
 
-  /** An object, or null where the field is. */
+  /** Returns a nested object; null when the field is null or missing. */
   public @Nullable Json objectOrNull(String name) throws CommandFailure {
     return has(name) ? object(name) : null;
   }
@@ -171,6 +172,15 @@ public final class Json {
     return items(name, String.class);
   }
 
+  /** Returns one text field of each object. */
+  public static List<String> textsOf(List<Json> objects, String name) throws CommandFailure {
+    List<String> texts = new ArrayList<>();
+    for (Json object : objects) {
+      texts.add(object.text(name));
+    }
+    return texts;
+  }
+
   private <T> List<T> items(String name, Class<T> type) throws CommandFailure {
     List<T> items = new ArrayList<>();
     for (Object item : required(name, List.class)) {
@@ -179,7 +189,7 @@ public final class Json {
     return items;
   }
 
-  /** Names of all fields, as they came. */
+  /** Returns the names of all fields, in the order in which they came. */
   public List<String> names() {
     return List.copyOf(fields.keySet());
   }

@@ -19,7 +19,8 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * What is shown to nodes, and whose certificates are believed. Its text never shows the token.
+ * The token that is sent to nodes, and the authority whose certificates are trusted. {@link
+ * #toString} never shows the token.
  *
  * @param token empty for none
  * @param caFile PEM of the authority that signs the nodes' certificates; empty for those that Java
@@ -53,7 +54,7 @@ public record Login(String token, String caFile) {
     return resolved;
   }
 
-  /** TLS over a connection, to a node whose certificate is for the host that was asked for. */
+  /** Starts TLS on a connection, and checks that the node's certificate names the host. */
   Socket encrypted(Socket plain, Address address) throws IOException, CommandFailure {
     SSLSocket socket =
         (SSLSocket)
@@ -65,7 +66,7 @@ public record Login(String token, String caFile) {
     return socket;
   }
 
-  /** Believes the certificates that the authority has signed. */
+  /** Returns a context that trusts the certificates that the authority has signed. */
   public SSLContext context() throws CommandFailure {
     try {
       if (caFile.isEmpty()) {

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked of a node.
+ * A request to a node's admin API.
  *
  * @param target path and query, encoded
  * @param body JSON; null when there is none
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public record Request(String method, String target, @Nullable String body) {
 
   /**
-   * @param parts of the path below {@code /api/v1}, encoded here
+   * @param parts the segments of the path below {@code /api/v1}, not yet encoded
    */
   public static Request get(String... parts) {
     return new Request("GET", path(parts), null);
@@ -31,7 +31,7 @@ public record Request(String method, String target, @Nullable String body) {
     return new Request("DELETE", path(parts), null);
   }
 
-  /** The same with one more parameter. */
+  /** Returns this request with one more query parameter. */
   public Request with(String name, String value) {
     char joint = target.indexOf('?') < 0 ? '?' : '&';
     return new Request(method, target + joint + name + "=" + encoded(value), body);

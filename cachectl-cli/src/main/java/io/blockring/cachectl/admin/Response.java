@@ -22,7 +22,7 @@ public final class Response implements AutoCloseable {
   private static final int MAX_HEAD_BYTES = 64 * 1024;
   private static final int MAX_JSON_BYTES = 64 * 1024 * 1024;
 
-  /** The node gives up first, so that its own words arrive. */
+  /** We wait this much longer than the node's deadline, so that the node's own error arrives. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private final Socket socket;
@@ -41,7 +41,7 @@ public final class Response implements AutoCloseable {
     this.length = contentLength(headers);
   }
 
-  /** Opens a connection; only after that has anything been sent. */
+  /** Opens a connection. When this fails, nothing has been sent. */
   static Socket connect(InetSocketAddress target, Duration timeout) throws IOException {
     Socket socket = new Socket();
     try {
@@ -92,7 +92,7 @@ public final class Response implements AutoCloseable {
     int[] budget = {MAX_HEAD_BYTES};
     String statusLine = readLine(in, budget);
     if (!statusLine.matches("HTTP/1\\.[01] [1-5][0-9][0-9].*")) {
-      // What a TLS port says to somebody who speaks plainly is an alert: 21, then its version, 3.
+      // A TLS port answers plain HTTP with an alert: record type 21, then its major version, 3.
       throw new NotHttpException(
           statusLine.startsWith("\u0015\u0003")
               ? "speaks TLS: write https:// in its address"
@@ -141,20 +141,20 @@ public final class Response implements AutoCloseable {
     return status;
   }
 
-  /** Empty when there is none. */
+  /** Returns a header's value; empty when the header is missing. */
   public String header(String lowerCaseName) {
     return headers.getOrDefault(lowerCaseName, "");
   }
 
-  /** Bytes of the body, as promised. */
+  /** Returns the body's length, as Content-Length gives it. */
   public long length() {
     return length;
   }
 
   /**
-   * The next bytes of the body.
+   * Reads the next bytes of the body.
    *
-   * @return how many, at least 1; -1 after the last of those that were promised
+   * @return the number of bytes, at least 1; -1 at the end of the body
    */
   public int read(byte[] target) throws IOException {
     if (position == length) {
@@ -179,7 +179,7 @@ public final class Response implements AutoCloseable {
     return " after " + position + " of " + length + " bytes";
   }
 
-  /** The whole body as text. */
+  /** Reads the whole body as text. */
   String text() throws IOException {
     if (length > MAX_JSON_BYTES) {
       throw new NotHttpException(

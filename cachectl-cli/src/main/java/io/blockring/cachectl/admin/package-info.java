@@ -1,6 +1,7 @@
 /**
- * Asking a cluster: HTTP/1.1 over a plain socket and JSON, as {@code docs/reference/admin-api.md}
- * says. Small on purpose, because every class loaded here is paid at every start. No printing.
+ * The client of the admin API: HTTP/1.1 over a plain socket and JSON, as {@code
+ * docs/reference/admin-api.md} says. It is small on purpose, because every class that it loads
+ * slows every command. Nothing here prints.
  */
 @NullMarked
 package io.blockring.cachectl.admin;

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** What a file declares, and what the cluster has: applied, compared, exported. */
+/** The commands {@code apply}, {@code diff} and {@code export}, for files of declarations. */
 @Command(
     name = "apply",
     description = {

@@ -38,7 +38,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "else the current context of ~/.config/blockring/config.yaml, else 127.0.0.1:7073."
     })
 public final class Cachectl {
-  /** In the order in which help lists them. */
+  /** The commands, in the order in which help lists them. */
   private static final Map<String, Function<Invocation, Object>> COMMANDS = new LinkedHashMap<>();
 
   static {
@@ -116,9 +116,9 @@ public final class Cachectl {
   }
 
   /**
-   * Has only those commands that the arguments name, wherever they stand; all when they name none,
-   * so that help and suggestions are whole. Picocli needs longer to look at twenty commands than
-   * the cluster to answer one.
+   * Builds a command line with only the commands that the arguments name, because picocli takes
+   * longer to inspect twenty commands than the cluster takes to answer one. When the arguments name
+   * none, it has all commands, so that help and suggestions are complete.
    */
   static CommandLine commandLine(Environment environment, String... arguments) {
     Cachectl root = new Cachectl(environment);

@@ -202,24 +202,16 @@ final class Candidates {
             .with("from", "index")
             .with("limit", MAX_NAMES);
     Json page = invocation.client().ask(list);
-    List<String> paths = texts(page.objects("entries"), "path");
+    List<String> paths = Json.textsOf(page.objects("entries"), "path");
     if (!page.text("nextStartAfter").isEmpty()) {
-      paths.add(
-          begun); // Otherwise the shell inserts a beginning that only this page's names share.
+      // Otherwise the shell inserts a beginning that only this page's names share.
+      paths.add(begun);
     }
     return paths;
   }
 
   private static List<String> all(Invocation invocation, String kind, String field)
       throws CommandFailure {
-    return texts(invocation.client().ask(Request.get(kind)).objects(kind), field);
-  }
-
-  private static List<String> texts(List<Json> objects, String field) throws CommandFailure {
-    List<String> texts = new ArrayList<>();
-    for (Json object : objects) {
-      texts.add(object.text(field));
-    }
-    return texts;
+    return Json.textsOf(invocation.client().ask(Request.get(kind)).objects(kind), field);
   }
 }

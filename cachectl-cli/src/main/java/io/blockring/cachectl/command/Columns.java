@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The columns of a table of JSON objects. Titles are unique, and as {@link Table} takes them. */
+/** The columns of a table of JSON objects. Titles are unique, and written as for {@link Table}. */
 final class Columns {
   /** What one column shows of an object. */
   interface Cell {
@@ -24,7 +24,10 @@ final class Columns {
     return this;
   }
 
-  /** A size in a part of the object; a dash when the node did not report that part. */
+  /**
+   * Adds a column with a size from a nested object, or a dash when the node did not report that
+   * part.
+   */
   Columns addBytes(String title, String part, String field) {
     return add(title, one -> one.has(part) ? Human.bytes(one.object(part).number(field)) : "-");
   }

@@ -61,7 +61,8 @@ record ContextCommand(Invocation invocation) {
             + " ~/.blockring-token"
       })
   void set(
-      @Parameters(index = "0", paramLabel = "NAME", description = "Of your choice.") String name,
+      @Parameters(index = "0", paramLabel = "NAME", description = "A name of your choice.")
+          String name,
       @Parameters(
               index = "1..*",
               arity = "1..*",

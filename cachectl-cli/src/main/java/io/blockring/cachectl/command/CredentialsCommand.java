@@ -24,7 +24,7 @@ import picocli.CommandLine.ScopeType;
 /** The commands that create credentials for the block and control ports. They ask no node. */
 abstract class CredentialsCommand {
   private static final Duration YEAR = Duration.ofDays(365);
-  private static final Duration LONGEST = YEAR.multipliedBy(100);
+  private static final Duration MAX_VALIDITY = YEAR.multipliedBy(100);
 
   private final Invocation invocation;
 
@@ -169,11 +169,11 @@ abstract class CredentialsCommand {
   }
 
   static Instant expiryAfter(Duration validity) throws CommandFailure {
-    if (validity.toSeconds() < 1 || validity.compareTo(LONGEST) > 0) {
+    if (validity.toSeconds() < 1 || validity.compareTo(MAX_VALIDITY) > 0) {
       throw new CommandFailure(
           ExitCode.USAGE,
           "--valid-for is %ds, but must be from 1s to %dd"
-              .formatted(validity.toSeconds(), LONGEST.toDays()));
+              .formatted(validity.toSeconds(), MAX_VALIDITY.toDays()));
     }
     return Instant.now().plus(validity).truncatedTo(ChronoUnit.SECONDS);
   }

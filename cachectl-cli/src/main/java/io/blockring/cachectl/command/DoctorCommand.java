@@ -27,7 +27,6 @@ record DoctorCommand(Invocation invocation) implements Callable<Integer> {
   public Integer call() throws CommandFailure {
     if (invocation.environment().isTerminal()) {
       invocation
-          .environment()
           .err()
           .println("Checking clocks, disks, limits, kernels, ports, buckets and certificates ...");
     }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cachectl node drain}, which can be waited for. */
+/** The command {@code cachectl node drain}. */
 @Command(
     name = "drain",
     description = {
@@ -44,13 +44,7 @@ final class DrainCommand implements Callable<Integer> {
       description = "How fast at most, as 500MB/s, 2GB/s. Default: handoff.rate of the node.")
   private String rate = "";
 
-  @Option(names = "--dry-run", description = "Only says what it would do, as cachectl ring plan.")
-  private boolean isDryRun;
-
-  @Option(
-      names = "--force",
-      description = "Accept lost pins, or a ring without weight. See --dry-run first.")
-  private boolean isForced;
+  @Mixin private final RingChange change = new RingChange();
 
   DrainCommand(Invocation invocation) {
     this.invocation = invocation;
@@ -60,12 +54,12 @@ final class DrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    if (isDryRun) {
+    if (change.isDryRun) {
       return RingCommand.dryRun(invocation, "drain", node);
     }
     AdminClient client = waiting.client();
     String body =
-        Json.object("bytesPerSecond", WarmupCommand.bytesPerSecond(rate), "force", isForced);
+        Json.object("bytesPerSecond", WarmupCommand.bytesPerSecond(rate), "force", change.isForced);
     Json answer = client.ask(Request.post(body, "nodes", node, "drain"));
     if (!waiting.isWanted()) {
       invocation.print(answer, node + " drains; --wait follows it");

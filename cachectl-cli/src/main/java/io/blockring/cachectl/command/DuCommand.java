@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     },
     footer = {"  cachectl du /models --depth 1", "  cachectl du /models/sd --from bucket"})
 final class DuCommand implements Callable<Integer> {
-  /** Of a part that the bucket lists. */
+  /** The timeout of one part of the answer, for which a node may list the bucket. */
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Invocation invocation;
@@ -75,7 +75,7 @@ final class DuCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** A bucket that is asked now answers in parts. */
+  /** Adds up the parts of the answer. There are several when the node lists the bucket. */
   private Sum add(String directory, Map<String, Sum> sums) throws CommandFailure {
     AdminClient client = invocation.client(TIMEOUT);
     Sum all = new Sum(0, 0);

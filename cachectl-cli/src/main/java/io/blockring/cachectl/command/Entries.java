@@ -11,7 +11,10 @@ import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Names as ls and find print them: page after page, one a line; their options. */
+/**
+ * Fetches and prints the entries of {@code ls} and {@code find}, and holds the options that both
+ * have.
+ */
 final class Entries {
   private static final int PAGE = 1000;
 
@@ -25,7 +28,7 @@ final class Entries {
   }
 
   /**
-   * Returns how many entries there were.
+   * Prints all entries, one on each line, and returns their number.
    *
    * @param page makes the request for at most that number of entries
    */

@@ -58,11 +58,11 @@ final class FindCommand implements Callable<Integer> {
   public Integer call() throws CommandFailure {
     long size = size();
     entries.print(
-        invocation, invocation.client(TIMEOUT), most -> request(entries.from(), size, most));
+        invocation, invocation.client(TIMEOUT), limit -> request(entries.from(), size, limit));
     return 0;
   }
 
-  private Request request(NamesFrom from, long size, String most) {
+  private Request request(NamesFrom from, long size, String limit) {
     Request request =
         from.asked(Request.get("find").with("path", directory()).with("name", name))
             .with("larger", Long.toString(size));
@@ -70,7 +70,7 @@ final class FindCommand implements Callable<Integer> {
       long since = System.currentTimeMillis() - newer.toMillis();
       request = request.with("newer", Long.toString(since));
     }
-    return request.with("limit", most);
+    return request.with("limit", limit);
   }
 
   private String directory() {

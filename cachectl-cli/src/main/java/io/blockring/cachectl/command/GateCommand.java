@@ -79,7 +79,7 @@ final class GateCommand implements Callable<Integer> {
     }
     if (!label.isEmpty()) {
       KubernetesNode node = KubernetesNode.inCluster(invocation.environment(), nodeName);
-      keep(new NodeLabel(node, label, invocation.environment().err()));
+      keep(new NodeLabel(node, label, invocation.err()));
     }
     Json answer = isOnce ? check(deadline(CHECK_TIMEOUT)) : await();
     show(answer);
@@ -113,18 +113,18 @@ final class GateCommand implements Callable<Integer> {
         show(answer);
         isOpen = is(answer, "complete");
       } catch (CommandFailure e) {
-        if (!mayPass(e)) {
+        if (!e.isTransient()) {
           throw e;
         }
       }
       nodeLabel.update(isOpen);
-      invocation.environment().pause().pause(BETWEEN_CHECKS);
+      invocation.pause(BETWEEN_CHECKS);
     }
   }
 
   /** Asks until a check has ended that is young enough. At the deadline the state is checking. */
   private Json check(long deadline) throws CommandFailure, InterruptedException {
-    AdminClient client = invocation.clientOfWait(); // Reads a rotated token anew.
+    AdminClient client = invocation.pollingClient(); // Reads a rotated token anew.
     Request request =
         Request.get("gate")
             .with("path", path)
@@ -142,11 +142,11 @@ final class GateCommand implements Callable<Integer> {
         }
         answered = System.nanoTime();
       } catch (CommandFailure e) {
-        if (!mayPass(e) || isOver(deadline)) {
+        if (!e.isTransient() || isOver(deadline)) {
           throw e;
         }
         if (isNew("closed: " + e.getMessage())) {
-          invocation.environment().err().println(lastLine);
+          invocation.err().println(lastLine);
         }
         if (isOver(answered + LONG_OUTAGE.toNanos())) {
           since = System.nanoTime(); // A check from the beginning of a long outage is stale.
@@ -159,10 +159,7 @@ final class GateCommand implements Callable<Integer> {
   /** The length varies, so that pods that start together do not ask together. */
   private void pause(Duration about, long deadline) throws InterruptedException {
     long nanos = (long) (about.toNanos() * ThreadLocalRandom.current().nextDouble(0.5, 1.5));
-    invocation
-        .environment()
-        .pause()
-        .pause(Duration.ofNanos(Math.clamp(deadline - System.nanoTime(), 0, nanos)));
+    invocation.pause(Duration.ofNanos(Math.clamp(deadline - System.nanoTime(), 0, nanos)));
   }
 
   private void show(Json answer) throws CommandFailure {
@@ -209,9 +206,5 @@ final class GateCommand implements Callable<Integer> {
 
   private static boolean is(Json answer, String state) throws CommandFailure {
     return answer.text("state").equals(state);
-  }
-
-  private static boolean mayPass(CommandFailure failure) {
-    return failure.exitCode() == ExitCode.UNAVAILABLE || failure.exitCode() == ExitCode.BUSY;
   }
 }

@@ -65,15 +65,16 @@ final class GetCommand implements Callable<Integer> {
             bytes,
             "elapsedMillis",
             millis);
-    String rate = Human.bytes((long) (bytes * 1000.0 / millis));
+    String rate = Human.speed(bytes, millis);
     String words =
-        "%s: %s in %s, %s/s".formatted(file, Human.bytes(bytes), Human.millis(millis), rate);
+        "%s: %s in %s, %s".formatted(file, Human.bytes(bytes), Human.millis(millis), rate);
     invocation.out().println(invocation.isJson() ? json : words);
     return 0;
   }
 
   private long download(AdminClient client, Path file) throws CommandFailure {
-    // Beside the file, so that renaming stays on one disk; readable as the user's other files.
+    // The partial file lies beside the target, so that the rename stays on one disk. It gets the
+    // user's usual permissions.
     String name = "." + file.getFileName() + "." + Long.toHexString(System.nanoTime()) + ".part";
     Path partial = file.toAbsolutePath().resolveSibling(name);
     try {
@@ -95,15 +96,15 @@ final class GetCommand implements Callable<Integer> {
           "%s cannot be written: %s: %s"
               .formatted(file, e.getClass().getSimpleName(), e.getMessage()));
     } finally {
-      partial.toFile().delete(); // Unless it was moved.
+      partial.toFile().delete(); // After the move there is nothing to delete.
     }
   }
 
   /**
-   * Brings one object's bytes here, all or with an error.
+   * Copies all bytes of an object to a stream, or fails.
    *
-   * @param destination its name, for messages
-   * @return how many bytes: the object's size
+   * @param destination the stream's name, for messages
+   * @return the object's size
    */
   private static long copy(AdminClient client, String path, String destination, OutputStream target)
       throws CommandFailure {

@@ -68,7 +68,7 @@ final class ImportCommand implements Callable<Integer> {
     String id = answer.text("id");
     while (answer.text("state").equals("listing")) {
       showProgress(progress, answer);
-      invocation.environment().pause().pause(POLL);
+      invocation.pause(POLL);
       answer = client.ask(Request.get("imports", id));
     }
     progress.clear();
@@ -109,7 +109,7 @@ final class ImportCommand implements Callable<Integer> {
         Human.millis(one.number("elapsedMillis")));
     printRefused(one);
     if (!one.text("reason").isEmpty()) {
-      invocation.environment().err().println("cachectl: " + one.text("reason"));
+      invocation.err().println("cachectl: " + one.text("reason"));
     }
   }
 

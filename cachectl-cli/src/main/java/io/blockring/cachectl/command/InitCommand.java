@@ -45,7 +45,10 @@ final class InitCommand implements Callable<Integer> {
       description = "Access key id and secret on two lines. Default: each server's instance role.")
   private String keyFile = "";
 
-  @Option(names = "--endpoint", paramLabel = "URL", description = "Of a store that is not AWS.")
+  @Option(
+      names = "--endpoint",
+      paramLabel = "URL",
+      description = "The address of a store that is not AWS.")
   private String endpoint = "";
 
   @Option(names = "--region", paramLabel = "NAME", description = "The bucket's region.")
@@ -192,7 +195,6 @@ final class InitCommand implements Callable<Integer> {
     }
     if (keyFile.isEmpty() && bucket.startsWith("s3://")) {
       invocation
-          .environment()
           .err()
           .println("No --bucket-key: each server needs its own access, such as an instance role.");
     }

@@ -102,6 +102,10 @@ public final class Invocation {
     return environment.err();
   }
 
+  void pause(Duration length) throws InterruptedException {
+    environment.pause().pause(length);
+  }
+
   public boolean isJson() {
     return output == Output.json;
   }
@@ -111,7 +115,7 @@ public final class Invocation {
     void print(Json answer) throws CommandFailure;
   }
 
-  /** Prints an answer: for programs as it came, for people as a view shows it. */
+  /** Prints an answer: unchanged with {@code -o json}, else through the view. */
   void print(Json answer, View view) throws CommandFailure {
     if (isJson()) {
       out().println(answer.source());
@@ -120,25 +124,25 @@ public final class Invocation {
     }
   }
 
-  /** The same for people as a table. */
+  /** Prints an answer: unchanged with {@code -o json}, else the objects as a table. */
   void print(Json answer, List<Json> objects, Columns columns) throws CommandFailure {
     print(answer, _ -> columns.table(objects).print(out()));
   }
 
-  /** The same for people in one line. */
+  /** Prints an answer: unchanged with {@code -o json}, else the words. */
   void print(Json answer, String words) {
     out().println(isJson() ? answer.source() : words);
   }
 
-  /** Asks the cluster that is meant. */
+  /** Returns a client for the cluster that the options, the environment or the context name. */
   public AdminClient client() throws CommandFailure {
     return client(DEFAULT_TIMEOUT);
   }
 
   /**
-   * For what takes longer.
+   * Returns a client for a request that takes longer than most.
    *
-   * @param otherwise when no timeout was asked for
+   * @param otherwise the timeout when {@code --timeout} was not given
    */
   public AdminClient client(Duration otherwise) throws CommandFailure {
     Duration chosen = timeout == null ? otherwise : timeout;
@@ -149,12 +153,14 @@ public final class Invocation {
     return clientWithin(chosen);
   }
 
-  /** For who asks until something has ended: {@link #timeout} is for all of it. */
-  public AdminClient clientOfWait() throws CommandFailure {
+  /**
+   * Returns a client for polling. {@code --timeout} then bounds the whole wait, not each answer.
+   */
+  public AdminClient pollingClient() throws CommandFailure {
     return clientWithin(DEFAULT_TIMEOUT);
   }
 
-  /** As it was given; null when it was not. */
+  /** Returns {@code --timeout}; null when it was not given. */
   public @Nullable Duration timeout() {
     return timeout;
   }
@@ -184,12 +190,12 @@ public final class Invocation {
     return Login.ofFiles(files.tokenFile(), ca.isEmpty() ? files.caFile() : ca);
   }
 
-  /** The files that were named here, for a context that should keep them. */
+  /** Returns {@code --token-file} and {@code --ca-file}, so that a context can keep them. */
   public ContextFile.LoginFiles files() {
     return new ContextFile.LoginFiles(tokenFile, caFile);
   }
 
-  /** Empty when addresses were named, or there is none. */
+  /** Returns the context's name; empty when addresses were given, or no context is chosen. */
   private String chosenContext() throws CommandFailure {
     boolean areNamed =
         !addresses.isEmpty()
@@ -198,19 +204,18 @@ public final class Invocation {
       return "";
     }
     String named = context.isEmpty() ? environment.variable("CACHECTL_CONTEXT") : context;
-    // Only who has a file pays for reading YAML.
+    // Without a file of contexts, the YAML parser is not even loaded.
     return named.isEmpty() && contextPath().toFile().exists() ? contexts().current() : named;
   }
 
   private List<String> addressesAsWritten() throws CommandFailure {
-    if (!addresses.isEmpty()) {
-      return addresses;
-    }
-    if (context.isEmpty() && !environment.variable("CACHECTL_ADDRESS").isEmpty()) {
-      return Arrays.asList(environment.variable("CACHECTL_ADDRESS").split(","));
-    }
     String name = chosenContext();
-    return name.isEmpty() ? List.of("127.0.0.1") : contexts().addresses(name);
+    if (!name.isEmpty()) {
+      return contexts().addresses(name);
+    }
+    String variable = environment.variable("CACHECTL_ADDRESS");
+    String otherwise = variable.isEmpty() ? "127.0.0.1" : variable;
+    return addresses.isEmpty() ? Arrays.asList(otherwise.split(",")) : addresses;
   }
 
   private Path contextPath() {

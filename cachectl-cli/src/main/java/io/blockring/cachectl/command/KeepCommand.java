@@ -17,11 +17,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Pins, unpins, evicts or purges what nodes have below paths: page by page, until all is looked at.
- */
+/** Pins, unpins, evicts or purges the blocks below paths, one page of objects at a time. */
 abstract sealed class KeepCommand implements Callable<Integer> {
-  /** Of one page: each of its objects may cost a question to the bucket. */
+  /** The timeout of one page. Each of its objects may cost a request to the bucket. */
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Invocation invocation;
@@ -43,24 +41,24 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     this.done = done;
   }
 
-  /** What it was done with, on one node or on all. */
+  /** The blocks that the action affected, on one node or on all. */
   private record Done(long blocks, long bytes) {
     Done plus(Done other) {
       return new Done(blocks + other.blocks, bytes + other.bytes);
     }
   }
 
-  /** Whether people want to know which node did what. */
+  /** Whether the output has a line for each node. */
   boolean isShownByNode() {
     return false;
   }
 
-  /** Whether blocks that are not there leave something to be done. */
-  boolean isAbsenceATask() {
+  /** Whether blocks that are not cached make the result incomplete. */
+  boolean needsEveryBlock() {
     return false;
   }
 
-  /** Throws when it is not to be done. */
+  /** Asks the user where that is needed, and throws unless the user agrees. */
   void confirm(Invocation at, List<String> all) throws CommandFailure {}
 
   @Override
@@ -121,7 +119,7 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     out.printf(
         "%s: %s %d blocks, %s, of %d objects%n",
         named(), done, all.blocks(), Human.bytes(all.bytes()), objects);
-    if (isAbsenceATask() && absentBlocks > 0) {
+    if (needsEveryBlock() && absentBlocks > 0) {
       out.printf(
           "%d blocks are on no owner: cachectl warmup %s, then again%n", absentBlocks, named());
     }
@@ -138,7 +136,7 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     if (!refused.isEmpty()) {
       return ExitCode.DOES_NOT_FIT;
     }
-    boolean isIncomplete = !unanswered.isEmpty() || (isAbsenceATask() && absentBlocks > 0);
+    boolean isIncomplete = !unanswered.isEmpty() || (needsEveryBlock() && absentBlocks > 0);
     return isIncomplete ? ExitCode.INCOMPLETE : ExitCode.OK;
   }
 
@@ -158,7 +156,7 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     }
 
     @Override
-    boolean isAbsenceATask() {
+    boolean needsEveryBlock() {
       return true;
     }
   }

@@ -10,7 +10,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** For the chart's {@code lifecycle.sh}: the image has neither kubectl nor curl. */
+/**
+ * The chart's {@code lifecycle.sh} needs this command, because the image has neither kubectl nor
+ * curl.
+ */
 @Command(
     name = "kubernetes-node",
     hidden = true,

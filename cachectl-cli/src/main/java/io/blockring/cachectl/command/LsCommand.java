@@ -44,7 +44,7 @@ final class LsCommand implements Callable<Integer> {
     AdminClient client = invocation.client();
     String directory = path.endsWith("/") ? path : path + "/";
     long shown =
-        entries.print(invocation, client, most -> request(entries.from(), directory, most));
+        entries.print(invocation, client, limit -> request(entries.from(), directory, limit));
     boolean isVolume = directory.indexOf('/', 1) == directory.length() - 1;
     if (shown == 0 && !path.endsWith("/") && !isVolume) {
       shown = listObject(client);
@@ -55,8 +55,8 @@ final class LsCommand implements Callable<Integer> {
     return 0;
   }
 
-  private Request request(NamesFrom from, String listed, String most) {
-    Request request = from.asked(Request.get("list").with("path", listed).with("limit", most));
+  private Request request(NamesFrom from, String listed, String limit) {
+    Request request = from.asked(Request.get("list").with("path", listed).with("limit", limit));
     return isRecursive ? request : request.with("delimiter", "/");
   }
 

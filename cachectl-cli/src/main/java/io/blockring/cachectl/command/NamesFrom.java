@@ -6,10 +6,13 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import picocli.CommandLine.Option;
 
-/** Who says which names there are; an option that several commands have. */
+/**
+ * The option {@code --from}, which says whether names come from the listing index or from the
+ * bucket.
+ */
 final class NamesFrom {
 
-  /** As the admin API calls them. */
+  /** The constants have the names that the admin API uses. */
   enum Place {
     /** The volume's listing index, where it has one; else the bucket. */
     index,
@@ -30,15 +33,12 @@ final class NamesFrom {
     return request.with("from", place.name());
   }
 
-  /** Says once how old an answer is, beside the output. */
+  /** Prints the age of the listing to standard error, once. */
   void printAge(Invocation invocation, Json answer) throws CommandFailure {
     Long asOf = answer.numberOrNull("asOfEpochMillis");
     if (asOf != null && asOf > 0 && !isPrinted) {
       isPrinted = true;
-      invocation
-          .environment()
-          .err()
-          .println("as of " + Human.instant(asOf) + "; --from bucket asks the bucket");
+      invocation.err().println("as of " + Human.instant(asOf) + "; --from bucket asks the bucket");
     }
   }
 }

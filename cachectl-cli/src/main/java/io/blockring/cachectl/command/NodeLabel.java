@@ -57,7 +57,7 @@ final class NodeLabel implements AutoCloseable {
     }
   }
 
-  /** Removes the label for good: nobody keeps it true from now on. */
+  /** Removes the label for good, because nobody will keep it up to date. */
   @Override
   public synchronized void close() {
     try {

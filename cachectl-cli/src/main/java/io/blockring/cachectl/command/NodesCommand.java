@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -20,7 +21,6 @@ import picocli.CommandLine.Parameters;
     footer = {"  cachectl nodes", "  cachectl nodes -o json | jq '.nodes[].id'"})
 record NodesCommand(Invocation invocation) implements Callable<Integer> {
   private static final String ID = "Id, as in cachectl nodes.";
-  private static final String DRY_RUN = "Only says what it would do, as cachectl ring plan.";
 
   @Override
   public Integer call() throws CommandFailure {
@@ -106,17 +106,15 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
                 paramLabel = "WEIGHT",
                 description = "Absolute; usually GiB of SSD; 0 to 1000000.")
             int weight,
-        @Option(names = "--dry-run", description = DRY_RUN) boolean isDryRun,
-        @Option(
-                names = "--force",
-                description = "Accept lost pins, or a ring without weight. See --dry-run first.")
-            boolean isForced)
+        @Mixin RingChange change)
         throws CommandFailure {
-      if (isDryRun) {
+      if (change.isDryRun) {
         return RingCommand.dryRun(invocation, "weight", node + "=" + weight);
       }
       String body =
-          isForced ? Json.object("weight", weight, "force", true) : Json.object("weight", weight);
+          change.isForced
+              ? Json.object("weight", weight, "force", true)
+              : Json.object("weight", weight);
       show(order(node, "weight", body));
       return 0;
     }
@@ -183,17 +181,13 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
         },
         footer = {"  cachectl node remove gpu-07 --dry-run", "  cachectl node remove gpu-07"})
     int remove(
-        @Parameters(paramLabel = "NODE", description = ID) String node,
-        @Option(names = "--dry-run", description = DRY_RUN) boolean isDryRun,
-        @Option(
-                names = "--force",
-                description = "Accept lost pins, or a ring without weight. See --dry-run first.")
-            boolean isForced)
+        @Parameters(paramLabel = "NODE", description = ID) String node, @Mixin RingChange change)
         throws CommandFailure {
-      if (isDryRun) {
+      if (change.isDryRun) {
         return RingCommand.dryRun(invocation, "remove-now", node);
       }
-      Json answer = order(node, "remove", isForced ? Json.object("force", true) : Json.object());
+      Json answer =
+          order(node, "remove", change.isForced ? Json.object("force", true) : Json.object());
       invocation.print(answer, "removed " + answer.text("removedNode"));
       return 0;
     }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
  * The commands that the launcher gives to other programs. Their options are read from their own
- * help, so no list here can get old.
+ * help, so no list here can get out of date.
  */
 final class OtherPrograms {
   /** The labels of each command's parameters. */

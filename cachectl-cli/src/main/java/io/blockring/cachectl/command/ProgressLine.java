@@ -4,8 +4,8 @@ import io.blockring.cachectl.admin.Json;
 import java.io.PrintStream;
 
 /**
- * How something that goes on looks: a redrawn bar on a terminal, else a line per tenth; as JSON one
- * document for each new state.
+ * Shows progress: on a terminal as a bar that is redrawn, elsewhere as one line per tenth, and with
+ * JSON as one document for each new state.
  */
 final class ProgressLine {
   private static final int CELLS = 20;
@@ -19,13 +19,13 @@ final class ProgressLine {
 
   ProgressLine(Invocation invocation) {
     this.invocation = invocation;
-    this.terminal = invocation.environment().err();
+    this.terminal = invocation.err();
   }
 
   /**
-   * Shows what is new.
+   * Shows the progress, if the answer has changed.
    *
-   * @param fraction that is done, 0 to 1
+   * @param fraction the part that is done, 0 to 1
    * @param line for people
    */
   void show(Json answer, String state, double fraction, String line) {

@@ -48,7 +48,10 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
         .add(">TO MOVE", RingCommand::toMove);
   }
 
-  /** How much is on its way, or only that something is when the node does not say how much. */
+  /**
+   * Returns the bytes that a node still has to hand over, or its held slots when it reports no
+   * bytes.
+   */
   private static String toMove(Json member) throws CommandFailure {
     Json handoff = member.objectOrNull("handoff");
     long left = handoff == null ? 0 : handoff.number("expectedBytes") - handoff.number("doneBytes");
@@ -94,7 +97,7 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
     return values == null ? request : request.with(name, String.join(",", values));
   }
 
-  /** What a change of one node would do. */
+  /** Shows what a change of one node would do, and returns the exit status. */
   static int dryRun(Invocation invocation, String name, String value) throws CommandFailure {
     return show(invocation, Request.get("ring", "plan").with(name, value));
   }

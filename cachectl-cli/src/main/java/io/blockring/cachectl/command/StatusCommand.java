@@ -7,7 +7,6 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -80,7 +79,7 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
     table.add(
         "  hit rate", Human.percent(hitRate) + " of " + Human.bytes(delivered) + " delivered");
     if (!unanswered.isEmpty()) {
-      table.add("  without", names(unanswered));
+      table.add("  without", String.join(", ", Json.textsOf(unanswered, "node")));
     }
     table.printRows(out);
     for (Json problem : status.objects("problems")) {
@@ -104,13 +103,5 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
 
   private static String words(String code) {
     return code.replace('_', ' ');
-  }
-
-  static String names(List<Json> nodes) throws CommandFailure {
-    List<String> names = new ArrayList<>();
-    for (Json node : nodes) {
-      names.add(node.text("node"));
-    }
-    return String.join(", ", names);
   }
 }

@@ -30,7 +30,10 @@ import picocli.CommandLine.Option;
 final class TopCommand implements Callable<Integer> {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
-  /** The heading, the tables' titles, the empty lines and the cursor's line. */
+  /**
+   * The lines that are not rows: the heading, the tables' titles, the empty lines and the cursor's
+   * line.
+   */
   private static final int FIXED_LINES = 10;
 
   private static final List<String> TIERS = List.of("memory", "ssd", "peer", "bucket");
@@ -73,7 +76,7 @@ final class TopCommand implements Callable<Integer> {
       if (isLast || invocation.out().checkError()) {
         return ExitCode.OK.code();
       }
-      invocation.environment().pause().pause(interval);
+      invocation.pause(interval);
     }
   }
 
@@ -100,7 +103,7 @@ final class TopCommand implements Callable<Integer> {
   }
 
   /**
-   * @param rows of the three tables together
+   * @param rows the number of rows of the three tables together
    */
   private static String text(Json report, int rows) throws CommandFailure {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
@@ -143,7 +146,7 @@ final class TopCommand implements Callable<Integer> {
     }
     out.println(report.objects("readers").isEmpty() ? report.text("verdict") : tiers.toString());
     if (!unanswered.isEmpty()) {
-      out.println("No answer from " + StatusCommand.names(unanswered));
+      out.println("No answer from " + String.join(", ", Json.textsOf(unanswered, "node")));
     }
   }
 

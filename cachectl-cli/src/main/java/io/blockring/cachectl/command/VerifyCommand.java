@@ -33,7 +33,7 @@ final class VerifyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    AdminClient client = invocation.clientOfWait();
+    AdminClient client = invocation.pollingClient();
     Json first = client.ask(Request.post(Json.object("paths", paths, "verify", true), "warmups"));
     WarmupView view = new WarmupView(invocation);
     return view.end(view.follow(client, new Waiting(invocation), first)).code();

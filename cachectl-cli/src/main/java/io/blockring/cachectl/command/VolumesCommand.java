@@ -150,7 +150,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       invocation.print(answer, shown, columns());
     }
 
-    /** Of the oldest object that was missing when the buckets were compared. */
+    /** Returns the age of the oldest object that was missing when the buckets were compared. */
     private static String age(Json mirror) throws CommandFailure {
       long oldest = mirror.has("lag") ? mirror.object("lag").number("oldestEpochMillis") : 0;
       return oldest == 0 ? "-" : Human.millis(mirror.number("comparedEpochMillis") - oldest);
@@ -206,7 +206,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
                 names = "--endpoint",
                 paramLabel = "URL",
                 defaultValue = "",
-                description = "Of a store that is not AWS.")
+                description = "The address of a store that is not AWS.")
             String endpoint,
         @Option(
                 names = "--region",

@@ -1,20 +1,17 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/**
- * Whether a command waits for the end of what it began, and how long; an option that several have.
- */
+/** The option {@code --wait}, with which a command polls until the work that it began has ended. */
 final class Waiting {
   private static final Duration POLL = Duration.ofMillis(500);
 
-  /** Questions in a row without an answer: a minute, in which a node restarts. */
+  /** This many polls in a row may fail. That is a minute, enough for a node to restart. */
   private static final int MAX_SILENT = 120;
 
   private final Invocation invocation;
@@ -34,26 +31,31 @@ final class Waiting {
     return isWanted;
   }
 
-  /** With {@code --wait} the timeout is not that of an answer. */
+  /**
+   * Returns the client. With {@code --wait}, {@code --timeout} bounds the whole wait and not one
+   * answer.
+   */
   AdminClient client() throws CommandFailure {
-    return isWanted ? invocation.clientOfWait() : invocation.client();
+    return isWanted ? invocation.pollingClient() : invocation.client();
   }
 
-  /** Whether it has been long enough. */
+  /** Whether {@code --timeout} has passed. */
   boolean isOver() {
-    Duration longest = invocation.timeout();
-    return longest != null && System.nanoTime() - startNanos >= longest.toNanos();
+    Duration timeout = invocation.timeout();
+    return timeout != null && System.nanoTime() - startNanos >= timeout.toNanos();
   }
 
-  /** Asks how it is after a while. What goes on does not end with the node that is asked. */
+  /**
+   * Pauses, then polls. A node that does not answer is asked again, because the work outlives that
+   * node.
+   */
   Json next(AdminClient client, Request request) throws CommandFailure, InterruptedException {
     for (int silent = 0; ; silent++) {
-      invocation.environment().pause().pause(POLL);
+      invocation.pause(POLL);
       try {
         return client.ask(request);
       } catch (CommandFailure e) {
-        boolean mayPass = e.exitCode() == ExitCode.UNAVAILABLE || e.exitCode() == ExitCode.BUSY;
-        if (!mayPass || silent == MAX_SILENT || isOver()) {
+        if (!e.isTransient() || silent == MAX_SILENT || isOver()) {
           throw e;
         }
       }

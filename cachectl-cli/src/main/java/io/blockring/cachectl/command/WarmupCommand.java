@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 final class WarmupCommand implements Callable<Integer> {
   private static final String KNOWN = "As in cachectl warmup list.";
 
-  /** As it is passed on; the node says what is right. */
+  /** The constants have the names that the admin API uses. */
   enum Priority {
     high,
     normal,
@@ -160,7 +160,10 @@ final class WarmupCommand implements Callable<Integer> {
     return new ParameterException(spec.commandLine(), message);
   }
 
-  /** What was given, and nothing else: the node knows the defaults. */
+  /**
+   * Returns the request's body. It has only the options that were given, because the node knows the
+   * defaults.
+   */
   private String body() throws CommandFailure {
     List<Object> fields = new ArrayList<>(List.of("paths", allPaths()));
     add(fields, "name", name, !name.isEmpty());
@@ -194,7 +197,7 @@ final class WarmupCommand implements Callable<Integer> {
     }
   }
 
-  /** Those given as arguments and those of the file. */
+  /** Returns the paths of the arguments and of {@code --from-file}. */
   private List<String> allPaths() throws CommandFailure {
     List<String> all = new ArrayList<>(paths);
     if (!file.isEmpty()) {
@@ -217,7 +220,7 @@ final class WarmupCommand implements Callable<Integer> {
   private boolean isEnough(Json warmup) throws CommandFailure {
     return minResident < 100
         && !WarmupView.isRunning(warmup)
-        && warmup.flag("isListed") // Nobody knows how much there is of what could not be listed.
+        && warmup.flag("isListed") // Without a complete listing, the total is unknown.
         && 100 * WarmupView.fraction(warmup) >= minResident;
   }
 

@@ -9,7 +9,7 @@ import io.blockring.cachectl.screen.Human;
 import java.io.PrintStream;
 import java.util.List;
 
-/** How warm-ups look. */
+/** Shows the progress and the result of warm-ups. */
 final class WarmupView {
   private final Invocation invocation;
   private final ProgressLine progress;
@@ -27,7 +27,7 @@ final class WarmupView {
   }
 
   /**
-   * Shows what is new until the warm-up has ended, or it has been long enough; returns the last
+   * Shows progress until the warm-up has ended or {@code --timeout} has passed. Returns the last
    * answer.
    */
   Json follow(AdminClient client, Waiting waiting, Json first)
@@ -90,7 +90,7 @@ final class WarmupView {
     }
   }
 
-  /** The part of the bytes that is resident. */
+  /** Returns the part of the bytes that is resident. */
   static double fraction(Json warmup) throws CommandFailure {
     Json bytes = warmup.object("bytes");
     long total = bytes.number("total");
@@ -102,23 +102,23 @@ final class WarmupView {
     long total = bytes.number("total");
     long resident = bytes.number("resident");
     long failures = warmup.number("failures");
-    // On average: what comes in this second says little about the rest.
-    long rate = bytes.number("fetched") * 1_000 / Math.max(1, warmup.number("elapsedMillis"));
+    // This is the average rate, because the rate of one second says little about the rest.
+    String rate = Human.speed(bytes.number("fetched"), warmup.number("elapsedMillis"));
     Long eta = warmup.numberOrNull("etaMillis");
     String left = eta == null ? "" : ", " + Human.millis(eta) + " left";
-    return "%s %d %%, %s of %s%s, %s/s%s%s"
+    return "%s %d %%, %s of %s%s, %s%s%s"
         .formatted(
             warmup.text("state"),
             (int) (fraction(warmup) * 100),
             Human.bytes(resident),
             Human.bytes(total),
             warmup.flag("isListed") ? "" : " so far",
-            Human.bytes(rate),
+            rate,
             left,
             failures == 0 ? "" : ", " + failures + " failed");
   }
 
-  /** Of a table of warm-ups. */
+  /** Returns the columns of a table of warm-ups. */
   static Columns columns() {
     return new Columns()
         .add("NAME", one -> one.object("set").text("name"))

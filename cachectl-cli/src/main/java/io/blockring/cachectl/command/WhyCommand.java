@@ -74,7 +74,8 @@ final class WhyCommand implements Callable<Integer> {
     }
     report.texts("evidence").forEach(line -> out.println("  " + Human.oneLine(line)));
     for (Json node : report.objects("unanswered")) {
-      String reason = node.text("reason").split(": ", 2)[0]; // Without the details of gRPC.
+      String reason =
+          node.text("reason").split(": ", 2)[0]; // The reason is cut before the details of gRPC.
       out.println("  No answer from " + node.text("node") + ": " + reason);
     }
     if (!report.text("nextStep").isEmpty()) {

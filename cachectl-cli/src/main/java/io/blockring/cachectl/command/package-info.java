@@ -1,4 +1,7 @@
-/** One class per command: its options, what it asks the cluster, how it shows the answer. */
+/**
+ * The commands. Each class has a command's options, its requests to the cluster, and the form of
+ * its output. HTTP belongs in {@code admin}.
+ */
 @NullMarked
 package io.blockring.cachectl.command;
 

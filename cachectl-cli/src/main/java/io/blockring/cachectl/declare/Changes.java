@@ -13,7 +13,10 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** What documents change in a cluster, or would: asked of a node, thing by thing. */
+/**
+ * The changes that a file's documents make in a cluster, or would make. A node is asked about each
+ * declaration.
+ */
 public final class Changes {
   private final AdminClient client;
   private final List<Document> documents;
@@ -25,11 +28,10 @@ public final class Changes {
   }
 
   /**
-   * What a file would change, and what the cluster has of its owners that is not in it. Everything
-   * is checked.
+   * Checks a file and returns what it would change, without changing anything.
    *
    * @param file {@code -} for standard input
-   * @param isPruning whether the latter would be removed
+   * @param isPruning whether to include what the owners declared earlier and the file no longer has
    */
   public static Changes wouldBe(
       AdminClient client, String file, boolean isPruning, PrintStream warnings)
@@ -40,8 +42,8 @@ public final class Changes {
   }
 
   /**
-   * Makes it so. Nothing is changed when anything is wrong; when it breaks off, doing it again goes
-   * on.
+   * Applies a file. Nothing is changed when any declaration is wrong. After an interruption, a
+   * second run does the rest.
    *
    * @param isPruning also removes what the owners declared and the file does not have
    */
@@ -99,7 +101,7 @@ public final class Changes {
     }
   }
 
-  /** Whether all is as the documents say. */
+  /** Whether the cluster already matches the documents. */
   public boolean isNone() throws CommandFailure {
     for (Json answer : answers) {
       if (!answer.text("change").equals("unchanged")) {
@@ -109,7 +111,7 @@ public final class Changes {
     return true;
   }
 
-  /** Prints each thing with its changed keys. */
+  /** Prints each declaration with its changed keys. */
   public void show(PrintStream out, boolean isJson) throws CommandFailure {
     if (isJson) {
       List<String> texts = answers.stream().map(change -> change.source().strip()).toList();

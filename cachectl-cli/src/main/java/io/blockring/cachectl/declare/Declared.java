@@ -6,10 +6,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * One thing of a document.
+ * One volume or warm set that a document declares.
  *
  * @param settings the text of each key, the keys dotted: {@code origin.url}
- * @param lines where each key is, and where the thing begins under an empty key; counted from 1
+ * @param lines the line of each key, counted from 1; the empty key has the first line of the
+ *     declaration
  */
 record Declared(Kind kind, String name, Map<String, String> settings, Map<String, Integer> lines) {
 
@@ -18,10 +19,10 @@ record Declared(Kind kind, String name, Map<String, String> settings, Map<String
     VOLUME("volume", "volumes", "volumes"),
     WARM_SET("warm_set", "warmSets", "declared/warm-sets");
 
-    /** In answers of the admin API. */
+    /** The kind's name in answers of the admin API. */
     final String label;
 
-    /** In a document. */
+    /** The kind's section in a document. */
     final String section;
 
     private final String path;
@@ -32,7 +33,7 @@ record Declared(Kind kind, String name, Map<String, String> settings, Map<String
       this.path = path;
     }
 
-    /** Where the admin API has it. */
+    /** Returns the path of a declaration in the admin API. */
     String[] path(String name) {
       return Stream.concat(Stream.of(path.split("/", -1)), Stream.of(name)).toArray(String[]::new);
     }
@@ -44,7 +45,7 @@ record Declared(Kind kind, String name, Map<String, String> settings, Map<String
     return isDryRun ? request.with("dry-run", "true") : request;
   }
 
-  /** A problem that a node found, with the line it is about. */
+  /** Puts the file and the line before a problem that a node found. */
   String located(String file, String problem) {
     int line = lines.getOrDefault("", 0);
     int longest = 0;

@@ -30,7 +30,7 @@ import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * What one owner declares: one YAML document of a file, which may have several. Values are taken as
- * they are written; which keys a thing has, and what they may be, nodes say.
+ * they are written; the nodes decide which keys and values are allowed.
  */
 record Document(String file, String owner, List<Declared> things, boolean usesOldName) {
   /** What version 0.2 called the section {@code volumes}. It still works. */
@@ -160,7 +160,7 @@ record Document(String file, String owner, List<Declared> things, boolean usesOl
       return entries;
     }
 
-    /** A list is one text a line. */
+    /** Returns a value as text. A list becomes one line for each element. */
     private String text(Node node, String what) throws CommandFailure {
       if (node instanceof SequenceNode list) {
         List<String> texts = new ArrayList<>();

@@ -12,16 +12,16 @@ import org.yaml.snakeyaml.representer.Representer;
 
 /** Writes what a cluster has as documents that would change nothing. */
 public final class Export {
-  /** Of what no document has yet. */
+  /** The owner of everything that was not declared by a document. */
   private static final String NOBODY = "by-hand";
 
   private Export() {}
 
   /**
-   * One document for each owner, in their order.
+   * Returns one document for each owner, sorted by owner.
    *
-   * @param objects of {@code GET /api/v1/declared}
-   * @param only this owner's; empty for all
+   * @param objects the answer of {@code GET /api/v1/declared}
+   * @param only the only owner to export; empty for all
    */
   public static String yaml(List<Json> objects, String only) throws CommandFailure {
     Map<String, Map<String, Object>> documents = new TreeMap<>();
@@ -64,7 +64,7 @@ public final class Export {
     return tree;
   }
 
-  @SuppressWarnings("unchecked") // Maps are all that is put there under the names of sections.
+  @SuppressWarnings("unchecked") // Only maps are stored under the names of sections.
   private static Map<String, Object> below(Map<String, Object> tree, String name) {
     return (Map<String, Object>) tree.computeIfAbsent(name, n -> new TreeMap<String, Object>());
   }

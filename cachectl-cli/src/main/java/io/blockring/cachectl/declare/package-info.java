@@ -1,4 +1,7 @@
-/** Files that declare what a cluster should have: reading, writing, and asking a node for it. */
+/**
+ * Reads, applies and exports the files that declare volumes and warm sets. Nothing here judges a
+ * setting; the nodes do that.
+ */
 @NullMarked
 package io.blockring.cachectl.declare;
 

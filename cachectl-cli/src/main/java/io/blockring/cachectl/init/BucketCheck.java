@@ -13,7 +13,7 @@ import java.util.List;
 /** Tries a bucket with {@code cachectl serve --check}, and so with a node's own S3 client. */
 public final class BucketCheck {
   /** The check has a shorter deadline of its own, but a source tree may build the node first. */
-  private static final Duration LONGEST = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private BucketCheck() {}
 
@@ -36,7 +36,7 @@ public final class BucketCheck {
             .redirectOutput(findings.toFile())
             .start();
     try {
-      boolean isReadable = check.waitFor(LONGEST) && check.exitValue() == 0;
+      boolean isReadable = check.waitFor(TIMEOUT) && check.exitValue() == 0;
       environment.err().print(Files.readString(findings));
       if (!isReadable) {
         throw new CommandFailure(

@@ -55,7 +55,7 @@ public record ChartFiles(String namespace) {
     }
   }
 
-  /** The commands that install the folder, which is quoted for a shell. */
+  /** Returns the commands that install the folder, whose path is quoted for a shell. */
   public String nextSteps(String folder) {
     return NEXT_STEPS.formatted(namespace, folder);
   }

@@ -50,7 +50,7 @@ public record InitDirectory(Path root, Installation installation) {
       systemctl restart blockring || { journalctl -u blockring -n 20 --no-pager >&2; exit 69; }
       """;
 
-  /** The folder to copy to a server. */
+  /** Returns the folder to copy to a server. */
   public Path folder(String server) {
     return root.resolve("servers").resolve(server);
   }

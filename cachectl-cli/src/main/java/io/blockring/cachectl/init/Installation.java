@@ -28,7 +28,7 @@ public record Installation(
   }
 
   /**
-   * The first volume. Its text never shows the key.
+   * The first volume. {@link #toString} never shows the key.
    *
    * @param key access key id and secret on two lines; empty for the AWS SDK's default chain
    */
@@ -40,7 +40,10 @@ public record Installation(
       require("--endpoint", endpoint, "(https?://.+)?", "a URL such as https://minio:9000");
     }
 
-    /** Section {@code volumes} for a node that finds {@code bucket.key} in this directory. */
+    /**
+     * Returns the section {@code volumes} for a node that finds {@code bucket.key} in this
+     * directory.
+     */
     String settings(String directory) {
       return "volumes:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(volume), quoted(url))
           + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")

@@ -6,7 +6,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Sizes and times in words and back. */
+/** Formats sizes, rates and times for people. */
 public final class Human {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 
@@ -17,7 +17,7 @@ public final class Human {
     return text.replace("\n", "\\n").replace("\t", "\\t");
   }
 
-  /** {@code 1.5 GiB}: powers of 1024, one digit after the point. */
+  /** Formats a size as {@code 1.5 GiB}, in powers of 1024. */
   public static String bytes(long bytes) {
     double value = bytes;
     int unit = 0;
@@ -28,12 +28,15 @@ public final class Human {
     return unit == 0 ? bytes + " B" : String.format(Locale.ROOT, "%.1f %s", value, UNITS[unit]);
   }
 
-  /** {@code 1.5 GiB/s}, of bytes that took this long. */
+  /** Formats the speed of a transfer as {@code 1.5 GiB/s}. */
   public static String speed(long bytes, long millis) {
     return bytes(bytes * 1_000 / Math.max(1, millis)) + "/s";
   }
 
-  /** The two greatest units: {@code 1 d 2 h}, {@code 42 s}; below a second {@code 250 ms}. */
+  /**
+   * Formats a duration in its two greatest units: {@code 1 d 2 h}, {@code 42 s}; below a second
+   * {@code 250 ms}.
+   */
   public static String millis(long millis) {
     long seconds = millis / 1000;
     if (seconds == 0) {
@@ -54,21 +57,21 @@ public final class Human {
     return greater + " " + greaterUnit + (lesser == 0 ? "" : " " + lesser + " " + lesserUnit);
   }
 
-  /** UTC, to the second; a dash for 0. */
+  /** Formats a time in UTC, to the second; a dash for 0. */
   public static String instant(long epochMillis) {
     return epochMillis == 0
         ? "-"
         : Instant.ofEpochMilli(epochMillis).truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
-  /** {@code 4 min 2 s ago}; a dash for 0. */
+  /** Formats an age as {@code 4 min 2 s ago}; a dash for 0. */
   public static String ago(long epochMillis) {
     return epochMillis == 0
         ? "-"
         : millis(Math.max(0, System.currentTimeMillis() - epochMillis)) + " ago";
   }
 
-  /** {@code 87.5 %}; a dash for null. */
+  /** Formats a percentage as {@code 87.5 %}; a dash for null. */
   public static String percent(@Nullable Double percent) {
     if (percent == null) {
       return "-";

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Columns as wide as they need to be. */
+/** A text table whose columns are as wide as their longest cell. */
 public final class Table {
   private final List<String[]> rows = new ArrayList<>();
   private final boolean[] isRight;
 
   /**
-   * @param titles of the columns; {@code >TITLE} aligns to the right
+   * @param titles one for each column; {@code >TITLE} aligns to the right
    */
   public Table(String... titles) {
     isRight = new boolean[titles.length];
@@ -36,12 +36,12 @@ public final class Table {
     return rows.size() == 1;
   }
 
-  /** With the titles. */
+  /** Prints the titles and the rows. */
   public void print(PrintStream out) {
     print(out, rows);
   }
 
-  /** Without the titles. */
+  /** Prints only the rows. */
   public void printRows(PrintStream out) {
     print(out, rows.subList(1, rows.size()));
   }

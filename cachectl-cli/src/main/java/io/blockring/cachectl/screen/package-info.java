@@ -1,4 +1,7 @@
-/** How things look to people: tables, sizes, times, progress. Knows nothing of clusters. */
+/**
+ * Formats output for people: tables, sizes, times and the terminal's screen. Nothing here knows of
+ * clusters.
+ */
 @NullMarked
 package io.blockring.cachectl.screen;
 
