@@ -5,6 +5,8 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Copies;
+import io.blockring.origin.Origin;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -12,52 +14,61 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what the mirror's bucket lacks: walks both listings side by side, a page of each in memory.
- * Whether an object of the right size is a copy of the listed version its mark says, which costs a
- * HEAD at the mirror's bucket; a lossy table of what was found current keeps the next walk from
- * asking again.
+ * Finds the objects that the mirror's bucket lacks. It walks both listings side by side, with one
+ * page of each in memory. Only its mark shows that an object of the right size is a copy of the
+ * listed version, and reading the mark costs a HEAD. A lossy table remembers the current copies, so
+ * that the next walk need not ask again.
  */
 final class BucketDiff {
   private static final int PAGE = 1_000;
   private static final int REMEMBERED = 1 << 18;
   private static final long SECOND = 1_000;
 
-  /** Gets each object that has to be copied. */
-  @FunctionalInterface
-  interface Lacking {
-    /**
-     * @return false to stop the walk
-     */
-    boolean accept(ListPage.Entry source) throws OriginException, InterruptedException;
-  }
-
-  private final SourceReads source;
+  private final Origin source;
   private final Copies own;
   private final long callNanos;
   private final long[] current = new long[REMEMBERED];
 
   /**
-   * @param callNanos deadline of each question
+   * @param callNanos the timeout of each request
    */
-  BucketDiff(SourceReads source, Copies own, long callNanos) {
+  BucketDiff(Origin source, Copies own, long callNanos) {
     this.source = source;
     this.own = own;
     this.callNanos = callNanos;
   }
 
-  /** Walks once. Marks of folders, names that end with a slash, are left out. */
-  void walk(Lacking lacking) throws OriginException, InterruptedException {
-    Listing theirs = new Listing(after -> source.list(after, deadline()));
-    Listing ours = new Listing(after -> own.list(after, PAGE, deadline()));
-    for (ListPage.Entry wanted = theirs.peek(); wanted != null; wanted = theirs.peek()) {
-      theirs.skip();
-      if (wanted.isPrefix() || wanted.name().endsWith("/")) {
-        continue;
-      }
-      if (!isCurrent(wanted, counterpart(wanted, ours)) && !lacking.accept(wanted)) {
-        return;
+  /** One walk over both buckets. Several workers may share it, but only one walk runs at a time. */
+  final class Walk {
+    private final Listing theirs =
+        new Listing(after -> source.list("", "", after, PAGE, deadline()));
+    private final Listing ours = new Listing(after -> own.list(after, PAGE, deadline()));
+    private boolean hasFailed;
+
+    /**
+     * Returns the next object that has to be copied. Names that end with a slash are left out.
+     *
+     * @return null at the end, and after a call that failed
+     */
+    synchronized ListPage.@Nullable Entry next() throws OriginException {
+      try {
+        for (ListPage.Entry wanted; !hasFailed && (wanted = theirs.peek()) != null; ) {
+          theirs.skip();
+          boolean isFolder = wanted.isPrefix() || wanted.name().endsWith("/");
+          if (!isFolder && !isCurrent(wanted, counterpart(wanted, ours))) {
+            return wanted;
+          }
+        }
+        return null;
+      } catch (OriginException e) {
+        hasFailed = true;
+        throw e;
       }
     }
+  }
+
+  Walk walk() {
+    return new Walk();
   }
 
   private static ListPage.@Nullable Entry counterpart(ListPage.Entry wanted, Listing ours)
@@ -67,7 +78,7 @@ final class BucketDiff {
       if (order >= 0) {
         return order == 0 ? at : null;
       }
-      ours.skip(); // the source has it no more: nothing is deleted here
+      ours.skip(); // The source no longer has this object, but a mirror deletes nothing.
     }
     return null;
   }
@@ -87,7 +98,7 @@ final class BucketDiff {
         copied != null
             && copied.size() == wanted.size()
             && (wanted.etag().isEmpty() || copied.etag().equals(wanted.etag()))
-            // HEAD answers have whole seconds, listings of some stores more.
+            // A HEAD gives whole seconds, while the listings of some stores are more exact.
             && copied.lastModifiedEpochMillis() / SECOND
                 == wanted.lastModifiedEpochMillis() / SECOND;
     if (isCurrent) {
@@ -96,7 +107,7 @@ final class BucketDiff {
     return isCurrent;
   }
 
-  /** 64 bits that change with either side's object. */
+  /** Returns 64 bits that change when the object changes on either side. */
   private static long fingerprint(ListPage.Entry wanted, ListPage.Entry have) {
     String text =
         String.join(
@@ -107,7 +118,7 @@ final class BucketDiff {
             have.etag(),
             "" + have.lastModifiedEpochMillis());
     CRC32C crc = new CRC32C();
-    crc.update(text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+    crc.update(text.getBytes(StandardCharsets.UTF_8));
     return crc.getValue() << 32 ^ Objects.hash(text, wanted.size()) * 0x9E3779B97F4A7C15L;
   }
 
@@ -115,8 +126,8 @@ final class BucketDiff {
     return System.nanoTime() + callNanos;
   }
 
-  /** All names of one side in order, one page of them in memory. */
-  static final class Listing {
+  /** The names of one bucket in order, with one page of them in memory. */
+  private static final class Listing {
 
     /** Asks for the page after a name; null for the first. */
     @FunctionalInterface
@@ -133,7 +144,7 @@ final class BucketDiff {
       this.pages = pages;
     }
 
-    /** The next entry, which stays; null after the last. */
+    /** Returns the next entry without taking it; null after the last. */
     ListPage.@Nullable Entry peek() throws OriginException {
       while (page.isEmpty() && !isLastPage) {
         ListPage fetched = pages.after(next);

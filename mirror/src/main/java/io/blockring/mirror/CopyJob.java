@@ -18,17 +18,17 @@ import java.util.HexFormat;
 import java.util.function.LongConsumer;
 
 /**
- * Copies one object: reads a version through the cluster, part by part, and stores it with that
- * version's mark. Used by one thread, whose buffer of one part is all the memory it takes. A copy
- * nobody could check is not left behind: parts are checked by the bucket as they arrive, the whole
- * against the source's MD5 where that vouches for one, and the mark is read back.
+ * Copies objects, one at a time and on one thread. It reads a version through the cluster, with one
+ * part in memory, and stores it with that version's mark. Every copy is verified: the bucket checks
+ * each part, the whole is compared with the source's MD5 if there is one, and the mark is read
+ * back.
  */
 final class CopyJob {
   private static final int PART = 8 << 20;
   private static final int MAX_PARTS = 10_000;
 
-  /** A part lies in memory, of each worker: what would need larger ones is not copied. */
-  private static final long LARGEST_PART = 64L << 20;
+  /** Each worker keeps a part in memory. An object that needs larger parts is not copied. */
+  private static final long MAX_PART_BYTES = 64L << 20;
 
   private final SourceReads source;
   private final Copies own;
@@ -56,7 +56,7 @@ final class CopyJob {
   /**
    * Copies the current version of a key, unless the mirror's bucket has it.
    *
-   * @return bytes stored; 0 when there was nothing to do
+   * @return the number of bytes that were stored; 0 when there was nothing to do
    */
   long copy(String key) throws ReadException, OriginException, InterruptedException, IOException {
     OpenObject object = source.open(key, scope());
@@ -125,10 +125,7 @@ final class CopyJob {
     return part.flip();
   }
 
-  /**
-   * Of an object that was overwritten meanwhile the source vouches for another MD5, so the copy
-   * cannot be verified.
-   */
+  /** Compares with the source's MD5, unless that belongs to a version that was written since. */
   private void requireMd5(String key, ObjectMetadata wanted, MessageDigest md5)
       throws OriginException, IOException {
     String vouched = source.origin().md5(key, deadline());
@@ -140,12 +137,12 @@ final class CopyJob {
     }
   }
 
-  /** The smallest whole number of MiB, from 8, with which the object fits S3's limit on parts. */
+  /** Returns the smallest part size, in whole MiB from 8, that keeps within S3's limit on parts. */
   private static int partBytes(String key, long size) throws IOException {
-    if (size > LARGEST_PART * MAX_PARTS) {
+    if (size > MAX_PART_BYTES * MAX_PARTS) {
       throw new IOException(
           "%s: %d bytes are more than %d parts of %d bytes, it is not copied"
-              .formatted(key, size, MAX_PARTS, LARGEST_PART));
+              .formatted(key, size, MAX_PARTS, MAX_PART_BYTES));
     }
     long least = (size + MAX_PARTS - 1) / MAX_PARTS;
     return (int) Math.max(PART, (least + (1 << 20) - 1) >> 20 << 20);

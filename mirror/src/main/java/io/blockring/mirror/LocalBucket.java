@@ -24,13 +24,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mirror's own bucket as a tier. It never has the last word: what it lacks, has of another
- * version, or does not say in time, the source region is asked for, from the first missing byte.
+ * A mirror's own bucket as a tier. If it lacks a version or does not answer in time, the read goes
+ * on at the source region, from the first missing byte.
  */
 public final class LocalBucket implements BlockSource, AutoCloseable {
-  /**
-   * For this time a missing copy is not asked for again, unless the replicator says that it copied.
-   */
+  /** A missing copy is not asked for again during this time, unless new copies have arrived. */
   static final Duration MISSING_FOR = Duration.ofSeconds(10);
 
   private static final int MAX_MISSING = 10_000;
@@ -46,17 +44,18 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
   private final AtomicInteger refusals = new AtomicInteger();
 
   /**
-   * @param copies set up with short waits: it is asked once, and given up soon
-   * @param timeout how long the bucket may take: a reader with less time says nothing about it
-   * @param most reads at once; the others wait here, and learn here when the bucket is left alone
+   * @param copies the bucket, with short timeouts and without retries
+   * @param timeout how long the bucket may take; a reader that gives up sooner does not count
+   *     against it
+   * @param maxReads the most concurrent reads; the others wait, and then look at the breaker again
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public LocalBucket(
-      Copies copies, Breaker breaker, Duration timeout, int most, LongSupplier nanoTime) {
+      Copies copies, Breaker breaker, Duration timeout, int maxReads, LongSupplier nanoTime) {
     this.copies = copies;
     this.breaker = breaker;
     this.timeout = timeout;
-    this.permits = new Semaphore(most);
+    this.permits = new Semaphore(maxReads);
     this.missing =
         Caffeine.newBuilder()
             .maximumSize(MAX_MISSING)
@@ -65,7 +64,7 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
             .build();
   }
 
-  /** Copies may have arrived: what was missing is asked for again. */
+  /** Forgets which copies were missing, because new ones may have arrived. */
   public void forgetMissing() {
     missing.invalidateAll();
   }
@@ -93,7 +92,7 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
       return new Answer.Failed("interrupted while waiting for a connection");
     }
     try {
-      // Asked again: a bucket that hangs costs the readers before this one their wait, not this.
+      // The breaker may have opened while this reader waited behind those that hung.
       return isProbe || breaker.mayAsk() ? ask(range, sink, scope) : leftAlone();
     } finally {
       permits.release();
@@ -102,7 +101,7 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
 
   private Answer ask(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     Version version = range.version();
-    Blame blame = Blame.from(timeout, scope.deadlineNanos());
+    long askedNanos = System.nanoTime();
     long offset = (long) range.blockIndex() * version.blockBytes() + range.offset();
     ObjectMetadata wanted = new ObjectMetadata(version.identity(), version.size(), 0, "", "");
     try (Origin.Body body =
@@ -115,13 +114,13 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
       }
       return failed(
           answer instanceof Answer.OriginTrouble t ? t.reason() : answer.toString(),
-          blame.isBuckets());
+          isBucketsFault(askedNanos, scope.deadlineNanos()));
     } catch (OriginException e) {
-      return refused(version, e, blame);
+      return refused(version, e, isBucketsFault(askedNanos, scope.deadlineNanos()));
     }
   }
 
-  private Answer refused(Version version, OriginException e, Blame blame) {
+  private Answer refused(Version version, OriginException e, boolean isBucketsFault) {
     String reason = String.valueOf(e.getMessage());
     return switch (e.kind()) {
       case NOT_FOUND, CHANGED -> {
@@ -133,7 +132,7 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
         missing.put(version, true);
         yield failed(reason, refusals.incrementAndGet() >= REFUSALS);
       }
-      case NO_BUCKET, THROTTLED, UNAVAILABLE -> failed(reason, blame.isBuckets(e));
+      case NO_BUCKET, THROTTLED, UNAVAILABLE -> failed(reason, e.isOfOrigin() && isBucketsFault);
     };
   }
 
@@ -146,23 +145,24 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
     return new Answer.Failed("left alone for a while after " + breaker.reason());
   }
 
-  private Answer failed(String reason, boolean isBuckets) {
-    if (isBuckets) {
+  private Answer failed(String reason, boolean isBucketsFault) {
+    if (isBucketsFault) {
       breaker.failed(reason);
     }
     return new Answer.Failed(reason);
   }
 
   /**
-   * The source's metadata of the version that is copied here, whether it is still current or not.
+   * Returns the source's metadata of the version that was copied here, even if it is no longer
+   * current.
    *
-   * @return null when there is no copy, or the bucket does not say
+   * @return null when there is no copy, or the bucket does not answer
    */
   public @Nullable ObjectMetadata recorded(String key, long deadlineNanos) {
     if (!breaker.mayAsk()) {
       return null;
     }
-    Blame blame = Blame.from(timeout, deadlineNanos);
+    long askedNanos = System.nanoTime();
     try {
       ObjectMetadata copied = copies.head(key, deadlineNanos);
       answered();
@@ -172,36 +172,22 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
           e.kind() == OriginException.Kind.DENIED || e.kind() == OriginException.Kind.BROKEN;
       failed(
           String.valueOf(e.getMessage()),
-          isRefusal ? refusals.incrementAndGet() >= REFUSALS : blame.isBuckets(e));
+          isRefusal
+              ? refusals.incrementAndGet() >= REFUSALS
+              : e.isOfOrigin() && isBucketsFault(askedNanos, deadlineNanos));
       return null;
     }
   }
 
   /**
-   * Whose a question's failure is: the bucket's, or of a caller who left or had no time. Only the
-   * bucket's may open a breaker, as an open one changes what everybody is answered.
-   *
-   * @param timeoutAtNanos from when on silence is the bucket's fault
-   * @param deadlineNanos when the caller gives up
+   * Whether the bucket is to blame for a request that has just failed on this thread, and not a
+   * caller who left or had too little time. Only then may the breaker open, because that affects
+   * all readers.
    */
-  record Blame(long timeoutAtNanos, long deadlineNanos) {
-
-    /** For a question that is asked now. */
-    static Blame from(Duration timeout, long deadlineNanos) {
-      return new Blame(System.nanoTime() + timeout.toNanos(), deadlineNanos);
-    }
-
-    /** Whether the bucket failed; to be asked on the thread that asked the bucket. */
-    boolean isBuckets(OriginException e) {
-      return e.isOfOrigin() && isBuckets();
-    }
-
-    /** Of a failure that names no exception. */
-    boolean isBuckets() {
-      boolean isTooShort = deadlineNanos - timeoutAtNanos < 0;
-      return !Thread.currentThread().isInterrupted()
-          && !(isTooShort && System.nanoTime() - deadlineNanos >= 0);
-    }
+  private boolean isBucketsFault(long askedNanos, long deadlineNanos) {
+    boolean hadTooLittleTime = deadlineNanos - askedNanos < timeout.toNanos();
+    return !Thread.currentThread().isInterrupted()
+        && !(hadTooLittleTime && System.nanoTime() - deadlineNanos >= 0);
   }
 
   @Override

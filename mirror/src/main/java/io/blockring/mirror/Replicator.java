@@ -1,6 +1,7 @@
 package io.blockring.mirror;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.ListPage;
@@ -13,36 +14,30 @@ import io.blockring.wire.v1.MirrorStatus.Lag;
 import io.blockring.wire.v1.MirrorStatus.State;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Collections;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies what a mirror's own bucket lacks, again and again: compares both buckets, then copies with
- * a few workers, one object each. What is there is passed over, so a run that was broken off, here
- * or on another node, goes on where it ended; two at once are harmless. Nothing is ever deleted.
+ * Copies what a mirror's own bucket lacks, at intervals. A run compares both buckets, and then a
+ * few workers copy one object each. Current copies are skipped, so any node can continue a run that
+ * was broken off, and two runs at the same time are harmless. Nothing is ever deleted.
  */
 public final class Replicator implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Replicator.class);
   private static final int WORKERS = 2;
-  private static final int QUEUE = 100;
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * What a replicator may take.
+   * The limits of a replicator.
    *
-   * @param bytesPerSecond stored at most, over all workers
-   * @param interval between the end of a run and the next
-   * @param settling before the first run: members find each other meanwhile
-   * @param callTimeout of one question, or of one part's way
+   * @param bytesPerSecond the rate of all workers together
+   * @param interval the pause between the end of a run and the next
+   * @param settling the pause before the first run, in which members find each other
+   * @param callTimeout the timeout of one request, or of the transfer of one part
    */
   public record Limits(
       long bytesPerSecond, Duration interval, Duration settling, Duration callTimeout) {}
@@ -64,8 +59,8 @@ public final class Replicator implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param volume for messages
-   * @param own set up with waits for large requests; belongs to the replicator
+   * @param volume the volume's name, for messages
+   * @param own the mirror's bucket, with timeouts for large requests; the replicator closes it
    * @param isRunner whether this node is the one that copies now
    * @param listener receives a report, at least with every change of state
    */
@@ -84,7 +79,7 @@ public final class Replicator implements AutoCloseable {
     this.isRunner = isRunner;
     this.listener = listener;
     this.rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
-    this.comparison = new BucketDiff(source, own, limits.callTimeout().toNanos());
+    this.comparison = new BucketDiff(source.origin(), own, limits.callTimeout().toNanos());
     this.progress = new Counts(node);
     this.task =
         new PeriodicTask(
@@ -95,7 +90,7 @@ public final class Replicator implements AutoCloseable {
     task.startAfter(limits.settling());
   }
 
-  /** How far this node's own runs are. */
+  /** Returns the progress of this node's runs. */
   public MirrorStatus report() {
     return progress.report();
   }
@@ -108,16 +103,15 @@ public final class Replicator implements AutoCloseable {
     }
   }
 
-  /** One comparison, and the copying of what it found. */
+  /** Compares the buckets once, and copies what is missing. */
   void run() throws InterruptedException {
     try {
       progress.comparing();
       publish();
-      comparison.walk(
-          object -> {
-            progress.lacks(object);
-            return !isClosed;
-          });
+      BucketDiff.Walk walk = comparison.walk();
+      for (ListPage.Entry object; !isClosed && (object = walk.next()) != null; ) {
+        progress.lacks(object);
+      }
       progress.compared();
       if (progress.report().getLag().getObjects() > 0) {
         progress.copying();
@@ -135,63 +129,27 @@ public final class Replicator implements AutoCloseable {
     publish();
   }
 
-  /** Walks again and hands what is missing to the workers, who keep the walk from running ahead. */
+  /** Walks both buckets again. Each worker takes the next missing object from that walk. */
   private void copyAll() throws OriginException, InterruptedException {
-    BlockingQueue<ListPage.Entry> queue = new ArrayBlockingQueue<>(QUEUE);
-    AtomicBoolean isWalked = new AtomicBoolean();
-    List<Thread> workers = new ArrayList<>();
-    for (int i = 1; i <= WORKERS; i++) {
-      workers.add(
-          Thread.ofVirtual().name("mirror-" + volume + "-" + i).start(() -> work(queue, isWalked)));
-    }
     try (PeriodicTask reporter =
         PeriodicTask.onVirtualThread("mirror-report-" + volume, REPORT_INTERVAL, this::publish)) {
       reporter.start();
-      comparison.walk(object -> offered(queue, object, workers));
-      isWalked.set(true);
-      for (Thread worker : workers) {
-        worker.join();
-      }
-    } finally {
-      isWalked.set(true);
-      workers.forEach(Thread::interrupt);
+      BoundedThreads.forEach(WORKERS, Collections.nCopies(WORKERS, comparison.walk()), this::work);
     }
   }
 
-  private boolean offered(
-      BlockingQueue<ListPage.Entry> queue, ListPage.Entry object, List<Thread> workers)
-      throws InterruptedException {
-    while (!queue.offer(object, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-      if (isOver() || workers.stream().noneMatch(Thread::isAlive)) {
-        return false;
-      }
-    }
-    return !isOver();
-  }
-
-  /** Another node can take over between two objects. */
-  private boolean isOver() {
-    return isClosed || !isRunner.getAsBoolean();
-  }
-
-  private void work(BlockingQueue<ListPage.Entry> queue, AtomicBoolean isWalked) {
+  private void work(BucketDiff.Walk walk) throws OriginException, InterruptedException {
     CopyJob job = new CopyJob(source, own, rate, limits.callTimeout(), progress::stored);
     try {
-      while (!isOver()) {
-        boolean wasWalked = isWalked.get();
-        ListPage.Entry object = queue.poll(POLL_INTERVAL.toMillis() / 10, TimeUnit.MILLISECONDS);
-        if (object != null) {
-          copy(job, object);
-        } else if (wasWalked) {
-          return;
-        }
+      // Another node can take over between two objects.
+      for (ListPage.Entry object;
+          (object = walk.next()) != null && !isClosed && isRunner.getAsBoolean(); ) {
+        copy(job, object);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the run ends early
     } catch (Error e) {
-      // Out of memory, say: this worker ends, the rest is left to the other one and the next run.
+      // Memory may have run out. The other worker and the next run copy the rest.
       progress.failed("a worker broke: " + e);
-      throw e;
+      log.error("mirror of {}: a worker broke", volume, e);
     }
   }
 
@@ -219,7 +177,7 @@ public final class Replicator implements AutoCloseable {
     own.close();
   }
 
-  /** Counts of one replicator, made into reports. Safe for many threads. */
+  /** Counts what one replicator does, and makes its reports. Safe for many threads. */
   private static final class Counts {
     private static final double NANOS = 1e9;
 
@@ -230,7 +188,7 @@ public final class Replicator implements AutoCloseable {
     private final Copied.Builder copied = Copied.newBuilder();
 
     @GuardedBy("this")
-    private final Lag.Builder found = Lag.newBuilder(); // by the comparison that is running
+    private final Lag.Builder found = Lag.newBuilder(); // The running comparison counts here.
 
     @GuardedBy("this")
     private long copyingSinceNanos;

@@ -1,7 +1,8 @@
 /**
- * A volume with a source region behind it: its own bucket with copies of the source's versions, and
- * the replicator that copies what the mirror's bucket lacks. Which node replicates, and where bytes
- * are read, is the node's matter.
+ * A mirror is a volume with a bucket of its own in front of a source region. {@link
+ * io.blockring.mirror.LocalBucket} reads copies from that bucket, and {@link
+ * io.blockring.mirror.Replicator} makes them. The node decides which member replicates, and in
+ * which order the tiers are asked.
  */
 @NullMarked
 package io.blockring.mirror;

@@ -1,6 +1,7 @@
 package io.blockring.warmup;
 
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadException;

@@ -9,6 +9,7 @@
  *   <li>{@link Breaker} leaves something alone that fails, and probes it now and then.
  *   <li>{@link PeriodicTask} repeats work on a thread of its own.
  *   <li>{@link WorkerPool} runs tasks on a few threads, behind a bounded queue.
+ *   <li>{@link BoundedThreads} works on many items at the same time, for a caller who waits.
  *   <li>{@link OncePerMinute} keeps a warning from filling the log.
  * </ul>
  *

@@ -84,13 +84,8 @@ public final class ReadCounters {
 
   /** What buckets sent for the sake of readers: the misses of the hit rate. */
   public long originBytesForReaders(TierCounts filled) {
-    long sum = 0;
-    for (TierName tier : List.of(TierName.ORIGIN, TierName.SOURCE_REGION)) {
-      for (TrafficClass reader : List.of(TrafficClass.READ, TrafficClass.READ_AHEAD)) {
-        sum += filled.sum(tier, reader) + readThrough.sum(tier, reader);
-      }
-    }
-    return sum;
+    TierName[] buckets = {TierName.ORIGIN, TierName.SOURCE_REGION};
+    return filled.forReaders(buckets) + readThrough.forReaders(buckets);
   }
 
   /** Reads that ended with an error to the reader. */

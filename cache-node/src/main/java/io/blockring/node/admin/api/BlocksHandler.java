@@ -2,6 +2,7 @@ package io.blockring.node.admin.api;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -32,18 +33,12 @@ import io.blockring.wire.v1.ObjectStatus;
 import io.blockring.wire.v1.ResidencyEstimate;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -189,7 +184,10 @@ public final class BlocksHandler {
     Tally tally = new Tally();
     LongAdder held = new LongAdder();
     List<ByteSample> samples = ByteSample.of(objects);
-    each(samples, sample -> held.add(held(found.volume(), sample, tally, call.scope())));
+    BoundedThreads.forEach(
+        MAX_CONCURRENT,
+        samples,
+        sample -> held.add(held(found.volume(), sample, tally, call.scope())));
     ResidencyEstimate.Builder estimate =
         ResidencyEstimate.newBuilder()
             .setPath(path)
@@ -273,7 +271,8 @@ public final class BlocksHandler {
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
     ListPage page = list(found, fields, call);
     List<String> keys = keys(found, page);
-    each(keys, key -> keep(action, found.volume(), key, tally, call.scope()));
+    BoundedThreads.forEach(
+        MAX_CONCURRENT, keys, key -> keep(action, found.volume(), key, tally, call.scope()));
     return tally.page(path, keys.size(), next(found, page));
   }
 
@@ -353,7 +352,8 @@ public final class BlocksHandler {
     ListPage page = list(found, fields, call);
     List<String> keys = keys(found, page);
     Queue<Version> listed = new ConcurrentLinkedQueue<>();
-    each(
+    BoundedThreads.forEach(
+        MAX_CONCURRENT,
         keys,
         key -> {
           Version version = current(found.volume(), key, call.scope());
@@ -369,7 +369,8 @@ public final class BlocksHandler {
 
   private void purge(List<Version> versions, Tally tally, ReadScope scope)
       throws ReadException, InterruptedException {
-    each(
+    BoundedThreads.forEach(
+        MAX_CONCURRENT,
         cluster.view().members(),
         member -> tally.keep(member, node -> control.purge(node, versions, scope)));
   }
@@ -395,45 +396,6 @@ public final class BlocksHandler {
       } while (known != null && !known.isEmpty());
     }
     return objects;
-  }
-
-  /** Something done with one of many. */
-  private interface Work<T> {
-    void on(T one) throws ReadException;
-  }
-
-  private static <T> void each(List<T> all, Work<T> work)
-      throws ReadException, InterruptedException {
-    Semaphore free = new Semaphore(MAX_CONCURRENT);
-    List<Future<?>> begun = new ArrayList<>();
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (T one : all) {
-        begun.add(
-            threads.submit(
-                () -> {
-                  free.acquire();
-                  try {
-                    work.on(one);
-                  } finally {
-                    free.release();
-                  }
-                  return null;
-                }));
-      }
-    }
-    for (Future<?> one : begun) {
-      try {
-        one.get();
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof ReadException cause) {
-          throw cause;
-        }
-        if (e.getCause() instanceof InterruptedException) {
-          throw new InterruptedException("the request's deadline passed, or its sender left");
-        }
-        throw new IllegalStateException(e.getCause());
-      }
-    }
   }
 
   /** What a member is asked over its control port. */

@@ -1,5 +1,6 @@
 package io.blockring.node.admin.doctor;
 
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.node.admin.api.OriginProbe;
 import io.blockring.node.config.NodeSettings;
@@ -14,8 +15,8 @@ import io.blockring.wire.v1.OriginFindings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -30,10 +31,10 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
   private static final long DATE_STEP_MILLIS = 1_000;
 
   @Override
-  public List<Finding> call() throws InterruptedException, ExecutionException {
+  public List<Finding> call() throws InterruptedException {
     long deadlineNanos = System.nanoTime() + LocalChecks.NETWORK_TIME.toNanos();
     List<Finding> findings = new ArrayList<>();
-    List<Callable<List<Finding>>> probes = new ArrayList<>();
+    List<Supplier<List<Finding>>> probes = new ArrayList<>();
     for (Volume open : volumes.all()) {
       String name = "/" + open.name();
       VolumeSettings volume = open.settings();
@@ -48,7 +49,7 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
                 name, name + " writes to its bucket, and the doctor tries no write"));
       }
     }
-    LocalChecks.inParallel(MAX_CONCURRENT, probes).forEach(findings::addAll);
+    BoundedThreads.map(MAX_CONCURRENT, probes, Supplier::get).forEach(findings::addAll);
     return findings;
   }
 

@@ -41,8 +41,7 @@ public final class CertificateChecks {
     if (security.admission() instanceof PeerAdmission.ByCertificate(PeerTls peers)) {
       List<X509Certificate> chain = List.of(peers.identity().getCertificateChain(""));
       checkDates("security.mtls.certificate", chain, now, findings);
-      // During a rotation the file also has an authority that this node's certificate does not
-      // need.
+      // During a rotation the file has a second authority, which this node does not need.
       X500Principal issuer = chain.getLast().getIssuerX500Principal();
       Stream.of(peers.authority().getAcceptedIssuers())
           .filter(authority -> authority.getSubjectX500Principal().equals(issuer))
@@ -59,8 +58,7 @@ public final class CertificateChecks {
       Instant from = certificate.getNotBefore().toInstant();
       Instant until = certificate.getNotAfter().toInstant();
       String name = setting + " (" + certificate.getSubjectX500Principal() + ")";
-      // Tools such as cert-manager renew a short-lived certificate when a third of its time is
-      // left.
+      // Tools such as cert-manager renew a certificate when a third of its time is left.
       Duration notice =
           Collections.min(List.of(NOTICE, Duration.between(from, until).dividedBy(4)));
       if (now.isBefore(from)) {

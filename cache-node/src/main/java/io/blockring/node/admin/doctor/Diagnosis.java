@@ -109,7 +109,7 @@ enum Diagnosis {
 
   /**
    * @param subject must be equal on nodes that have the same fault
-   * @param message may have one node's own stats
+   * @param message may contain numbers that differ between nodes
    */
   Finding of(String subject, String message) {
     return Finding.newBuilder()

@@ -35,7 +35,7 @@ public final class DoctorHandler {
     this.examine = examine;
   }
 
-  /** A POST, so that only operators can cause the work and see the hosts' details. */
+  /** The route is a POST, so that only operators can cause the work and see the hosts' details. */
   public Route route() {
     return Route.of("POST", "doctor", this::answer);
   }
@@ -78,7 +78,10 @@ public final class DoctorHandler {
         .build();
   }
 
-  /** Merges at once, because each of 1,000 answers can name 1,000 nodes. */
+  /**
+   * Examines one node. Its findings are merged right away, because each of 1,000 answers can name
+   * 1,000 nodes.
+   */
   private ClockOffset examine(
       Gatherer.Node node, Duration left, MergedFindings merged, Set<String> olderNodes)
       throws ControlException {

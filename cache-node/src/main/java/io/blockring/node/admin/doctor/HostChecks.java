@@ -20,11 +20,11 @@ import java.util.regex.Pattern;
 public final class HostChecks {
   private static final Path MAX_BACKLOG = Path.of("/proc/sys/net/core/somaxconn");
   private static final Pattern RELEASE = Pattern.compile("(\\d+)\\.(\\d+)");
-  private static final int[] RELEASE_FOR_VOLUMES = {6, 9};
+  private static final int[] RELEASE_FOR_MOUNTS = {6, 9};
 
   private HostChecks() {}
 
-  /** Open files, memory and processors. The JVM takes cgroups into account. */
+  /** Checks open files, memory and processors. The JVM takes cgroups into account. */
   public static List<Finding> limits(NodeSettings settings, MemoryPlan memory) {
     UnixOperatingSystemMXBean system =
         ManagementFactory.getPlatformMXBean(UnixOperatingSystemMXBean.class);
@@ -57,7 +57,7 @@ public final class HostChecks {
     return findings;
   }
 
-  /** The kernel's release and settings. */
+  /** Checks the kernel's release and settings. */
   public static List<Finding> kernel() throws IOException {
     // Files.readString gets only the first byte of a sysctl.
     int backlog = Integer.parseInt(Files.readAllLines(MAX_BACKLOG).getFirst().strip());
@@ -69,7 +69,7 @@ public final class HostChecks {
     Matcher numbers = RELEASE.matcher(release);
     if (numbers.lookingAt()) {
       int[] version = {Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2))};
-      if (Arrays.compare(version, RELEASE_FOR_VOLUMES) < 0) {
+      if (Arrays.compare(version, RELEASE_FOR_MOUNTS) < 0) {
         findings.add(
             Diagnosis.KERNEL_OLD.of(
                 "",

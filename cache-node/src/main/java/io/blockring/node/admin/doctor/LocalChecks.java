@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +21,7 @@ import java.util.concurrent.TimeoutException;
  * one thread. Safe for many threads.
  */
 public final class LocalChecks {
-  /** For all checks together. */
+  /** The time for all checks together. */
   static final Duration DEADLINE = Duration.ofSeconds(15);
 
   /** Checks that use the network begin nothing after this time, and report what they have. */
@@ -35,7 +33,7 @@ public final class LocalChecks {
   private final Map<String, Future<List<Finding>>> latest = new HashMap<>();
 
   /**
-   * @param checks by what they look at, such as {@code disks}
+   * @param checks the checks, by what they look at, such as {@code disks}
    */
   public LocalChecks(Map<String, Callable<List<Finding>>> checks) {
     this.checks = checks;
@@ -82,7 +80,9 @@ public final class LocalChecks {
     return List.of(Diagnosis.CHECK_INCOMPLETE.of(name, "the check of " + name + " " + outcome));
   }
 
-  /** The node's known problems that no check finds. The others are for {@code cachectl status}. */
+  /**
+   * Turns the problems of disks and volumes into findings. {@code cachectl status} shows the rest.
+   */
   public static List<Finding> known(List<Problem> problems) {
     List<Finding> findings = new ArrayList<>();
     for (Problem problem : problems) {
@@ -99,18 +99,5 @@ public final class LocalChecks {
       }
     }
     return findings;
-  }
-
-  /** Runs tasks on virtual threads. Each task must end by a deadline of its own. */
-  static <T> List<T> inParallel(int maxConcurrent, List<Callable<T>> tasks)
-      throws InterruptedException, ExecutionException {
-    List<T> results = new ArrayList<>();
-    try (ExecutorService threads =
-        Executors.newFixedThreadPool(maxConcurrent, Thread.ofVirtual().factory())) {
-      for (Future<T> result : threads.invokeAll(tasks)) {
-        results.add(result.get());
-      }
-    }
-    return results;
   }
 }

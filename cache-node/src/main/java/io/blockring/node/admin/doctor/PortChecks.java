@@ -1,6 +1,7 @@
 package io.blockring.node.admin.doctor;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.MemberAddress;
@@ -18,8 +19,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -36,7 +35,7 @@ public final class PortChecks {
   private PortChecks() {}
 
   /** Returns one finding for each kind of port and error, with all members that it holds for. */
-  public static List<Finding> run(Cluster cluster) throws InterruptedException, ExecutionException {
+  public static List<Finding> run(Cluster cluster) throws InterruptedException {
     List<Member> members = cluster.view().members();
     Map<String, MemberAddress> others =
         members.stream()
@@ -54,16 +53,17 @@ public final class PortChecks {
   }
 
   static Collection<Finding> run(Map<String, MemberAddress> members, Duration time)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     long deadlineNanos = System.nanoTime() + time.toNanos();
-    List<Callable<List<Finding>>> tasks = new ArrayList<>();
-    members.forEach((id, address) -> tasks.add(() -> check(id, address, deadlineNanos)));
+    List<Map.Entry<String, MemberAddress>> targets = new ArrayList<>(members.entrySet());
     // Otherwise all nodes would connect to the same member at the same moment.
-    Collections.shuffle(tasks);
+    Collections.shuffle(targets);
     Map<String, Finding> bySubject = new TreeMap<>();
-    for (List<Finding> ofMember : LocalChecks.inParallel(CONCURRENT_MEMBERS, tasks)) {
-      ofMember.forEach(one -> bySubject.merge(one.getSubject(), one, PortChecks::withBothTargets));
-    }
+    BoundedThreads.map(
+            CONCURRENT_MEMBERS, targets, one -> check(one.getKey(), one.getValue(), deadlineNanos))
+        .stream()
+        .flatMap(List::stream)
+        .forEach(one -> bySubject.merge(one.getSubject(), one, PortChecks::withBothTargets));
     return bySubject.values();
   }
 
@@ -72,16 +72,15 @@ public final class PortChecks {
   }
 
   private static List<Finding> check(String id, MemberAddress address, long deadlineNanos)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     if (System.nanoTime() - deadlineNanos >= 0) {
       return List.of(
           Diagnosis.CHECK_INCOMPLETE.of("ports", "the time ran out before all ports were tried"));
     }
     String host = address.host();
     List<Port> ports = ports(address);
-    List<Callable<String>> attempts = new ArrayList<>();
-    ports.forEach(port -> attempts.add(() -> connect(host, port.number)));
-    List<String> errors = LocalChecks.inParallel(ports.size(), attempts);
+    List<String> errors =
+        BoundedThreads.map(ports.size(), ports, port -> connect(host, port.number));
     if (!errors.contains("")) {
       return List.of(finding(Diagnosis.PORT_UNREACHABLE, "all ports", id, host, errors.getFirst()));
     }

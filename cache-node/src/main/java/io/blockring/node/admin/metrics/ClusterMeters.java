@@ -8,7 +8,7 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.wire.v1.HandoffProgress.Phase;
 import java.util.function.LongSupplier;
 
-/** Cluster state, ring, members, what moves between them, and the control port. */
+/** Shows the cluster state, the ring, the members, the handoff and the control port. */
 public final class ClusterMeters {
   private ClusterMeters() {}
 
@@ -41,11 +41,7 @@ public final class ClusterMeters {
     metrics.gauge(NodeMeter.NODE, () -> 1, id, zone, version);
   }
 
-  /**
-   * Shows drift.
-   *
-   * @param drifted how many declared things are not as they were applied last
-   */
+  /** Shows how many declared objects were changed by hand since they were applied. */
   public static void bindDrift(Metrics metrics, LongSupplier drifted) {
     metrics.gauge(NodeMeter.DECLARED_DRIFT, drifted::getAsLong);
   }

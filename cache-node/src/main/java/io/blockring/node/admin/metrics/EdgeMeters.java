@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** The two HTTP ports that people and their tools speak to. */
+/** Shows the S3 port with its writes, and the admin port. */
 public final class EdgeMeters {
   private EdgeMeters() {}
 
@@ -33,14 +33,14 @@ public final class EdgeMeters {
   public static void bindWrites(
       Metrics metrics, LongSupplier markedKeys, LongSupplier spooledBytes, LongSupplier uncached) {
     metrics.gauge(NodeMeter.WRITE_MARKED_KEYS, markedKeys::getAsLong);
-    metrics.gauge(NodeMeter.WRITE_SPOOL, spooledBytes::getAsLong);
+    metrics.gauge(NodeMeter.WRITE_SPOOL_BYTES, spooledBytes::getAsLong);
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }
 
   /**
    * Shows the requests of the admin port.
    *
-   * @param statistics asked at every scrape; the kinds never change
+   * @param statistics is asked at every scrape, and always returns the same kinds
    */
   public static void bindAdmin(
       Metrics metrics, Supplier<List<RequestLimit.Statistics>> statistics) {

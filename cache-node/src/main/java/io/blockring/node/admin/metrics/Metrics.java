@@ -37,42 +37,41 @@ public final class Metrics implements AutoCloseable {
   /** Micrometer holds what it reads by weak references only. */
   private final List<DoubleSupplier> sources = Collections.synchronizedList(new ArrayList<>());
 
-  /** Metrics of the process itself; rooms are added by the {@code *Meters} classes. */
+  /** Begins with the meters of the process. The {@code *Meters} classes add all others. */
   public Metrics() {
     registry.throwExceptionOnRegistrationFailure();
     showProcess();
   }
 
-  /** The process: heap, threads, processor, files. */
   private void showProcess() {
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
-    gauge(NodeMeter.HEAP_USED_BYTES, () -> memory.getHeapMemoryUsage().getUsed());
-    gauge(NodeMeter.HEAP_MAX_BYTES, () -> memory.getHeapMemoryUsage().getMax());
-    gauge(NodeMeter.NON_HEAP_USED_BYTES, () -> memory.getNonHeapMemoryUsage().getUsed());
+    gauge(NodeMeter.JVM_HEAP_USED_BYTES, () -> memory.getHeapMemoryUsage().getUsed());
+    gauge(NodeMeter.JVM_HEAP_MAX_BYTES, () -> memory.getHeapMemoryUsage().getMax());
+    gauge(NodeMeter.JVM_NON_HEAP_USED_BYTES, () -> memory.getNonHeapMemoryUsage().getUsed());
     List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
     gauge(
-        NodeMeter.DIRECT_USED_BYTES,
+        NodeMeter.JVM_DIRECT_USED_BYTES,
         () ->
             pools.stream()
                 .filter(pool -> pool.getName().equals("direct"))
                 .mapToLong(BufferPoolMXBean::getMemoryUsed)
                 .sum());
-    gauge(NodeMeter.THREADS, () -> ManagementFactory.getThreadMXBean().getThreadCount());
+    gauge(NodeMeter.JVM_THREADS, () -> ManagementFactory.getThreadMXBean().getThreadCount());
     List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
     counter(
-        NodeMeter.GC_SECONDS,
+        NodeMeter.JVM_GC_SECONDS,
         () ->
             collectors.stream()
                     .mapToLong(collector -> Math.max(0, collector.getCollectionTime()))
                     .sum()
                 / 1e3);
     RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
-    gauge(NodeMeter.UPTIME_SECONDS, () -> runtime.getUptime() / 1e3);
+    gauge(NodeMeter.PROCESS_UPTIME_SECONDS, () -> runtime.getUptime() / 1e3);
     UnixOperatingSystemMXBean system =
         ManagementFactory.getPlatformMXBean(UnixOperatingSystemMXBean.class);
-    counter(NodeMeter.CPU_SECONDS, () -> system.getProcessCpuTime() / 1e9);
-    gauge(NodeMeter.OPEN_FILES, system::getOpenFileDescriptorCount);
-    gauge(NodeMeter.MAX_FILES, system::getMaxFileDescriptorCount);
+    counter(NodeMeter.PROCESS_CPU_SECONDS, () -> system.getProcessCpuTime() / 1e9);
+    gauge(NodeMeter.PROCESS_OPEN_FILES, system::getOpenFileDescriptorCount);
+    gauge(NodeMeter.PROCESS_MAX_FILES, system::getMaxFileDescriptorCount);
   }
 
   /**
@@ -89,7 +88,7 @@ public final class Metrics implements AutoCloseable {
         .register(registry);
   }
 
-  /** Shows a value of now. */
+  /** Shows a value that can rise and fall. */
   public void gauge(NodeMeter meter, DoubleSupplier value, String... labels) {
     Tags tags = tags(meter, NodeMeter.Type.GAUGE, labels);
     sources.add(value);
@@ -99,7 +98,7 @@ public final class Metrics implements AutoCloseable {
         .register(registry);
   }
 
-  /** Makes a histogram of durations; it takes that of one event. */
+  /** Makes a histogram, and returns the function that records a duration in it. */
   public Consumer<Duration> histogram(NodeMeter meter, String... labels) {
     Timer timer =
         Timer.builder(meter.baseName())
@@ -123,7 +122,7 @@ public final class Metrics implements AutoCloseable {
     return Tags.of(tags);
   }
 
-  /** All meters in Prometheus's text format. */
+  /** Returns all meters in Prometheus's text format. */
   public String scrape() {
     return registry.scrape();
   }

@@ -69,11 +69,12 @@ public final class OriginMeters {
     metrics.counter(NodeMeter.ORIGIN_SHED, counters.shed::sum, volume, source);
     metrics.gauge(NodeMeter.ORIGIN_IN_FLIGHT, counters.inFlight::sum, volume, source);
     metrics.gauge(NodeMeter.ORIGIN_WAITING, counters.waiting::sum, volume, source);
-    metrics.gauge(NodeMeter.ORIGIN_LIMIT, counters.concurrencyLimit::get, volume, source);
+    metrics.gauge(
+        NodeMeter.ORIGIN_CONCURRENCY_LIMIT, counters.concurrencyLimit::get, volume, source);
   }
 
   private void showBudget(String volume, OriginBudget budget) {
-    metrics.gauge(NodeMeter.ORIGIN_BUDGET_SPENT, () -> budget.spent().bytes(), volume);
+    metrics.gauge(NodeMeter.ORIGIN_BUDGET_SPENT_BYTES, () -> budget.spent().bytes(), volume);
     metrics.gauge(NodeMeter.ORIGIN_BUDGET_BYTES, budget::bytesPerDay, volume);
     metrics.counter(NodeMeter.ORIGIN_BUDGET_REFUSED, budget::refused, volume);
   }
@@ -121,7 +122,7 @@ public final class OriginMeters {
         volume);
   }
 
-  /** How old the oldest object is that has no current copy; 0 when none is missing. */
+  /** Returns the age of the oldest object without a current copy; 0 if there is none. */
   private static double lagSeconds(MirrorStatus report) {
     long oldest = report.getLag().getOldestEpochMillis();
     return oldest == 0 ? 0 : Math.max(0, System.currentTimeMillis() - oldest) / 1e3;

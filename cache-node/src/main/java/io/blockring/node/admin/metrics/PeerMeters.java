@@ -6,7 +6,7 @@ import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReplicaCopies;
 import io.blockring.node.serve.blocks.BlockPortCounters;
 
-/** Block bytes between nodes: what this one asked for, and what it was asked. */
+/** Shows the blocks that this node reads from its peers, and those that it sends to them. */
 public final class PeerMeters {
   private PeerMeters() {}
 
@@ -33,7 +33,7 @@ public final class PeerMeters {
     metrics.counter(NodeMeter.PEER_SHED, () -> counters.shed.sum() + counters.paused.sum());
   }
 
-  /** What blocks that several members keep cost. */
+  /** Shows the replicas that this node asked other members to make. */
   public static void bindReplicas(Metrics metrics, ReplicaCopies copies) {
     metrics.counter(NodeMeter.REPLICA_COPIES, copies::asked, "asked");
     metrics.counter(NodeMeter.REPLICA_COPIES, copies::dropped, "dropped");

@@ -11,11 +11,11 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
-/** Reads and fills by tier, and the two stats that make the hit rate. */
+/** Shows reads and fills by tier, and the two counters that give the hit rate. */
 public final class ReadMeters {
   private ReadMeters() {}
 
-  /** The histogram of whole reads from a tier, for the {@link ReadCounters} of the node. */
+  /** Makes the histogram of whole reads from a tier, for the {@link ReadCounters} of the node. */
   public static Consumer<Duration> latency(Metrics metrics, TierName tier) {
     return metrics.histogram(NodeMeter.READ_SECONDS, tier.label());
   }
@@ -28,7 +28,7 @@ public final class ReadMeters {
     for (ReadException.Kind kind : ReadException.Kind.values()) {
       metrics.counter(NodeMeter.READ_FAILURES, () -> reads.failures(kind), label(kind));
     }
-    metrics.counter(NodeMeter.DELIVERED_BYTES, () -> forReaders(reads.bytes()));
+    metrics.counter(NodeMeter.DELIVERED_BYTES, () -> reads.bytes().forReaders(TierName.values()));
     metrics.counter(
         NodeMeter.READER_ORIGIN_BYTES, () -> reads.originBytesForReaders(fills.fetched()));
     metrics.counter(NodeMeter.FILLS, fills.completed::sum, "completed");
@@ -42,11 +42,7 @@ public final class ReadMeters {
     metrics.counter(NodeMeter.FILL_MID_BLOCK, fills.midBlock::sum);
   }
 
-  /**
-   * Shows how many fills run.
-   *
-   * @param running asked at every scrape
-   */
+  /** Shows how many fills run. */
   public static void bindRunning(Metrics metrics, IntSupplier running) {
     metrics.gauge(NodeMeter.FILLS_RUNNING, running::getAsInt);
   }
@@ -58,14 +54,6 @@ public final class ReadMeters {
             meter, () -> counts.sum(tier, trafficClass), tier.label(), trafficClass.label());
       }
     }
-  }
-
-  private static long forReaders(TierCounts counts) {
-    long sum = 0;
-    for (TierName tier : TierName.values()) {
-      sum += counts.sum(tier, TrafficClass.READ) + counts.sum(tier, TrafficClass.READ_AHEAD);
-    }
-    return sum;
   }
 
   static String label(Enum<?> constant) {

@@ -6,14 +6,14 @@ import io.blockring.store.StoreStatistics;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Blocks on disks and in memory, and the bytes in flight. */
+/** Shows the blocks on disks and in memory, and the bytes in flight. */
 public final class StoreMeters {
   private StoreMeters() {}
 
   /**
    * Shows a store and its disks.
    *
-   * @param statistics asked several times at every scrape; its disks never change
+   * @param statistics is asked several times at every scrape, and always returns the same disks
    */
   public static void bind(Metrics metrics, Supplier<StoreStatistics> statistics) {
     metrics.gauge(NodeMeter.STORE_BLOCKS, () -> statistics.get().blocks());

@@ -11,7 +11,7 @@ import io.blockring.wire.v1.WarmupAmount;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** The warm sets that run at this node, and the listings that they are made of. */
+/** Shows the warm sets that run at this node, and its listing indexes and imports. */
 public final class WarmupMeters {
   private WarmupMeters() {}
 

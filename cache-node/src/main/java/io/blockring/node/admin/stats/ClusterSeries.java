@@ -6,24 +6,27 @@ import io.blockring.wire.v1.Stats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.LongBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all nodes counted together, now and step by step. Nodes take their samples when they like,
- * so each one's counters are taken to grow evenly between two of them.
+ * Adds up the counters of all nodes, now and step by step. The nodes take their samples at
+ * different times, so each counter is assumed to grow evenly between two samples.
  */
 public final class ClusterSeries {
   private ClusterSeries() {}
 
-  /** What a node counted until now; all 0 when it did not answer. */
+  /** Returns a node's newest sample; all counters are 0 if it did not answer. */
   public static FigureSample latest(@Nullable Stats stats) {
     return stats == null || stats.getSamplesCount() == 0
         ? FigureSample.getDefaultInstance()
         : stats.getSamples(stats.getSamplesCount() - 1);
   }
 
-  /** What all nodes that answered counted until now, each since its own start. */
+  /** Returns the sum of the newest samples. Each node counts from its own start. */
   public static FigureSample sum(Gatherer.Gathered gathered) {
     return gathered.byNode().values().stream()
         .map(ClusterSeries::latest)
@@ -32,13 +35,12 @@ public final class ClusterSeries {
   }
 
   /**
-   * One point for each step of the window that has ended and in which a node lived: what was
-   * counted in the step until the point's time (wall clock, a multiple of the step), and the
-   * stores' stats then.
+   * Returns one point for each finished step of the window in which any node lived. A point has the
+   * time of its step's end, what was counted during the step, and the stores' stats at the end.
    */
   public static List<FigureSample> points(Gatherer.Gathered gathered, Duration window) {
     long step = SampleHistory.STEP.toMillis();
-    List<List<FigureSample>> nodes =
+    List<NavigableMap<Long, FigureSample>> nodes =
         gathered.byNode().values().stream()
             .map(stats -> samples(stats, gathered.epochMillis()))
             .filter(samples -> !samples.isEmpty())
@@ -48,8 +50,8 @@ public final class ClusterSeries {
     List<FigureSample> points = new ArrayList<>();
     for (long at = begin + step; at <= end; at += step) {
       FigureSample sum = null;
-      for (List<FigureSample> node : nodes) {
-        if (at > node.getFirst().getEpochMillis()) {
+      for (NavigableMap<Long, FigureSample> node : nodes) {
+        if (at > node.firstKey()) {
           FigureSample part = since(counters(node, at - step), counters(node, at));
           sum = sum == null ? part : combined(sum, part, Long::sum);
         }
@@ -61,43 +63,27 @@ public final class ClusterSeries {
     return points;
   }
 
-  /** A node's samples on the clock of the node that asked, for which the newest is of now. */
-  private static List<FigureSample> samples(Stats stats, long epochMillis) {
-    long difference = epochMillis - latest(stats).getEpochMillis();
-    return stats.getSamplesList().stream()
-        .map(sample -> at(sample, sample.getEpochMillis() + difference))
-        .toList();
+  /** Returns a node's samples by their time, shifted so that the newest one has the given time. */
+  private static NavigableMap<Long, FigureSample> samples(Stats stats, long epochMillis) {
+    long shift = epochMillis - latest(stats).getEpochMillis();
+    NavigableMap<Long, FigureSample> samples = new TreeMap<>();
+    stats.getSamplesList().forEach(sample -> samples.put(sample.getEpochMillis() + shift, sample));
+    return samples;
   }
 
-  /** As they stood at a moment: the first known before, the last known after. */
-  private static FigureSample counters(List<FigureSample> samples, long millis) {
-    FigureSample before = samples.getFirst();
-    if (millis <= before.getEpochMillis()) {
-      return at(before, millis);
+  /** Interpolates the counters at a moment. Outside the samples, the nearest one counts. */
+  private static FigureSample counters(NavigableMap<Long, FigureSample> samples, long millis) {
+    var before = Objects.requireNonNullElse(samples.floorEntry(millis), samples.firstEntry());
+    var after = samples.higherEntry(millis);
+    if (after == null || millis <= before.getKey()) {
+      return at(before.getValue(), millis);
     }
-    int low = 0;
-    int high = samples.size();
-    // The last sample that is not after the moment.
-    while (high - low > 1) {
-      int middle = (low + high) >>> 1;
-      if (samples.get(middle).getEpochMillis() <= millis) {
-        low = middle;
-      } else {
-        high = middle;
-      }
-    }
-    before = samples.get(low);
-    if (low + 1 == samples.size()) {
-      return at(before, millis);
-    }
-    FigureSample after = samples.get(low + 1);
-    double part =
-        (double) (millis - before.getEpochMillis())
-            / (after.getEpochMillis() - before.getEpochMillis());
-    return at(combined(before, after, (from, to) -> from + Math.round((to - from) * part)), millis);
+    double part = (double) (millis - before.getKey()) / (after.getKey() - before.getKey());
+    LongBinaryOperator between = (from, to) -> from + Math.round((to - from) * part);
+    return at(combined(before.getValue(), after.getValue(), between), millis);
   }
 
-  /** What was counted between two samples; the store's stats are those of the later one. */
+  /** Returns what was counted between two samples; the store's stats are those of the later one. */
   private static FigureSample since(FigureSample earlier, FigureSample later) {
     return combined(later, earlier, (now, then) -> now - then).toBuilder()
         .setStoreBlocks(later.getStoreBlocks())
@@ -113,7 +99,7 @@ public final class ClusterSeries {
     return sample.toBuilder().setEpochMillis(epochMillis).build();
   }
 
-  /** As of the first one's moment. */
+  /** Combines two samples field by field. The result has the time of the first. */
   private static FigureSample combined(
       FigureSample one, FigureSample other, LongBinaryOperator by) {
     FigureSample.Builder result = FigureSample.newBuilder();

@@ -3,6 +3,7 @@ package io.blockring.node.admin.stats;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.wire.v1.Stats;
@@ -13,10 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -28,13 +25,13 @@ import org.jspecify.annotations.Nullable;
  * than {@link #TIMEOUT}. Concurrent callers share the answers. Safe for many threads.
  */
 public final class Gatherer {
-  /** For all answers together. */
+  /** The timeout for all answers together. */
   public static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  /** What {@link #recent} asks for. */
+  /** The span of time that {@link #recent} covers. */
   public static final Duration RECENT = Duration.ofSeconds(30);
 
-  /** Answers up to this old are given again. */
+  /** Callers share answers that are at most this old. */
   static final Duration SHARED_FOR = Duration.ofMillis(500);
 
   private static final int MAX_CONCURRENT = 32;
@@ -42,20 +39,20 @@ public final class Gatherer {
   /**
    * A member of the cluster.
    *
-   * @param absence why there is no use in asking it, like {@code away}; empty when there is
+   * @param absence why it is not asked, such as {@code away}; empty if it is asked
    */
   public record Node(String id, String absence, ControlAddress address) {}
 
   /**
    * The nodes' answers.
    *
-   * @param epochMillis wall clock, to which ages in the answers refer
-   * @param byNode of those that answered, by id
+   * @param epochMillis when the nodes were asked; ages in the answers refer to this time
+   * @param byNode the stats of the nodes that answered, by id
    */
   public record Gathered(
       long epochMillis, Map<String, Stats> byNode, List<Unanswered> unanswered) {}
 
-  /** Asks one node, this one too. */
+  /** Asks one node for its stats. The node may be this one. */
   @FunctionalInterface
   public interface Question {
     Stats ask(ControlAddress node, StatsRequest request, Duration deadline) throws ControlException;
@@ -97,7 +94,7 @@ public final class Gatherer {
         control::stats);
   }
 
-  /** Stats of now and of the last {@link #RECENT}, at most {@link #SHARED_FOR} old. */
+  /** Returns the stats of the last {@link #RECENT}. They are at most {@link #SHARED_FOR} old. */
   public Gathered recent() throws InterruptedException {
     recentLock.lockInterruptibly();
     try {
@@ -113,16 +110,15 @@ public final class Gatherer {
     }
   }
 
-  /** Stats of a longer time. */
+  /** Returns the stats of a span of time that ends now. */
   public Gathered gather(Duration window) throws InterruptedException {
     return gather(
         StatsRequest.newBuilder().setWindowMillis((int) window.toMillis()).build(), TIMEOUT);
   }
 
-  /** The stats that a request asks for. */
+  /** Returns the stats that a request asks for. */
   public Gathered gather(StatsRequest request, Duration timeout) throws InterruptedException {
     long epochMillis = System.currentTimeMillis();
-
     Answers<Stats> answers =
         ask(
             timeout,
@@ -141,21 +137,19 @@ public final class Gatherer {
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     Semaphore permits = new Semaphore(maxConcurrent);
-    List<Future<Answer<T>>> asked = new ArrayList<>();
+    List<Answer<T>> answers =
+        BoundedThreads.map(
+            Integer.MAX_VALUE, // The permits set the limit, because a wait for one has a deadline.
+            nodes.get(),
+            node -> answer(node, query, timeout, deadlineNanos, permits));
     Map<String, T> byNode = new TreeMap<>();
     List<Unanswered> unanswered = new ArrayList<>();
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (Node node : nodes.get()) {
-        asked.add(threads.submit(() -> answer(node, query, timeout, deadlineNanos, permits)));
-      }
-      for (Future<Answer<T>> future : asked) {
-        Answer<T> answer = of(future);
-        if (answer.value() == null) {
-          unanswered.add(
-              Unanswered.newBuilder().setNode(answer.node()).setReason(answer.reason()).build());
-        } else {
-          byNode.put(answer.node(), answer.value());
-        }
+    for (Answer<T> answer : answers) {
+      if (answer.value() == null) {
+        unanswered.add(
+            Unanswered.newBuilder().setNode(answer.node()).setReason(answer.reason()).build());
+      } else {
+        byNode.put(answer.node(), answer.value());
       }
     }
     return new Answers<>(byNode, unanswered);
@@ -178,17 +172,6 @@ public final class Gatherer {
       return new Answer<>(node.id(), null, String.valueOf(e.getMessage()));
     } finally {
       permits.release();
-    }
-  }
-
-  private static <T> Answer<T> of(Future<Answer<T>> future) throws InterruptedException {
-    try {
-      return future.get();
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof InterruptedException) {
-        throw new InterruptedException("interrupted while nodes were asked");
-      }
-      throw new IllegalStateException("asking a node failed", e.getCause());
     }
   }
 }

@@ -19,7 +19,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
-/** What is not as it should be with this node, and which only it can see: its reads, its disks. */
+/** Finds the problems that only this node can see: those of its reads, its disks and its peers. */
 public final class LocalProblems {
   /** A fault that is older than this is over. */
   private static final long RECENT_NANOS = Duration.ofSeconds(10).toNanos();
@@ -30,7 +30,7 @@ public final class LocalProblems {
   /** Faults within this time may be one fault, seen by several requests. */
   private static final long SAME_FAULT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** A member that may be asked, and since when without a break. */
+  /** A member that may be asked, and the time since which that has been so. */
   private record LivePeer(String id, long sinceNanos) {}
 
   private final String nodeId;
@@ -45,7 +45,7 @@ public final class LocalProblems {
   /**
    * @param spentBudgets one line for each volume whose bytes of the day this node has spent
    * @param peers knows the members that this node avoids
-   * @param others what further parts of this node have to say
+   * @param others supplies the problems of other parts of this node
    */
   public LocalProblems(
       String nodeId,
@@ -64,7 +64,7 @@ public final class LocalProblems {
     this.spentBudgets = spentBudgets;
   }
 
-  /** To be called with the members of every view, in order. */
+  /** Notes which members are alive. Call it with every view, in order. */
   public void follow(List<Member> members, long nowNanos) {
     Map<PeerAddress, LivePeer> live = new HashMap<>();
     for (Member member : members) {

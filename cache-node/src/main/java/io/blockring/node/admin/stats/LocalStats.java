@@ -1,7 +1,6 @@
 package io.blockring.node.admin.stats;
 
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
@@ -17,44 +16,26 @@ import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The stats of this node, for the member that shows the cluster. */
-public final class LocalStats {
-  private final BlockStore store;
-  private final SampleHistory history;
-  private final LocalProblems problems;
-  private final Supplier<HandoffProgress> handoff;
-  private final Supplier<List<Warmup>> warmups;
-  private final Function<ReadsQuery, SampledReads> reads;
+/**
+ * Collects the stats of this node for the member that shows the cluster.
+ *
+ * @param warmups supplies the runs that are under way here
+ */
+public record LocalStats(
+    BlockStore store,
+    SampleHistory history,
+    LocalProblems problems,
+    Supplier<HandoffProgress> handoff,
+    Supplier<List<Warmup>> warmups,
+    Function<ReadsQuery, SampledReads> reads) {
 
-  /**
-   * @param warmups that run here
-   */
-  public LocalStats(
-      BlockStore store,
-      SampleHistory history,
-      LocalProblems problems,
-      Supplier<HandoffProgress> handoff,
-      Supplier<List<Warmup>> warmups,
-      Function<ReadsQuery, SampledReads> reads) {
-    this.reads = reads;
-    this.store = store;
-    this.warmups = warmups;
-    this.handoff = handoff;
-    this.history = history;
-    this.problems = problems;
-  }
-
-  /**
-   * Counters, problems and warm-ups of this node. Has its recent reads where the request asks for
-   * them.
-   */
+  /** Returns the counters, problems and warm-ups, and the recent reads if the request asks. */
   public Stats stats(StatsRequest request) {
-    // Not negative and bounded by what is kept, whatever was sent.
+    // Whatever was sent, the window is not negative, and the history bounds it.
     Duration window = Duration.ofMillis(Integer.toUnsignedLong(request.getWindowMillis()));
     Stats.Builder stats = Stats.newBuilder();
     if (request.hasReads()) {
@@ -88,20 +69,19 @@ public final class LocalStats {
         .build();
   }
 
-  /** What readers got from this node and what its store holds, as of now. */
+  /** Takes a sample of what readers got from this node and of what its store holds. */
   public static FigureSample counted(
       long epochMillis, BlockStore store, ReadCounters reads, FillCounters fills) {
     StoreStatistics stored = store.statistics();
     TierCounts bytes = reads.bytes();
     return FigureSample.newBuilder()
         .setEpochMillis(epochMillis)
-        .setDeliveredBytes(
-            Arrays.stream(TierName.values()).mapToLong(tier -> forReaders(tier, bytes)).sum())
-        .setMemoryBytes(forReaders(TierName.MEMORY, bytes))
-        .setSsdBytes(forReaders(TierName.SSD, bytes))
-        .setPeerBytes(forReaders(TierName.PEER, bytes))
-        .setOriginBytes(forReaders(TierName.ORIGIN, bytes))
-        .setSourceRegionBytes(forReaders(TierName.SOURCE_REGION, bytes))
+        .setDeliveredBytes(bytes.forReaders(TierName.values()))
+        .setMemoryBytes(bytes.forReaders(TierName.MEMORY))
+        .setSsdBytes(bytes.forReaders(TierName.SSD))
+        .setPeerBytes(bytes.forReaders(TierName.PEER))
+        .setOriginBytes(bytes.forReaders(TierName.ORIGIN))
+        .setSourceRegionBytes(bytes.forReaders(TierName.SOURCE_REGION))
         .setOriginBytesForReaders(reads.originBytesForReaders(fills.fetched()))
         .setStoreBlocks(stored.blocks())
         .setStoreBytes(stored.bytes())
@@ -110,9 +90,5 @@ public final class LocalStats {
         .setStoreCopyBytes(stored.copyBytes())
         .setStorePinnedBytes(stored.pinnedBytes())
         .build();
-  }
-
-  private static long forReaders(TierName tier, TierCounts counts) {
-    return counts.sum(tier, TrafficClass.READ) + counts.sum(tier, TrafficClass.READ_AHEAD);
   }
 }

@@ -13,13 +13,13 @@ import java.util.function.LongSupplier;
 
 /**
  * The last hour of this node's counters, one sample every {@link #STEP}, in memory of a fixed size.
- * It begins with the process: counters before it were 0. Safe for many threads.
+ * It begins with a sample of zeros at the start of the process. Safe for many threads.
  */
 public final class SampleHistory implements AutoCloseable {
-  /** Time between two samples. */
+  /** The time between two samples. */
   public static final Duration STEP = Duration.ofSeconds(5);
 
-  /** What is kept. */
+  /** How long samples are kept. */
   public static final Duration KEPT = Duration.ofHours(1);
 
   private static final int CAPACITY = (int) KEPT.dividedBy(STEP) + 1;
@@ -35,7 +35,7 @@ public final class SampleHistory implements AutoCloseable {
       PeriodicTask.onVirtualThread("stats-history", STEP, this::sample);
 
   /**
-   * @param counters gives them as of now, stamped with the argument; never blocks
+   * @param counters takes a sample and stamps it with its argument; must not block
    * @param clockMillis the time of day, but never set back
    */
   public SampleHistory(LongFunction<FigureSample> counters, LongSupplier clockMillis) {
@@ -49,12 +49,12 @@ public final class SampleHistory implements AutoCloseable {
     task.start();
   }
 
-  /** As of now; not kept. */
+  /** Takes a sample without keeping it. */
   public FigureSample now() {
     return counters.apply(clockMillis.getAsLong());
   }
 
-  /** Takes one and keeps it in the place of the oldest. */
+  /** Takes a sample and keeps it in place of the oldest. */
   void sample() {
     keep(now());
   }
@@ -67,10 +67,8 @@ public final class SampleHistory implements AutoCloseable {
   }
 
   /**
-   * Kept samples, oldest first, then one of now.
-   *
-   * @param window those up to this old, and one before them, so that each moment of the window lies
-   *     between two
+   * Returns the samples of a window, the oldest first. The list begins just before the window and
+   * ends with a new sample, so each moment of the window lies between two samples.
    */
   public List<FigureSample> last(Duration window) {
     FigureSample now = now();

@@ -1,6 +1,7 @@
 /**
- * What this node counted over the last hour, and what all nodes counted together. Knows neither
- * HTTP nor who shows the stats.
+ * The counters of this node over the last hour and its problems, and {@link
+ * io.blockring.node.admin.stats.Gatherer}, which asks all nodes for theirs. Endpoints do not belong
+ * here.
  */
 @NullMarked
 package io.blockring.node.admin.stats;

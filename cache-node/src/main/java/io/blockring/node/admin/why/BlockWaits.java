@@ -36,7 +36,7 @@ public record BlockWaits(
     return source == null ? Wait.forNode(self) : source;
   }
 
-  /** The member that this node asked for a step's block; empty when it asked none. */
+  /** Returns the member that this node asked for a step's block; empty when it asked none. */
   String peerOf(ReadTrace.Step step) {
     String peer = step.version == null ? null : tiers.askedFor(step.version.block(step.block));
     return peer == null ? "" : peer;

@@ -30,7 +30,7 @@ public final class ReadHistory {
 
   static final int MAX_BYTES = 16 << 20;
 
-  /** An event with its step and version, without the characters of the name. */
+  /** The memory of an event with its step and version, without the characters of the name. */
   static final int EVENT_BYTES = 400;
 
   static final int MAX_READERS = 1_024;
@@ -87,20 +87,20 @@ public final class ReadHistory {
 
   synchronized void add(
       long nowMillis, ReadTrace.Sample sample, @Nullable Wait wait, Function<Step, String> peers) {
-    List<Event> own =
+    List<Event> events =
         logs.computeIfAbsent(sample.reader(), _ -> new Log(new ArrayList<>(), 0)).events;
     measure(sample.last());
     // A member reports the blocks of its own readers. Only its waits are of use here.
     if (!sample.reader().isMember()) {
       for (Step step : sample.begun()) {
         measure(step);
-        own.add(new Began(step, nowMillis, sample.weight()));
+        events.add(new Began(step, nowMillis, sample.weight()));
         step.peer = peers.apply(step);
       }
     }
     if (wait != null) {
       sample.last().peer = peers.apply(sample.last());
-      own.add(new Waited(sample.last(), nowMillis, wait));
+      events.add(new Waited(sample.last(), nowMillis, wait));
     }
   }
 
@@ -140,11 +140,11 @@ public final class ReadHistory {
    * first.
    */
   private static Log shrunk(Log log, int part) {
-    List<Event> own = log.events;
+    List<Event> events = log.events;
     int room = part * 3 / 4; // Less than the part, so that this is not needed at every tick.
-    long windowStart = own.getLast().atMillis() - Window.MILLIS;
-    List<Event> kept = own.stream().filter(event -> event.atMillis() >= windowStart).toList();
-    kept = kept.size() > room ? thinned(kept, room / 2) : own;
+    long windowStart = events.getLast().atMillis() - Window.MILLIS;
+    List<Event> kept = events.stream().filter(event -> event.atMillis() >= windowStart).toList();
+    kept = kept.size() > room ? thinned(kept, room / 2) : events;
     int dropped = Math.max(0, kept.size() - room);
     long since = dropped == 0 ? log.sinceMillis : kept.get(dropped - 1).atMillis();
     return new Log(new ArrayList<>(kept.subList(dropped, kept.size())), since);
@@ -154,14 +154,14 @@ public final class ReadHistory {
    * Keeps at most this many reads, which take the weight of the others, and each wait once per
    * tick.
    */
-  private static List<Event> thinned(List<Event> own, int maxReads) {
+  private static List<Event> thinned(List<Event> events, int maxReads) {
     double stride =
-        own.stream().mapToDouble(event -> event instanceof Began read ? read.weight : 0).sum()
+        events.stream().mapToDouble(event -> event instanceof Began read ? read.weight : 0).sum()
             / maxReads;
     Set<List<Object>> waits = new HashSet<>();
     List<Event> kept = new ArrayList<>();
     double weight = stride / 2; // Rounds to the nearest.
-    for (Event event : own) {
+    for (Event event : events) {
       switch (event) {
         case Began read -> {
           weight += read.weight;
@@ -181,7 +181,7 @@ public final class ReadHistory {
     return kept;
   }
 
-  /** What this node saw of the reads that the query means. */
+  /** Returns what this node saw of the reads that match the query. */
   public SampledReads report(ReadsQuery query) {
     ReadSums sums = new ReadSums(self, query, volumes.get(), epochMillis.getAsLong());
     Map<Reader, Log> copy = new HashMap<>();

@@ -138,7 +138,7 @@ final class ReadSums {
         .build();
   }
 
-  /** The paths with the most bytes, the hottest first. */
+  /** Returns the paths with the most bytes, the hottest first. */
   static List<PathTraffic> hottest(Map<String, Long> bytesByPath) {
     return bytesByPath.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())

@@ -16,7 +16,7 @@ import java.util.List;
 
 /** The endpoint behind {@code cachectl why} and {@code cachectl top}. */
 public record ReadsHandler(Gatherer gatherer, Namespace namespace) {
-  /** Longer than for other stats, because the slow node has the answer. */
+  /** This is longer than for other stats, because it is the slow node that has the answer. */
   static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** Reads that ended longer ago get a window of their own. */

@@ -178,7 +178,7 @@ final class Reports {
           new Words(
               "No reads seen.",
               "",
-              "Check the path and the address, and ask while the job reads. Nodes do not see what a mount serves from its page cache or its local copies.");
+              "Check the path and the address, and ask while the job reads. Nodes do not see what a mount serves from its page cache or its file cache.");
       case NOT_SLOW -> new Words("Nothing is slow.", "", "");
       case SLOW_READER ->
           new Words(

@@ -32,11 +32,11 @@ final class Verdicts {
   /** A smaller loss is too few samples to blame anything. */
   private static final long MIN_LOST_MILLIS = 500;
 
-  /** For a block or an open. A healthy bucket takes a fifth of it. */
+  /** A bucket that takes this long for a block or an open is slow. A healthy one takes a fifth. */
   private static final long SLOW_BUCKET_MILLIS = 1_000;
 
   /** A reader that asks for nothing for longer has stopped reading. */
-  private static final int LONGEST_PAUSE_TICKS = 50;
+  private static final int MAX_PAUSE_TICKS = 50;
 
   /** A reader that asks for less in a window, and takes it at once, only polls. */
   private static final long IDLE_BYTES = 1 << 20;
@@ -59,7 +59,7 @@ final class Verdicts {
   /** A node that gives no answer now may have been well when older reads ran. */
   private final boolean isRecent;
 
-  // By the reader, then by the node that saw it.
+  // The outer key is the reader, and the inner key is the node that saw it.
   private final Map<String, Map<String, SampledReader>> clients = new TreeMap<>();
   private final Map<String, Map<String, SampledReader>> members = new HashMap<>();
 
@@ -76,8 +76,8 @@ final class Verdicts {
   }
 
   /**
-   * One verdict for each reader, by the time that it lost. Readers that set their own pace come
-   * after those that are held up.
+   * Returns one verdict for each reader, ordered by the time that it lost. Readers that set their
+   * own pace come after those that are held up.
    *
    * @param byNode the answers of the nodes that answered
    * @param ageMillis how long ago the reads ended
@@ -133,7 +133,7 @@ final class Verdicts {
     return reader.getCause() != ReadCause.SLOW_READER && reader.getCause() != ReadCause.NOT_SLOW;
   }
 
-  /** The ticks in which a reader had requests, and the short pauses between them. */
+  /** Returns the ticks in which a reader had requests, and the short pauses between them. */
   private BitSet readingTicks(Map<String, SampledReader> atNodes) {
     BitSet active = new BitSet();
     atNodes
@@ -142,7 +142,7 @@ final class Verdicts {
     BitSet reading = new BitSet();
     for (int tick = Math.max(0, active.nextSetBit(0)); tick < active.length(); tick++) {
       int pause = active.nextSetBit(tick) - active.previousSetBit(tick);
-      reading.set(tick, pause <= LONGEST_PAUSE_TICKS || !stalls(atNodes, tick).isEmpty());
+      reading.set(tick, pause <= MAX_PAUSE_TICKS || !stalls(atNodes, tick).isEmpty());
     }
     return reading;
   }
@@ -198,10 +198,10 @@ final class Verdicts {
     return waits.isEmpty() ? List.of(new Seen(Wait.READER, 0)) : waits;
   }
 
-  /** A reader of several nodes has probably asked the nodes that they name for it, too. */
+  /** Returns a wait for each stalled node that the reader has used, or has probably used. */
   private List<Seen> stalls(Map<String, SampledReader> atNodes, int tick) {
     Set<String> nodes = new TreeSet<>(atNodes.keySet());
-    if (atNodes.size() > 1) {
+    if (atNodes.size() > 1) { // Such a reader probably asks the nodes that it waited for, too.
       atNodes
           .values()
           .forEach(part -> part.getWaitsList().forEach(wait -> nodes.add(wait.getNode())));
@@ -213,7 +213,7 @@ final class Verdicts {
         .toList();
   }
 
-  /** What a reader waited for at a node. A wait for a peer becomes what that peer waited for. */
+  /** Returns a reader's waits at a node. A wait for a peer becomes what that peer waited for. */
   private List<Seen> follow(String node, SampledReader reader, int tick, int hops) {
     List<Seen> waits = new ArrayList<>();
     for (SampledWait wait : reader.getWaitsList()) {
@@ -239,7 +239,7 @@ final class Verdicts {
   private Wait blamed(SampledWait wait, @Nullable SampledReader atPeer, int tick) {
     String node = wait.getNode();
     if (wait.getCause() == ReadCause.SLOW_NODE && wait.getDetail().equals(Wait.DETOUR)) {
-      // The owner is avoided for what held it up before.
+      // The owner was bypassed, so the cause is whatever held it up before.
       List<SampledWait> before = atPeer == null ? List.of() : atPeer.getWaitsList();
       SampledWait longest =
           before.stream()
@@ -277,7 +277,7 @@ final class Verdicts {
         .orElse(ReadCause.NOT_SLOW);
   }
 
-  /** The part of a reader's time that one cause took, at all nodes together. */
+  /** Returns the part of a reader's time that one cause took, at all nodes together. */
   static double percentOf(ReadCause cause, List<TimeShare> shares) {
     return shares.stream()
         .filter(share -> share.getCause() == cause)

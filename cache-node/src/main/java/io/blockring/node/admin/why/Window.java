@@ -6,7 +6,7 @@ import java.util.BitSet;
 /**
  * The 10 s that one report covers, cut into ticks.
  *
- * @param untilMillis the end, since the epoch; the tick that has this moment is left out
+ * @param untilMillis the end, since the epoch; the tick that contains this moment is left out
  */
 record Window(long untilMillis) {
   static final long TICK_MILLIS = 100;

@@ -26,4 +26,11 @@ public final class TierCounts {
   public long sum(TierName tier, TrafficClass trafficClass) {
     return counts[tier.ordinal()][trafficClass.ordinal()].sum();
   }
+
+  /** Returns what these tiers counted for readers, without warm-ups and other background work. */
+  public long forReaders(TierName... tiers) {
+    return Arrays.stream(tiers)
+        .mapToLong(tier -> sum(tier, TrafficClass.READ) + sum(tier, TrafficClass.READ_AHEAD))
+        .sum();
+  }
 }
