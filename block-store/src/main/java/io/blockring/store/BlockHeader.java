@@ -13,9 +13,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a block is verified against: its key, its length and a CRC32C for each cell, themselves
- * under a CRC32C. The layout is in docs/design/on-disk-format.md. One of these was read and found
- * without flaw. Safe for many threads.
+ * A block's header: its key, its length and a CRC32C for each cell, all covered by further
+ * checksums. The layout is in docs/design/on-disk-format.md. An instance is a header that was read
+ * and verified. Safe for many threads.
  */
 final class BlockHeader {
   /** Bytes before the cell checksums. */
@@ -35,7 +35,7 @@ final class BlockHeader {
   private final ByteBuffer bytes;
 
   /**
-   * @param bytes without flaw, from their start to their limit; copied
+   * @param bytes a verified header, from position 0 to the limit; it is copied
    */
   BlockHeader(BlockKey key, Place place, ByteBuffer bytes) {
     this.key = key;
@@ -56,8 +56,8 @@ final class BlockHeader {
   /**
    * Verifies cells, which are consumed.
    *
-   * @param first number of the first of them
-   * @return the first that does not match its checksum; -1 when all do
+   * @param first the number of the first cell in the buffer
+   * @return the first cell that does not match its checksum; -1 when all match
    */
   int firstWrong(ByteBuffer cells, int first) {
     for (int cell = first; cells.hasRemaining(); cell++) {
@@ -79,13 +79,12 @@ final class BlockHeader {
   }
 
   /**
-   * Headers of a disk's blocks that were read not long ago: to read and verify 4 KiB of checksums
-   * for each small range would cost as much as the range. A new one takes the place of an old one
-   * that falls into the same entry. What a block's cells sum up to never changes, so an entry is
-   * right as long as its block is; one whose cells do not match is forgotten with its block.
+   * Caches a disk's recently read headers, because reading and verifying 4 KiB of checksums would
+   * cost as much as a small range itself. A new header replaces the one with the same index. A
+   * block's checksums never change, so an entry stays valid until its block is found corrupt.
    */
   static final class Recent {
-    /** Of 4 MiB blocks they take 1 MiB. */
+    /** This many headers of 4 MiB blocks take 1 MiB. */
     private static final int ENTRIES = 256;
 
     private final AtomicReferenceArray<@Nullable BlockHeader> headers =
@@ -120,8 +119,8 @@ final class BlockHeader {
   /**
    * Writes the header of a block at the target's start; flips it.
    *
-   * @param block all of it, as readers see it
-   * @param storedBytes as many as the block when the encoding is plain
+   * @param block the whole block, uncompressed
+   * @param storedBytes the bytes on the disk: the block's length unless it is compressed
    */
   static void encode(
       BlockKey key,
@@ -156,12 +155,12 @@ final class BlockHeader {
   }
 
   /**
-   * Whether this is the header of this block.
+   * Checks that a header is intact and belongs to this block.
    *
-   * @param header from its start
+   * @param header a buffer with the header at position 0
    * @param place where the index has the block
    * @param extentBytes bounds what a header may claim to be stored
-   * @return null if it is, else what is wrong, with found and expected values
+   * @return what is wrong, with the found and the expected values; null when nothing is
    */
   static @Nullable String flaw(ByteBuffer header, BlockKey key, Place place, int extentBytes) {
     int length = place.length();
@@ -200,7 +199,7 @@ final class BlockHeader {
         : "checksum of the cell checksums differs";
   }
 
-  /** The key that a header's fixed bytes name, once their checksum is right; else null. */
+  /** Returns the key that a header names, or null when the header's checksum is wrong. */
   static @Nullable BlockKey key(ByteBuffer header) {
     boolean isRight =
         header.limit() >= FIXED_BYTES
@@ -213,7 +212,7 @@ final class BlockHeader {
     return new BlockKey(new Digest(header.getLong(8), header.getLong(16)), header.getInt(24));
   }
 
-  /** Where the block belongs, out of a header whose checksum is right. */
+  /** Reads a block's home from a header that has been verified. */
   static BlockHome home(ByteBuffer header) {
     return new BlockHome(header.getLong(HOME_AT), header.getLong(HOME_AT + Long.BYTES));
   }

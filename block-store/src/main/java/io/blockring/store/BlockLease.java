@@ -21,8 +21,8 @@ public interface BlockLease extends StoredBytes, AutoCloseable {
   boolean isInPageCache(int offset, int length);
 
   /**
-   * Whether these bytes are worth waiting for where they can be had elsewhere: they lie in the page
-   * cache, or on a disk that has left nobody waiting for the last seconds.
+   * Whether a reader that has other sources should wait for these bytes: they are in the page
+   * cache, or no read of their disk has failed or timed out in the last seconds.
    */
   boolean isWorthWaitingFor(int offset, int length);
 
@@ -39,9 +39,9 @@ public interface BlockLease extends StoredBytes, AutoCloseable {
   }
 
   /**
-   * The CRC32C of each cell of a range of cells, as big-endian ints, appended to the target. Reads
-   * the block's header from the page cache, or from the disk if it must; so load before you call it
-   * on an event loop.
+   * Appends the CRC32C of each of these cells to the target, as big-endian ints. Reads the block's
+   * header from the page cache, or from the disk if it must; so load before you call it on an event
+   * loop.
    *
    * @throws IOException when the header is not this block's; the store has dropped the block
    */
@@ -49,7 +49,7 @@ public interface BlockLease extends StoredBytes, AutoCloseable {
 
   /**
    * Fills the target with bytes from {@code offset} and verifies them: whole cells are read and
-   * checked, edges too. May wait for the disk. After a failure the target's bytes mean nothing.
+   * checked, edges too. May wait for the disk. After a failure the target's content is undefined.
    *
    * @throws IOException when a checksum differs; the store has dropped the block
    */

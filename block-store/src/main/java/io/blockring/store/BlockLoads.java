@@ -38,8 +38,8 @@ final class BlockLoads {
   }
 
   /**
-   * Fails when the disk does, or when its queue is full. The caller holds a lease; it may close it
-   * at once.
+   * Starts a load, which fails when the disk fails or its queue is full. The caller must hold a
+   * lease, but may close it as soon as this method returns.
    */
   CompletableFuture<Void> load(int offset, int length) {
     if (!disk.health.isReadable()) {

@@ -27,9 +27,9 @@ public interface BlockStore extends AutoCloseable {
   /**
    * Takes space for a block that is about to be fetched, evicting others. Touches no disk.
    *
-   * @param volume whose block it is: says how it is kept
-   * @param placementHash where it belongs, see {@link
-   *     io.blockring.client.names.ObjectName.Placement#hash}; kept beside it
+   * @param volume the block's volume, whose settings say how the block is kept
+   * @param placementHash is stored with the block, so that a handoff can find its owner; see {@link
+   *     io.blockring.client.names.ObjectName.Placement#hash}
    * @param length bytes of the block, at most the store's extent size
    * @return null when the block is here already, is not admitted, or no space may be taken now: the
    *     bytes are then served unstored
@@ -42,7 +42,7 @@ public interface BlockStore extends AutoCloseable {
    */
   boolean isBehind();
 
-  /** Whether any disk takes blocks at all: not all are broken or slow. */
+  /** Whether at least one disk is healthy enough to take new blocks. */
   boolean isWritable();
 
   /** Forgets a block. Readers that hold a lease finish; space is reused after them. */
@@ -64,10 +64,10 @@ public interface BlockStore extends AutoCloseable {
   void setCopy(BlockKey key, boolean isCopy);
 
   /**
-   * Does with a block what an operator asks; waits for the disk where the block must be written
-   * anew. Durable with the next flush.
+   * Pins, unpins or evicts a block. Waits for the disk if the block must be rewritten. The change
+   * is durable after the next flush.
    *
-   * @param volume whose block it is
+   * @param volume the block's volume
    */
   KeepCounts keep(KeepAction action, BlockKey key, VolumeId volume);
 
@@ -87,15 +87,15 @@ public interface BlockStore extends AutoCloseable {
    */
   long roomFor(Set<VolumeId> volumes, boolean isPinned);
 
-  /** Lets every pin go, also of versions that nobody can name any more. */
+  /** Releases every pin, also those of versions that no longer exist in the origin. */
   KeepCounts unpinAll();
 
-  /** Begins to go through what is kept. */
+  /** Starts a walk through all stored blocks. */
   BlockWalk walk();
 
   StoreStatistics statistics();
 
-  /** Makes everything committed durable and lets go of the files. Leases must be closed before. */
+  /** Makes everything committed durable and closes the files. Leases must be closed before. */
   @Override
   void close();
 
@@ -115,9 +115,9 @@ public interface BlockStore extends AutoCloseable {
      * Computes the checksums, writes the block on one of the disk's threads and makes it visible.
      * The buffer must not change until the future is done.
      *
-     * @param block all bytes, in a direct buffer
-     * @return true when the block can be leased now; false when it was not kept (disk full or
-     *     failing: counted, logged once, never thrown)
+     * @param block the whole block, in a direct buffer
+     * @return true when the block can be leased now; false when it was not kept because the disk is
+     *     full or failing, which is counted and logged but never thrown
      */
     CompletableFuture<Boolean> commit(ByteBuffer block);
 
@@ -130,25 +130,24 @@ public interface BlockStore extends AutoCloseable {
   enum KeepAction {
     /** Never evict it. A local copy counts as absent. */
     PIN,
-    /** Treat it as any other of its volume again. */
+    /** Treat it like any other block of its volume again. */
     UNPIN,
     /** Forget it, unless it is pinned. */
     EVICT;
 
-    /**
-     * At least this part of a disk is not pinned, so that what is not pinned can be read at all.
-     */
+    /** One in this many bytes of a disk cannot be pinned, so that other blocks always have room. */
     public static final int MIN_UNPINNED_SHARE = 8;
   }
 
   /**
    * What became of blocks for which a {@link KeepAction} was asked.
    *
-   * @param done as asked, now or before
-   * @param doneBytes of these
-   * @param absent not in the store
-   * @param refused no room to pin it, or pinned and so not evicted
-   * @param reason of the first refusal, with values and limits; empty without one
+   * @param done the blocks that are now in the requested state
+   * @param doneBytes the bytes of those blocks
+   * @param absent the blocks that are not in the store
+   * @param refused the blocks that had no room to be pinned, or were not evicted because they are
+   *     pinned
+   * @param reason why the first block was refused, with values and limits; empty if none was
    */
   record KeepCounts(int done, long doneBytes, int absent, int refused, String reason) {
     public static final KeepCounts NONE = new KeepCounts(0, 0, 0, 0, "");
@@ -165,7 +164,7 @@ public interface BlockStore extends AutoCloseable {
       return new KeepCounts(0, 0, 0, 1, reason);
     }
 
-    /** Both together. */
+    /** Returns the sum of both counts. */
     public KeepCounts plus(KeepCounts other) {
       return new KeepCounts(
           done + other.done,

@@ -17,18 +17,18 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is where on one disk: memory only, about 32 bytes a block. Chooses the extent of a new
+ * The in-memory index of one disk, which takes about 32 bytes a block. Chooses the extent of a new
  * block, and evicts until its bytes fit. Safe for many threads: a caller that needs several calls
  * as one holds the monitor, never across I/O.
  */
 final class BlockTable {
 
-  /** Above what any number of uses makes. */
+  /** The heat of a pinned extent, which is higher than any use count. */
   static final int PINNED_HEAT = Byte.MAX_VALUE;
 
   private static final int EXPIRED_PER_BATCH = 512;
 
-  /** Looked at while the table is held. */
+  /** The number of extents that are examined in one hold of the monitor. */
   private static final int EXTENTS_PER_BATCH = 1024;
 
   /** Bounds the work for one new block. */
@@ -135,7 +135,7 @@ final class BlockTable {
     return eviction.copyBytes();
   }
 
-  /** The file system can give this many more bytes; negative when it has too few already. */
+  /** Notes how many more bytes the file system can give; negative when it is already too full. */
   synchronized void limitGrowth(long moreBytes) {
     limitBytes = Math.min(capacityBytes, usedBytes() + moreBytes);
   }
@@ -149,7 +149,7 @@ final class BlockTable {
     return extents.leaseCount();
   }
 
-  /** Extents from here on were never used. */
+  /** Returns the number of the first extent that was never used. */
   synchronized int highWater() {
     return extents.highWater();
   }
@@ -166,8 +166,8 @@ final class BlockTable {
   }
 
   /**
-   * Finds, counts a use and holds the extent in place until {@link #release}. One that is held as
-   * often as can be counted is not found.
+   * Finds a block, counts a use and holds its extent until {@link #release}. Returns null also when
+   * the extent's count of leases would overflow.
    */
   synchronized @Nullable Place lease(long fingerprint) {
     Place place = isClosed ? null : find(fingerprint);
@@ -186,9 +186,9 @@ final class BlockTable {
   }
 
   /**
-   * Gives out no further leases.
+   * Refuses all further leases.
    *
-   * @return false when that was so before
+   * @return false when the table was closed already
    */
   synchronized boolean close() {
     boolean isFirst = !isClosed;
@@ -200,7 +200,7 @@ final class BlockTable {
     return isClosed;
   }
 
-  /** Once more than {@link #lease} did, or without a use. */
+  /** Holds an extent until {@link #release}, without counting a use. */
   synchronized void hold(Place place) {
     if (!extents.hold(place.extent())) {
       throw new IllegalStateException(place + " is leased too often");
@@ -324,8 +324,8 @@ final class BlockTable {
   }
 
   /**
-   * Empties extents whose blocks are older than their volumes allow, of at most {@code most}
-   * extents, and of fewer when many blocks go.
+   * Drops the blocks that have outlived their volume's TTL. Examines at most {@code most} extents,
+   * and stops early when many blocks have expired.
    *
    * @return the extent to go on with; 0 after the last
    */
@@ -347,9 +347,9 @@ final class BlockTable {
   }
 
   /**
-   * Keeps blocks by other settings from now on.
+   * Applies new settings of the volumes.
    *
-   * @throws IllegalArgumentException when there are too many, and nothing has changed
+   * @throws IllegalArgumentException when too many volumes have settings; nothing changes
    */
   synchronized void keep(Map<VolumeId, VolumeKeeping> volumes) {
     int known = tenants.shares().size();
@@ -359,7 +359,7 @@ final class BlockTable {
     if (IntStream.range(0, known).allMatch(one -> before.get(one).equals(tenants.ttl(one)))) {
       return;
     }
-    // A mark counts in parts of a share's time to live.
+    // A mark is measured in fractions of its share's TTL, so a new TTL needs new marks.
     for (int extent = 0; extent < extents.highWater(); extent++) {
       int share = isFilled(extent) ? eviction.share(extent) : known;
       if (share < known && !before.get(share).equals(tenants.ttl(share))) {
@@ -369,15 +369,15 @@ final class BlockTable {
     }
   }
 
-  /** Whose a block at this place is. */
+  /** Returns the share that the block at this place belongs to. */
   synchronized int shareOf(Place place) {
     return eviction.share(place.extent());
   }
 
   /**
-   * Makes a block with an extent to itself another share's, if it is still there.
+   * Moves a block that has an extent to itself to another share.
    *
-   * @return false when it is gone, or the share may have no more
+   * @return false when the block is gone, or the share is full
    */
   synchronized boolean handOver(long fingerprint, Place place, int share) {
     boolean isFull =
@@ -395,9 +395,10 @@ final class BlockTable {
   }
 
   /**
-   * Hands what is pinned in some extents to the volumes without settings, which need no tag.
+   * Unpins the blocks in a range of extents. They go to the share of the volumes without settings,
+   * because their own volume is not known any more.
    *
-   * @return the blocks that were
+   * @return the counts of the unpinned blocks
    */
   synchronized KeepCounts unpin(int firstExtent, int extentCount) {
     seal(regionIndex(Tenants.PINNED, false));
@@ -470,12 +471,12 @@ final class BlockTable {
     return isNeeded ? extents.takeFree() : ExtentTable.NONE;
   }
 
-  /** The extent's space has been given back, or not. */
+  /** Returns an extent from {@link #takeToHandBack}, and notes whether its space was released. */
   synchronized void handedBack(int extent, boolean isDone) {
     extents.giveBack(extent, !isDone);
   }
 
-  /** Before the first {@link #restore}: how many blocks the index names, at most. */
+  /** Sizes the table for at most this many blocks. Call it before the first {@link #restore}. */
   synchronized void expect(long blocks) {
     map.expect(Math.min(blocks, maxBlocks));
   }
@@ -498,7 +499,7 @@ final class BlockTable {
     }
   }
 
-  /** After the last record. */
+  /** Builds the lists of empty extents. Call it after the last {@link #restore}. */
   synchronized void restored() {
     for (int extent = 0; extent < extents.highWater(); extent++) {
       if (extents.state(extent) == State.REGION && extents.first(extent) == SmallBlocks.NONE) {
@@ -510,7 +511,8 @@ final class BlockTable {
   }
 
   /**
-   * Passes on committed blocks, extent by extent, until at least {@code enough} have been.
+   * Passes on committed blocks, extent by extent, until at least {@code enough} of them were passed
+   * on.
    *
    * @return the extent to go on with, or {@link ExtentTable#NONE} after the last
    */
@@ -526,8 +528,8 @@ final class BlockTable {
   }
 
   /**
-   * How much each extent's blocks are worth to keep: how often they were used recently, pinned ones
-   * above all; 0 for extents without blocks. Does not hold the table all the while.
+   * Returns the heat of each extent: 0 without blocks, more for each recent use, and {@link
+   * #PINNED_HEAT} for pinned blocks. The monitor is released between batches.
    */
   byte[] heat() {
     byte[] heat = new byte[highWater()];
@@ -685,7 +687,7 @@ final class BlockTable {
     return true;
   }
 
-  /** Frees an extent that has nothing left to wait for. */
+  /** Frees an extent once it has no blocks and no leases, and is not being filled. */
   @GuardedBy("this")
   private void settle(int extent) {
     if (extents.leases(extent) > 0 || isOpen(extent)) {
@@ -782,7 +784,7 @@ final class BlockTable {
       return isInDisk && isInExtent && place.encoding() == Encoding.PLAIN;
     }
     boolean isPacked = place.encoding() == Encoding.LZ4;
-    // How much of a compressed block is stored, its header says.
+    // Only the header knows the stored length of a compressed block.
     int leastBytes = Place.recordBytes(place.length(), isPacked ? 0 : place.length());
     return (isPacked || place.length() < SmallBlocks.LENGTH_LIMIT)
         && place.offset() >= 0

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Goes once through the blocks of a store, pinned ones first, then those with the most recent uses;
- * small blocks as a region's worth. Reads their headers from the disks, on the calling thread and
- * at its pace, and counts as no use of them. What comes in or goes meanwhile is seen or not. For
- * one thread; takes 5 bytes an extent while it lives.
+ * Visits each block of a store once: pinned blocks first, then the most used ones. The small blocks
+ * of a region come together. It reads their headers on the calling thread, and does not count as a
+ * use. It may miss blocks that come or go meanwhile. A walk is for one thread, and takes 5 bytes of
+ * memory for each extent.
  */
 public final class BlockWalk {
   private final List<DiskWalk> disks;
@@ -25,7 +25,7 @@ public final class BlockWalk {
   private final boolean hasAllDisks;
 
   /**
-   * @param hasAllDisks whether these are all that the store has
+   * @param hasAllDisks false when a disk of the store is down
    */
   BlockWalk(List<Disk> disks, boolean hasAllDisks) {
     this.disks = disks.stream().map(DiskWalk::new).toList();
@@ -75,7 +75,7 @@ public final class BlockWalk {
       this.order = order(heat);
     }
 
-    /** Of the next block; 0 when there is none. */
+    /** Returns the heat of the next block, or 0 when there is none. */
     int heat() {
       if (!ready.isEmpty()) {
         return heat[order[next - 1]];
@@ -83,7 +83,9 @@ public final class BlockWalk {
       return next < order.length ? heat[order[next]] : 0;
     }
 
-    /** Null when what was in the extent is gone, or nothing is left. */
+    /**
+     * Returns the next block; null when the next extent has been emptied, or the walk has ended.
+     */
     @Nullable KeptBlock next() {
       if (ready.isEmpty() && next < order.length) {
         read(order[next++]);
@@ -137,10 +139,10 @@ public final class BlockWalk {
   }
 
   /**
-   * Where in the cluster a block belongs: enough to hand it to its owner without knowing the key it
-   * is of, whose names are not on the disk.
+   * Where a block belongs in the cluster. This is enough to hand the block to its owner, although
+   * the disk does not store the object's key.
    *
-   * @param placementHash its top bits are its slot
+   * @param placementHash the hash whose top bits are the block's slot on the ring
    * @param volume the first 8 bytes of the volume's id
    */
   public record BlockHome(long placementHash, long volume) {

@@ -23,10 +23,10 @@ final class BlockWriter {
   /** Beyond this many flushes' worth of bytes not yet durable, the disk cannot keep up. */
   private static final int MAX_FLUSHES_BEHIND = 2;
 
-  /** What compression must save: an eighth. Less does not pay for decoding at each read. */
+  /** Compression must save an eighth. A smaller saving does not pay for decoding at each read. */
   private static final int MIN_SAVED = 8;
 
-  /** A block that is to come, and for which share. */
+  /** A block that is about to be written, and the share that it counts against. */
   record Incoming(
       BlockKey key,
       BlockHome home,
@@ -47,10 +47,10 @@ final class BlockWriter {
   private final Disk disk;
   private final BlockTable table;
 
-  /** Each write thread's, from its first block on that is compressed. */
+  /** Each write thread's buffer for compressing, allocated on first use. */
   private final ThreadLocal<ByteBuffer> packingRoom;
 
-  /** By {@link BlockTable#regionIndex}. */
+  /** The regions that are being filled, by {@link BlockTable#regionIndex}. */
   private final @Nullable Region[] openRegions = new Region[2 * Eviction.MAX_SHARES];
 
   long refusedBlocks;
@@ -65,14 +65,14 @@ final class BlockWriter {
     this.packingRoom = ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(extentBytes / 2));
   }
 
-  /** Null when no room may be taken now. */
+  /** Reserves room for a block; returns null when no room may be taken now. */
   BlockStore.@Nullable Reservation reserve(Incoming block) {
     synchronized (table) {
       if (table.isClosed() || isBehind() || (block.isCopy && isHalfBusy())) {
         refusedBlocks++;
         return null;
       }
-      // How much a block takes that may be compressed is known when it has been.
+      // The size of a block that may be compressed is known only after compressing it.
       boolean isSizeKnown = block.compression == Compression.NONE;
       Room room = isSizeKnown ? take(block, block.length) : null;
       return isSizeKnown && room == null ? null : new Held(block, room, null);
@@ -80,9 +80,9 @@ final class BlockWriter {
   }
 
   /**
-   * To write a block anew.
+   * Reserves the rewriting of a stored block.
    *
-   * @param former where it is until then
+   * @param former where the block stays until it has been rewritten
    */
   BlockStore.Reservation replace(Incoming block, Place former) {
     return new Held(block, null, former);
@@ -94,7 +94,7 @@ final class BlockWriter {
         || disk.threads.queued() > disk.settings.queueBound() / 2;
   }
 
-  /** Whether too many bytes wait for their flush to take more. */
+  /** Whether so many bytes wait for their flush that new blocks are refused. */
   boolean isBehind() {
     synchronized (table) {
       return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes();
@@ -161,9 +161,11 @@ final class BlockWriter {
   }
 
   /**
-   * Compresses a block if that saves space: by an eighth, and so that two fit where one lay.
+   * Compresses a block if that saves space: it must shrink by an eighth, and to half an extent at
+   * most.
    *
-   * @return what is to be stored, valid until this thread packs another; null: store it as it is
+   * @return the compressed bytes, valid until this thread packs another block; null to store the
+   *     block uncompressed
    */
   private @Nullable ByteBuffer pack(ByteBuffer block, Compression compression) {
     int length = block.remaining();
@@ -201,7 +203,7 @@ final class BlockWriter {
   }
 
   /**
-   * Never throws for what the disk does.
+   * Writes a block and its header. Returns false, and does not throw, when the disk fails.
    *
    * @param stored what is written of the block: itself, or its compressed form
    */
@@ -232,7 +234,8 @@ final class BlockWriter {
   }
 
   /**
-   * That the extent was freed is with the kernel before the extent changes: see the crash argument.
+   * Prepares an extent for its first write. The record that freed the extent must reach the kernel
+   * first: see the crash argument in docs/design/on-disk-format.md.
    */
   private void detach(Region region, Place place) throws IOException {
     synchronized (region) {
@@ -244,7 +247,7 @@ final class BlockWriter {
     }
   }
 
-  /** Whether the block is there now, be it from this writing or another. */
+  /** Makes a written block visible. Returns true also when another writer stored it first. */
   private boolean publish(Incoming block, Room room, @Nullable Place former, int storedBytes) {
     Place place = room.place;
     synchronized (table) {

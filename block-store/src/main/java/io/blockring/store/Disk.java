@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The blocks of one disk, and what works on them. The table's monitor guards what is in memory
- * (table, free space, batch, pending index records, counts); it is never held across I/O. Safe for
- * many threads.
+ * One open disk: its blocks, and the parts that read, write and maintain them. The table's monitor
+ * guards what is in memory (table, free space, batch, pending index records, counts); it is never
+ * held across I/O. Safe for many threads.
  */
 final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
@@ -56,7 +56,7 @@ final class Disk implements AutoCloseable {
   private final DiskFormat format;
   private volatile Map<VolumeId, VolumeKeeping> volumes;
 
-  /** Its files are closed; on the thread that closes it only. */
+  /** Whether the files are closed. Only the closing thread uses this field. */
   private boolean isLeft;
 
   @GuardedBy("table")
@@ -67,7 +67,7 @@ final class Disk implements AutoCloseable {
    *
    * @param directory is closed with this
    * @param nanoTime a monotonic clock
-   * @param name of the disk's threads
+   * @param name the prefix of the names of the disk's threads
    */
   Disk(
       DiskSettings disk,
@@ -121,7 +121,7 @@ final class Disk implements AutoCloseable {
   /**
    * Takes a directory and reads its index.
    *
-   * @param name of the disk's threads
+   * @param name the prefix of the names of the disk's threads
    * @param nanoTime a monotonic clock
    */
   static Disk open(DiskSettings disk, StoreSettings settings, String name, LongSupplier nanoTime)
@@ -145,7 +145,7 @@ final class Disk implements AutoCloseable {
     }
   }
 
-  /** Seconds since 1970, by the monotonic clock. */
+  /** Returns a clock of seconds since 1970 that advances with the monotonic clock. */
   private static LongSupplier clock(LongSupplier nanoTime) {
     long startMillis = System.currentTimeMillis();
     long startNanos = nanoTime.getAsLong();
@@ -206,7 +206,7 @@ final class Disk implements AutoCloseable {
     }
   }
 
-  /** Keeps blocks by other settings from now on. */
+  /** Applies new settings of the volumes. */
   void keep(Map<VolumeId, VolumeKeeping> other) {
     table.keep(other);
     volumes = Map.copyOf(other);
@@ -257,9 +257,9 @@ final class Disk implements AutoCloseable {
   }
 
   /**
-   * After {@link #abandon}: closes its files once nobody uses them any more.
+   * Closes the files of an {@linkplain #abandon abandoned} disk if nobody uses them any more.
    *
-   * @return whether that is done
+   * @return whether the files are closed
    */
   boolean hasLeft() {
     if (!isLeft && isIdle(Duration.ZERO)) {
@@ -283,7 +283,7 @@ final class Disk implements AutoCloseable {
     release(isIdle);
   }
 
-  /** False when that was done before. */
+  /** Refuses new leases and stops the background tasks. Returns false when that was done before. */
   private boolean beginClosing() {
     if (!table.close()) {
       return false;
@@ -313,7 +313,7 @@ final class Disk implements AutoCloseable {
   }
 
   /**
-   * Direct buffers for headers and cells on their way. Not per thread: virtual threads are many.
+   * A pool of direct buffers for headers and cells. Virtual threads are too many for a buffer each.
    * What does not fit back into the pool is left to the collector.
    */
   static final class ScratchBuffers {
@@ -336,9 +336,9 @@ final class Disk implements AutoCloseable {
   }
 
   /**
-   * What a disk's budget buys. Extents, their headers and the index at its largest fit into it.
+   * How a disk's budget is divided among the extents, their headers and the index.
    *
-   * @param indexBytes set aside for the index; while it is rewritten there are two
+   * @param indexBytes the room for the index, which exists twice while it is rewritten
    * @param bytes the room for blocks and their headers
    * @param extents how many full extents fit into that room
    */
@@ -346,7 +346,10 @@ final class Disk implements AutoCloseable {
     private static final int INDEX_SHARE = 32;
     private static final long MIN_INDEX_BYTES = 1 << 20;
 
-    /** Three records and a share of their pages: the index, twice as long as needed, and a copy. */
+    /**
+     * The room for three records with their page headers: an index may grow to twice the needed
+     * length, and a rewrite adds a copy.
+     */
     private static final int INDEX_BYTES_PER_BLOCK = 100;
 
     /** Blocks that take less room on average fill the index before they fill the disk. */
@@ -355,7 +358,7 @@ final class Disk implements AutoCloseable {
     private static final int MIN_EXTENTS = 4;
 
     /**
-     * @param totalBytes of the file system
+     * @param totalBytes the size of the file system
      */
     static Capacity of(DiskSettings disk, StoreSettings settings, long totalBytes) {
       long budget =

@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The place of one configured disk. The disk in it may fail, vanish and come back: then its files
- * are closed, so that it can be unmounted or replaced, and opened again once it works. Safe for
+ * One configured disk, whether it works or not. When the disk fails or vanishes, the bay closes its
+ * files, so that it can be unmounted or replaced. The bay opens it again once it works. Safe for
  * many threads.
  */
 final class DiskBay implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskBay.class);
 
-  /** More than opening the largest index takes. */
+  /** This is longer than it takes to open the largest index. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final DiskSettings settings;
@@ -36,17 +36,17 @@ final class DiskBay implements AutoCloseable {
   private final Runnable changed;
   private final PeriodicTask attendant;
 
-  /** Null while there is none to be used. Set by one thread at a time, under this bay's monitor. */
+  /** The open disk, or null while it is down. It is set under this bay's monitor. */
   private volatile @Nullable Disk disk;
 
   private String trouble = "";
 
-  /** Counted by disks that were here before. */
+  /** The counters from before the disk was last given up. */
   private StoreStatistics past = StoreStatistics.empty(List.of());
 
-  // The rest is the attendant's, and before its start the opener's.
+  // Only the attendant uses the fields below, and before its start the opening thread.
 
-  /** Given up, but still in use. */
+  /** A disk that was given up, but whose files are still in use. */
   private @Nullable Disk leaving;
 
   private DiskWatch.@Nullable FailedRead lastFailedRead;
@@ -55,9 +55,9 @@ final class DiskBay implements AutoCloseable {
   private @Nullable Object device;
 
   /**
-   * @param name of the disk's threads
+   * @param name the prefix of the names of the disk's threads
    * @param nanoTime a monotonic clock
-   * @param changed runs when {@link #disk} gives another answer
+   * @param changed runs when the disk has been opened or given up
    */
   DiskBay(
       DiskSettings settings,
@@ -86,7 +86,7 @@ final class DiskBay implements AutoCloseable {
     changed.run();
   }
 
-  /** The first opening failed; {@link #start} goes on trying. */
+  /** Notes that the first opening failed. After {@link #start} the bay keeps trying. */
   void failedToOpen(IOException cause) {
     LOG.error(
         "{} cannot be opened, its blocks are misses until it can: {}", settings.path(), cause);
@@ -95,7 +95,7 @@ final class DiskBay implements AutoCloseable {
     }
   }
 
-  /** Keeps blocks by other settings from now on, also when the disk comes back. */
+  /** Applies new settings of the volumes, now and whenever the disk comes back. */
   synchronized void keep(Map<VolumeId, VolumeKeeping> volumes) {
     Disk open = disk;
     if (open != null) {
@@ -113,7 +113,10 @@ final class DiskBay implements AutoCloseable {
     return disk;
   }
 
-  /** One round: tries the disk out, gives it up or opens it again. May hang as long as the disk. */
+  /**
+   * Tests an open disk and gives it up if it fails, or tries to reopen a disk that is down. May
+   * hang as long as the disk does.
+   */
   void attend() {
     Disk open = disk;
     if (open == null) {
@@ -197,8 +200,8 @@ final class DiskBay implements AutoCloseable {
   }
 
   /**
-   * What is left where a disk was mounted is a directory of another disk, which was not meant. Only
-   * an opened store, or the file system that was there before, is taken.
+   * An unmounted disk leaves an empty directory on another file system, which must not be filled.
+   * So the path must hold a store, or be on the same file system as before.
    */
   private void requireSomethingThere() throws IOException {
     Path format = settings.path().resolve(DiskFormat.FILE);

@@ -29,7 +29,7 @@ record DiskFormat(long diskId, int extentBytes) {
   private static final String CHECKSUM = "crc32c ";
   private static final int MAX_BYTES = 4096;
 
-  /** Reads a disk's format. Where it is not this build's, the store starts empty and says why. */
+  /** Reads a disk's format. If this build cannot use it, the store logs why and starts empty. */
   static DiskFormat openOrReset(Directory directory, int extentBytes) throws IOException {
     Optional<DiskFormat> found = read(directory.path(), extentBytes);
     if (found.isPresent()) {

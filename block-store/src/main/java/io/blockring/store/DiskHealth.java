@@ -16,13 +16,13 @@ final class DiskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
   private static final int FAILURES = 3;
 
-  /** A side that is suspect again so soon worked for its trial only. */
+  /** A side that becomes suspect again within this time has relapsed. */
   private static final long RELAPSE_NANOS = Duration.ofSeconds(30).toNanos();
 
   /** A side that relapses is left alone for at most this many pauses between two trials. */
   private static final int MAX_PAUSES = 30;
 
-  /** How long a read that was waited for in vain speaks against the next. */
+  /** How long readers prefer other sources after a read has failed or timed out. */
   private static final long DOUBT_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final Path disk;
@@ -47,12 +47,12 @@ final class DiskHealth {
     return reads.isUp;
   }
 
-  /** Somebody waited for a read in vain, be the disk busy, slow or broken. */
+  /** Notes that a read failed or timed out, whether the disk is busy, slow or broken. */
   void leftWaiting() {
     doubtUntilNanos = nanoTime.getAsLong() + DOUBT_NANOS;
   }
 
-  /** Whether nobody waited for a read in vain recently. */
+  /** Whether the disk is readable, and no read has failed or timed out recently. */
   boolean isAnswering() {
     return isReadable() && nanoTime.getAsLong() - doubtUntilNanos >= 0;
   }

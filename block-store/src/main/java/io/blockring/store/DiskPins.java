@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Moves a disk's blocks to the share of what is pinned, and back. A block with an extent to itself
- * only changes hands; one in a region, beside others, is written anew in a region of the other
- * share, so that nothing is pinned with it.
+ * Moves a disk's blocks to the pinned share and back. A block with an extent to itself only changes
+ * its share. A block in a region is rewritten into a region of the other share, so that its
+ * neighbours are not pinned with it.
  */
 final class DiskPins {
   private static final int EXTENTS_PER_BATCH = 64;
@@ -34,13 +34,13 @@ final class DiskPins {
   }
 
   /**
-   * @param share that the block goes back to
+   * @param share the share that the block goes back to
    */
   KeepCounts unpin(BlockKey key, long fingerprint, int share) {
     return isPinned(fingerprint) ? move(key, fingerprint, share) : doneIfHere(fingerprint);
   }
 
-  /** Everything, a few extents at a time. */
+  /** Unpins all blocks, and releases the table's monitor after every few extents. */
   KeepCounts unpinAll() {
     KeepCounts sum = KeepCounts.NONE;
     int extents = table.highWater();

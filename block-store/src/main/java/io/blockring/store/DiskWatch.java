@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a disk answers: {@link #look} on a thread that never touches the disk, {@link
- * #check} on one that may hang with it.
+ * Finds out whether a disk answers. {@link #look} runs on a thread that never touches the disk, and
+ * {@link #check} on a thread that may hang with it.
  */
 final class DiskWatch {
   /** A write, a flush or a trial may take this many read deadlines before it counts as hanging. */
@@ -25,7 +25,7 @@ final class DiskWatch {
   /** A disk whose reads stay suspect for this many trials is given up. */
   private static final int TRIALS = 3;
 
-  /** Between two calls of {@link #look}. */
+  /** The time between two calls of {@link #look}. */
   static final Duration INTERVAL = Duration.ofMillis(100);
 
   /** The loads that readers wait for. */
@@ -35,9 +35,7 @@ final class DiskWatch {
   private final DiskTrial trial;
   private final DeviceCalls trials = new DeviceCalls();
 
-  /**
-   * What made the reads suspect, until a trial has succeeded: an old flaw says nothing of today.
-   */
+  /** The read that made the disk suspect. Trials repeat it until one of them succeeds. */
   private final AtomicReference<@Nullable FailedRead> lastFailedRead = new AtomicReference<>();
 
   DiskWatch(Disk disk) {
@@ -111,8 +109,8 @@ final class DiskWatch {
   private void checkReads() throws IOException {
     FailedRead failed = lastFailedRead.get();
     if (disk.health.isReadable()) {
-      // Not timed: a disk that is busy with our own writes is healthy. Nor does it undo a suspicion
-      // that comes meanwhile: that takes a trial which begins after it.
+      // This read is not timed, because a disk that is busy with our own writes is healthy. It does
+      // not clear a suspicion that arises meanwhile: only a later trial can.
       trial.read(null);
       disk.health.reads.succeeded();
       lastFailedRead.compareAndSet(failed, null);
@@ -125,7 +123,10 @@ final class DiskWatch {
     }
   }
 
-  /** A single page of a disk that is to be used again comes well before readers give up. */
+  /**
+   * How long a trial read may take. A disk is used again only if it answers well before readers
+   * would give up.
+   */
   static Duration trialLimit(StoreSettings settings) {
     return settings.slowReadLimit().dividedBy(2);
   }
@@ -160,7 +161,7 @@ final class DiskWatch {
     return time.compareTo(limit) > 0;
   }
 
-  /** Bytes of a file that the device did not give. */
+  /** A range of a file that the device failed to read. */
   record FailedRead(Path file, long position, int length) {}
 
   /**
@@ -188,7 +189,7 @@ final class DiskWatch {
     }
 
     /**
-     * Like {@link #read}, and soon.
+     * Like {@link #read}, with a time limit.
      *
      * @throws IOException also when it took longer: to readers a slow disk is as good as none
      */

@@ -8,8 +8,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * The segment files of a disk, and where in them extents lie: headers in front, then the extents,
- * each aligned to its size. Files stay open. Safe for many threads.
+ * The segment files of a disk, and the positions of the extents in them. A file has the headers in
+ * front, then the extents, each aligned to its size. (An extent is the store's own unit, not one of
+ * ext4 or XFS.) Files stay open. Safe for many threads.
  */
 final class ExtentFiles {
   static final int SEGMENT_EXTENTS = 512;
@@ -93,9 +94,9 @@ final class ExtentFiles {
   }
 
   /**
-   * Must precede the first write into an extent: see docs/adr/0004-slot-reuse-and-sendfile.md. One
-   * call covers the whole extent, because the kernel zeroes a folio in place that a range covers in
-   * part.
+   * Drops an extent's old pages from the page cache. Call it before the first write into the
+   * extent: see docs/adr/0004-slot-reuse-and-sendfile.md. One call covers the whole extent, because
+   * the kernel zeroes a folio in place that a range covers in part.
    */
   void detach(Place first) throws IOException {
     DiskFile file = openForWriting(first.extent());

@@ -74,7 +74,8 @@ final class ExtentTable {
   }
 
   /**
-   * A large block fills at least a quarter of its extent. Some more extents are for open regions.
+   * Returns four times the full extents, since a large block may fill only a quarter of its extent,
+   * and a few more for open regions.
    */
   static int maxExtents(int fullExtents) {
     return Math.min(4 * fullExtents + 16, SmallBlocks.EXTENT_LIMIT - 1);
@@ -101,13 +102,16 @@ final class ExtentTable {
     return usedBytes + (long) freeExtents * ExtentFiles.room(extentBytes, extentBytes);
   }
 
-  /** The extent must be empty. */
+  /** Turns an empty extent into a region. */
   void becomeRegion(int extent) {
     setState(extent, State.REGION);
     words[extent] = regions++ << SERIAL_SHIFT;
   }
 
-  /** What eviction knows an extent's content by. A region never comes back, so each has its own. */
+  /**
+   * Returns the number under which eviction counts the uses of an extent's content. A region's
+   * content never comes back, so each region gets a new number.
+   */
   long identity(int extent) {
     return state(extent) == State.REGION
         ? FingerprintMap.mix((words[extent] & ~(OWNED_MASK | FIRST_MASK)) | extent)
@@ -131,7 +135,7 @@ final class ExtentTable {
     words[extent] += (long) blocks << OWNED_SHIFT;
   }
 
-  /** Extents from here on were never used. */
+  /** Returns the number of the first extent that was never used. */
   int highWater() {
     return highWater;
   }
@@ -251,11 +255,11 @@ final class ExtentTable {
     }
   }
 
-  /** This extent, and all before it, have been used. */
+  /** Notes that this extent and all before it have been used, and grows the table if need be. */
   void touch(int extent) {
     highWater = Math.max(highWater, extent + 1);
     if (extent >= infos.length) {
-      // In small steps, to stay near 32 bytes of memory a block.
+      // The table grows in small steps, to stay near 32 bytes of memory a block.
       int count = Math.min(maxExtents, extent + 1 + extent / 16);
       words = Arrays.copyOf(words, count);
       infos = Arrays.copyOf(infos, count);
@@ -264,7 +268,7 @@ final class ExtentTable {
     }
   }
 
-  /** After the index was read: whatever was used once and is empty can be taken. */
+  /** Frees every extent that was used once and is empty now. Call it after reading the index. */
   void freeUntaken() {
     for (int extent = highWater - 1; extent >= 0; extent--) {
       if (state(extent) == State.UNUSED) {

@@ -8,9 +8,10 @@ import java.util.function.IntToLongFunction;
  * whole key is in the block's header and is compared before a byte is used, so a clash costs a
  * miss.
  *
- * <p>4 bytes a place, 62 to 70 % of the places taken. A place holds a reference, not the
- * fingerprint; the owner of the reference knows its fingerprint. Split into shards that grow alone,
- * so that growing never stalls a look-up for long. Not thread-safe: guarded by its disk's lock.
+ * <p>This is an open-addressing table with 4 bytes a place, of which 62 to 70 % are taken. A place
+ * holds only a reference, from which the caller's function gives the fingerprint. The table is
+ * split into shards that grow separately, so that growing never stalls a look-up for long. Not
+ * thread-safe: guarded by its disk's lock.
  */
 final class FingerprintMap {
 
@@ -29,9 +30,8 @@ final class FingerprintMap {
   }
 
   /**
-   * Makes room for n fingerprints at once, so that reading an index does not grow shard by shard:
-   * that would look at every fingerprint five times, wherever in memory it is. To be followed by
-   * {@link #trim}.
+   * Makes room for this many fingerprints before an index is read. Growing step by step would visit
+   * every fingerprint five times, all over the memory. Call {@link #trim} afterwards.
    */
   void expect(long count) {
     // Shards differ in size a little.
@@ -44,7 +44,7 @@ final class FingerprintMap {
     }
   }
 
-  /** Gives back what was expected and did not come. */
+  /** Releases the room that {@link #expect} reserved and that stayed empty. */
   void trim() {
     for (int i = 0; i < shards.length; i++) {
       if (sizes[i] < shards[i].length / 2) {
@@ -66,7 +66,7 @@ final class FingerprintMap {
     return z ^ (z >>> 31);
   }
 
-  /** The reference, or 0. */
+  /** Returns the reference under this fingerprint, or 0 when there is none. */
   int find(long fingerprint) {
     int[] places = shards[shard(fingerprint)];
     int at = home(fingerprint, places.length);
@@ -89,7 +89,7 @@ final class FingerprintMap {
     place(shards[shard], fingerprint, reference);
   }
 
-  /** Removes a fingerprint that is there, while its owner still knows it. */
+  /** Removes a fingerprint. It must be present, and its reference must still resolve to it. */
   void remove(long fingerprint) {
     int shard = shard(fingerprint);
     int[] places = shards[shard];

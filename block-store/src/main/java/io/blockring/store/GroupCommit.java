@@ -19,12 +19,12 @@ final class GroupCommit {
   private final ExtentFiles files;
   private final IndexLog log;
 
-  /** Index records added while the table is held: some hundred microseconds at most. */
+  /** The index records that are added in one hold of the monitor, in some hundred microseconds. */
   private static final int ADDED_PER_BATCH = 1024;
 
   private List<Written> batch = new ArrayList<>();
 
-  /** Written again while a flush runs, which therefore does not cover them. */
+  /** The blocks that were written during the running flush, which therefore does not cover them. */
   private final Set<Long> writtenSinceFlushBegan = new HashSet<>();
 
   private boolean isFlushing;
@@ -37,7 +37,7 @@ final class GroupCommit {
     this.log = log;
   }
 
-  /** A block has been written and published; the caller holds the table's monitor. */
+  /** Notes a block that was written and published. The caller holds the table's monitor. */
   void written(long fingerprint, Place place) {
     batch.add(new Written(fingerprint, place));
     if (isFlushing) {
@@ -98,7 +98,7 @@ final class GroupCommit {
   private void addToIndex(List<Written> flushed) {
     synchronized (table) {
       for (Written block : flushed) {
-        // Evicted meanwhile: its extent may hold other bytes by now, or its own, not yet flushed.
+        // A block that was evicted and written again during the flush is not durable yet.
         if (!writtenSinceFlushBegan.contains(block.fingerprint)) {
           table.commit(block.fingerprint, block.place);
         }

@@ -30,7 +30,7 @@ final class IndexLog {
   private static final Logger LOG = LoggerFactory.getLogger(IndexLog.class);
   private static final int BUFFER_BYTES = 256 * IndexPage.BYTES;
 
-  /** Blocks copied while the table is held: tens of microseconds. */
+  /** The blocks that are copied in one hold of the table's monitor, in tens of microseconds. */
   private static final int COPIED_PER_BATCH = 2048;
 
   private final Directory directory;
@@ -47,7 +47,7 @@ final class IndexLog {
   private DiskFile file;
   private volatile long endBytes;
 
-  /** Records were lost on the way to the file: only a rewrite makes it whole. */
+  /** Whether records were lost on the way to the file, so that it must be rewritten. */
   private volatile boolean isIncomplete;
 
   private IndexLog(Directory directory, DiskFormat format, Object table, DiskFile file) {
@@ -225,7 +225,7 @@ final class IndexLog {
       throws IOException {
     long end = from;
     while (records.hasNext()) {
-      // Shared by writes to the file and by a rewrite into a new file.
+      // Ordinary writes and a rewrite into a new file share the buffer.
       synchronized (buffer) {
         buffer.clear();
         while (records.hasNext() && buffer.hasRemaining()) {
@@ -259,8 +259,8 @@ final class IndexLog {
     /**
      * Writes one page at the target's position.
      *
-     * @param records as many as fit are consumed
-     * @param number of this page in its file
+     * @param records the source of records, of which as many as fit are consumed
+     * @param number the page's number in its file
      */
     static void write(
         Iterator<IndexRecord> records, ByteBuffer target, long number, DiskFormat format) {
@@ -286,9 +286,10 @@ final class IndexLog {
     }
 
     /**
-     * Reads one page, all of it from the buffer's start.
+     * Reads the page that starts at position 0 of the buffer.
      *
-     * @return false when it is damaged or of another file, place or disk: no record was passed on
+     * @return false, without passing on a record, when the page is damaged or belongs to another
+     *     position or disk
      */
     static boolean read(
         ByteBuffer page, long number, DiskFormat format, Consumer<IndexRecord> target) {

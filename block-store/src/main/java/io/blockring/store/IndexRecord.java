@@ -5,12 +5,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of the index: 32 bytes in docs/design/on-disk-format.md.
+ * One change of the index. Its 32 bytes are described in docs/design/on-disk-format.md.
  *
  * @param fingerprint 0 where a whole extent is meant
  * @param regionBytes the room that the block's region took at that time; 0 for a large block
- * @param tenant whose the block is, a {@linkplain Tenants#tag tag}; 0 where that is of no account
- * @param filledSeconds since 1970 when it was filled; 0 where that is of no account
+ * @param tenant the {@linkplain Tenants#tag tag} of the block's share; 0 in a removal
+ * @param filledSeconds when the block was filled, in seconds since 1970; 0 when it has no TTL
  */
 record IndexRecord(
     Kind kind,
@@ -21,7 +21,7 @@ record IndexRecord(
     int tenant,
     int filledSeconds) {
 
-  /** What changed. The disk has the ordinal + 1, so add new kinds at the end. */
+  /** What changed. The disk stores the ordinal + 1, so add new kinds at the end. */
   enum Kind {
     LARGE,
     SMALL,
@@ -69,7 +69,7 @@ record IndexRecord(
         .putInt(filledSeconds);
   }
 
-  /** Null when it is of a kind or an encoding that this build does not know. */
+  /** Reads a record; returns null when this build does not know its kind or encoding. */
   static @Nullable IndexRecord read(ByteBuffer source) {
     int number = source.get();
     int encoding = source.get();

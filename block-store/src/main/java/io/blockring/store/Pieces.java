@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * as it is. Nothing here is trusted: what comes out is verified by the block's cell checksums.
  */
 final class Pieces {
-  /** Of the block, a multiple of a cell; the last piece may be shorter. */
+  /** The uncompressed size of a piece, a multiple of a cell. The last piece may be shorter. */
   static final int BYTES = 64 * 1024;
 
   private final int length;
@@ -70,7 +70,7 @@ final class Pieces {
   /**
    * Reads the table of a block of this length.
    *
-   * @return null when no such block of this many stored bytes can have it
+   * @return null when the table does not agree with these lengths
    */
   static @Nullable Pieces read(ByteBuffer table, int length, int storedBytes) {
     int[] ends = new int[count(length)];
@@ -80,7 +80,7 @@ final class Pieces {
     int start = tableBytes(length);
     for (int piece = 0; piece < ends.length; piece++) {
       ends[piece] = table.getInt();
-      // Both below 2^25, so that nothing overflows.
+      // Both numbers are below 2^25, so nothing overflows.
       if (ends[piece] <= start
           || ends[piece] > storedBytes
           || ends[piece] - start > plainBytes(piece, length)) {

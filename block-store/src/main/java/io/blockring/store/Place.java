@@ -3,11 +3,13 @@ package io.blockring.store;
 /**
  * Where a block is on its disk, and how.
  *
- * @param extent which extent
- * @param offset of the block's record in its region; 0 for a block with an extent to itself
+ * @param extent the number of its extent
+ * @param offset where the block's record starts in its region; 0 for a block with an extent to
+ *     itself
  * @param length bytes of the block, as readers see it
- * @param isSmall whether it lies in a region, behind its header, or has an extent to itself
- * @param encoding how its bytes are stored; what is not plain lies in a region
+ * @param isSmall true when it lies in a region, behind its header; false when it has an extent to
+ *     itself
+ * @param encoding how its bytes are stored; a compressed block always lies in a region
  */
 record Place(int extent, int offset, int length, boolean isSmall, Encoding encoding) {
   /** Records in a region start at multiples of this. */
@@ -27,7 +29,7 @@ record Place(int extent, int offset, int length, boolean isSmall, Encoding encod
     return (BlockHeader.bytes(length) + storedBytes + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES;
   }
 
-  /** How a block's bytes are stored. The disk has the ordinal, so add new ones at the end. */
+  /** How a block's bytes are stored. The disk stores the ordinal, so add new ones at the end. */
   enum Encoding {
     PLAIN,
     /** In {@link Pieces}, each compressed by itself. */

@@ -13,15 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads every committed block of a disk once in a while and verifies it, so that what has rotted is
- * gone before a reader waits for it. One thread, evenly paced over the period; skips a step while
- * readers or writers queue for the disk. Reads the device, not the page cache.
+ * Reads every committed block of a disk once in a while and verifies it, so that a damaged block is
+ * dropped before a reader waits for it. One thread spreads the work evenly over the period, and
+ * skips a step while readers or writers queue for the disk. Reads the device, not the page cache.
  */
 final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
   /** A nearly empty disk is not read more often than this allows. */
-  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
+  private static final Duration MIN_PAUSE = Duration.ofMillis(100);
 
   private final Disk disk;
   final PeriodicTask thread;
@@ -31,17 +31,17 @@ final class Scrub {
 
   private int nextExtent;
 
-  /** Until a file system that opens files for direct reads turns out to refuse them. */
+  /** False once the file system has refused a direct read. */
   private volatile boolean isPossible = true;
 
   /**
-   * @param name of the thread
+   * @param name the name of the thread
    */
   Scrub(Disk disk, String name) {
     this.disk = disk;
     // Each extent is read once in a period.
     Duration perExtent = disk.settings.scrubPeriod().dividedBy(disk.capacity.extents());
-    Duration pause = perExtent.compareTo(SHORTEST_PAUSE) < 0 ? SHORTEST_PAUSE : perExtent;
+    Duration pause = perExtent.compareTo(MIN_PAUSE) < 0 ? MIN_PAUSE : perExtent;
     this.thread = PeriodicTask.onPlatformThread(name, pause, this::stepIfIdle);
   }
 
@@ -73,7 +73,7 @@ final class Scrub {
     try (DiskFile file = DiskFile.openDirect(disk.files.of(extent.extent()).path())) {
       blocks.forEach(block -> verify(block, file));
     } catch (IOException e) {
-      // Of the process or the file system, like too many open files: it says nothing of the blocks.
+      // An error such as too many open files says nothing about the blocks.
       LOG.warn(
           "{}: extent {} cannot be opened to be verified: {}",
           disk,
@@ -103,7 +103,7 @@ final class Scrub {
     }
   }
 
-  /** The index has no keys. */
+  /** Reads a block's key from its header, because the index has only fingerprints. */
   private BlockKey keyOf(IndexRecord block, DiskFile file) throws IOException {
     ByteBuffer header = disk.buffers.take();
     try {

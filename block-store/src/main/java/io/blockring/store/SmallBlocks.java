@@ -17,7 +17,7 @@ final class SmallBlocks {
   private static final int LENGTH_BITS = 20;
   private static final int OFFSET_BITS = 18;
 
-  /** What is left of a length, and the encoding, lie above the number of the next. */
+  /** A link holds the next entry in its low bits, then the length's high bits and the encoding. */
   private static final int NEXT_BITS = 26;
 
   private static final int NEXT_MASK = (1 << NEXT_BITS) - 1;
@@ -25,18 +25,21 @@ final class SmallBlocks {
   private static final long COMMITTED = Long.MIN_VALUE;
   private static final long COPY = 1L << 62;
 
-  /** Entries must be fewer. */
+  /** The number of entries must stay below this. */
   static final int COUNT_LIMIT = NEXT_MASK;
 
-  /** Plain blocks must be shorter. */
+  /** An uncompressed block in a region must be shorter than this. */
   static final int LENGTH_LIMIT = 1 << LENGTH_BITS;
 
-  /** Extents must be fewer. */
+  /** The number of extents must stay below this. */
   static final int EXTENT_LIMIT = 1 << 24;
 
   private final List<long[]> fingerprints = new ArrayList<>();
 
-  /** Committed bit, copy bit, extent, offset in units, length. */
+  /**
+   * Each long packs the committed bit, the copy bit, the extent, the offset in units, and the
+   * length.
+   */
   private final List<long[]> places = new ArrayList<>();
 
   private final List<int[]> nexts = new ArrayList<>();

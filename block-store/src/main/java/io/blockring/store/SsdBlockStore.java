@@ -25,7 +25,7 @@ public final class SsdBlockStore implements BlockStore {
   private final List<DiskBay> bays;
   private final PeriodicTask watch;
 
-  /** Those that are there and open. */
+  /** The disks that are open now. */
   private volatile List<Disk> disks = List.of();
 
   private SsdBlockStore(StoreSettings settings, LongSupplier nanoTime) {
@@ -88,9 +88,9 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   /**
-   * Keeps blocks by other settings from now on, those that are here as well.
+   * Applies new settings of the volumes, also to the blocks that are stored already.
    *
-   * @param volumes how blocks of these are kept; of others as {@link VolumeKeeping#DEFAULT}
+   * @param volumes the settings by volume; other volumes get {@link VolumeKeeping#DEFAULT}
    * @throws IllegalArgumentException when more volumes have had shares of their own than the limit
    *     allows
    */
@@ -117,7 +117,8 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   /**
-   * The directory of the disk that has this block and is loading it, or is too ill to; else null.
+   * Returns the directory of the disk that a reader of this block waits for, because the disk is
+   * loading the block or does not answer. Returns null when there is no such disk.
    */
   public @Nullable String awaitedDisk(BlockKey key) {
     for (Disk disk : disks) {
@@ -173,8 +174,9 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   /**
-   * Weighted rendezvous: a disk that comes or goes moves no block between the others. Exponentially
-   * distributed with the budget as its rate, so that the least one is each disk's fair share.
+   * Scores a disk for a block by weighted rendezvous hashing, so a disk that comes or goes moves no
+   * block between the others. The lowest score wins. Scores are exponentially distributed with the
+   * budget as their rate, which gives each disk its fair share.
    */
   private static double score(long fingerprint, Disk disk) {
     long hash = FingerprintMap.mix(fingerprint ^ FingerprintMap.mix(disk.id()));

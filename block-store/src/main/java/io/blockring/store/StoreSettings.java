@@ -7,24 +7,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the store was given.
+ * The settings of a block store.
  *
  * @param disks where blocks are kept; at least one, no path twice
  * @param extentBytes the largest block that can be kept: a power of two from 2 MiB to 16 MiB.
  *     Changing it empties the store
- * @param readThreads per disk
- * @param writeThreads per disk
- * @param queueBound reads, and writes, that may wait per disk; more are refused
+ * @param readThreads the reading threads of each disk
+ * @param writeThreads the writing threads of each disk
+ * @param queueBound how many reads, and how many writes, may wait for a disk; more are refused
  * @param maxBlocksPerDisk bounds memory, at 32 bytes a block
- * @param flushInterval after at most this long, what was written is made durable
- * @param flushBytes and after at most this much
+ * @param flushInterval the longest time until written blocks are made durable
+ * @param flushBytes how many written bytes cause an earlier flush
  * @param readDeadline how long a read waits for a busy disk, its time in the queue included, before
  *     it is a miss; the disk hangs when a call takes longer, or four times as long to write. A
  *     quarter of it is {@link #slowReadLimit}
  * @param retryAfter how long a disk in trouble is left alone between two trials
- * @param scrubPeriod in which every block is read and verified once
+ * @param scrubPeriod the time in which every block is read and verified once
  * @param localCopies the share of a full disk that local copies may keep, 0 to 1
- * @param volumes how blocks of these volumes are kept; of others as {@link VolumeKeeping#DEFAULT}
+ * @param volumes the settings by volume; other volumes get {@link VolumeKeeping#DEFAULT}
  */
 public record StoreSettings(
     List<DiskSettings> disks,
@@ -75,16 +75,14 @@ public record StoreSettings(
     require(scrubPeriod.isPositive(), "scrubPeriod", scrubPeriod, "above 0");
   }
 
-  /**
-   * 4 MiB extents; 4 threads that read, 2 that write and a queue of 256 per disk; 16 M blocks per
-   * disk; a flush every second or 256 MiB; reads are misses after 2 s, or 500 ms of waiting for the
-   * device; disks in trouble are tried every 2 s; a scrub takes two weeks.
-   */
+  /** Returns the default settings for these disks. */
   public static StoreSettings of(List<DiskSettings> disks) {
     return of(disks, 4, 2, 0.25);
   }
 
-  /** The same with other numbers of threads per disk, and another share for local copies. */
+  /**
+   * Returns the defaults with other numbers of threads per disk and another share for local copies.
+   */
   public static StoreSettings of(
       List<DiskSettings> disks, int readThreads, int writeThreads, double localCopies) {
     return new StoreSettings(
@@ -111,7 +109,7 @@ public record StoreSettings(
     return readDeadline.dividedBy(4);
   }
 
-  /** These settings for other volumes. */
+  /** Returns these settings with other settings of the volumes. */
   public StoreSettings withVolumes(Map<VolumeId, VolumeKeeping> other) {
     return new StoreSettings(
         disks,
@@ -130,7 +128,7 @@ public record StoreSettings(
   }
 
   /**
-   * One disk: a directory on it.
+   * The settings of one disk, on which the store uses one directory.
    *
    * @param budget how much of the disk may be used, index included
    * @param freeFloorBytes what should stay free for others; the store shrinks when they take it

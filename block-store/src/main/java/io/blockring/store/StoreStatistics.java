@@ -7,17 +7,17 @@ import java.util.List;
 /**
  * The store at one moment. Counters only grow while the process lives.
  *
- * @param bytes of all blocks as readers see them, local copies included
+ * @param bytes the size of all blocks as readers see them, local copies included
  * @param capacityBytes the room for blocks: the budget less the index, and less what the file
  *     systems cannot give
  * @param usedBytes the room that blocks take on the SSDs
  * @param copyBytes the part of that room that holds only local copies
  * @param pinnedBytes the room that pinned blocks take
- * @param packedBytes what was written of compressed blocks
- * @param packedFromBytes the same blocks before
- * @param expiredBlocks dropped because they were older than their volumes allow
- * @param scrubbedBytes read and verified without a reader
- * @param refusedBlocks that were not kept: no room could be taken, or the disk failed
+ * @param packedBytes the bytes that were written for compressed blocks
+ * @param packedFromBytes the size of the same blocks before compression
+ * @param expiredBlocks the blocks that outlived their volume's TTL
+ * @param scrubbedBytes the bytes that the scrub has verified
+ * @param refusedBlocks the blocks that were not kept: no room could be taken, or the disk failed
  */
 public record StoreStatistics(
     long blocks,
@@ -41,10 +41,10 @@ public record StoreStatistics(
     List<Disk> disks) {
 
   /**
-   * One disk's share.
+   * The state of one disk.
    *
    * @param trouble what is wrong with it, for people; empty when nothing is
-   * @param freeBytes of its file system
+   * @param freeBytes the free space of its file system
    * @param freeFloorBytes what should stay free there
    * @param isFull whether the file system is at that floor or out of space; the disk still serves
    * @param queuedTasks reads and writes that wait for a thread
@@ -83,16 +83,16 @@ public record StoreStatistics(
       return ExtentFiles.room(length, StoreSettings.EXTENT_BYTES);
     }
     int record = Place.recordBytes(length, length);
-    // With its part of the region's last page.
+    // The block also bears its part of the unused end of the region's last page.
     return Math.max(Capacity.MIN_ROOM, record + record / 512);
   }
 
-  /** Of a store without blocks. */
+  /** Returns the statistics of a store without blocks. */
   public static StoreStatistics empty(List<Disk> disks) {
     return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, disks);
   }
 
-  /** What has been counted, without what is there. */
+  /** Returns only the counters, with every gauge at zero. */
   StoreStatistics counters() {
     return new StoreStatistics(
         0,
@@ -116,7 +116,7 @@ public record StoreStatistics(
         List.of());
   }
 
-  /** Both together. */
+  /** Returns the sum of both statistics. */
   StoreStatistics plus(StoreStatistics other) {
     List<Disk> all = new ArrayList<>(disks);
     all.addAll(other.disks);
@@ -144,16 +144,13 @@ public record StoreStatistics(
 
   /** What a disk is good for at the moment. */
   public enum DiskState {
-    /** Reads and writes. */
+    /** The disk is read and written. */
     HEALTHY,
     /** Its blocks are read; it takes no new ones until a write succeeds again. */
     READ_ONLY,
     /** Reads failed or hang: its blocks are misses while it is tried again every few seconds. */
     SUSPECT,
-    /**
-     * It stayed suspect, or is gone from its path: its files are closed, and opened when it is
-     * back.
-     */
+    /** The disk stayed suspect, or left its path. Its files are closed until it is back. */
     DOWN
   }
 }

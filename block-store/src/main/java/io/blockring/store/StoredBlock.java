@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * others are first brought there by the disk's own threads.
  */
 final class StoredBlock implements BlockLease {
-  /** Read in one go, so that a cell is verified while it is in the processor's cache. */
+  /** This much is read at a time, so that cells are verified while in the processor's cache. */
   private static final int PIECE_BYTES = 256 * 1024;
 
   private final Disk disk;
@@ -34,24 +34,24 @@ final class StoredBlock implements BlockLease {
 
   private final boolean usesRecentHeaders;
 
-  /** Null until it has been read and verified. */
+  /** The block's header; null until it has been read and verified. */
   private volatile @Nullable BlockHeader header;
 
-  /** Of a compressed block, once it was read from: before, nobody can say where a range is. */
+  /** The table of a compressed block's pieces; null until it has been read. */
   private volatile @Nullable Pieces pieces;
 
-  /** Made when something must be brought in. */
+  /** Created when the lease first needs the disk. */
   private @Nullable BlockLoads loads;
 
-  /** The extent is held already. */
+  /** Creates a lease on an extent that the caller holds already. */
   StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
     this(disk, key, fingerprint, place, disk.files.of(place.extent()), true);
   }
 
   /**
-   * The extent is held already.
+   * Creates a lease on an extent that the caller holds already.
    *
-   * @param file of the extent's segment, however it was opened
+   * @param file the extent's segment file, which may be open for direct reads
    * @param usesRecentHeaders false when the header must be read from the file
    */
   StoredBlock(
@@ -112,7 +112,7 @@ final class StoredBlock implements BlockLease {
       int end = known.end((offset + length - 1) / Pieces.BYTES);
       return file.isInPageCache(position + start, end - start);
     } catch (IOException e) {
-      return false; // Reading meets it again, and says so.
+      return false; // A read meets the same error and reports it.
     }
   }
 
@@ -134,7 +134,7 @@ final class StoredBlock implements BlockLease {
     return disk.health.isAnswering() || isInPageCache(offset, length);
   }
 
-  /** Where it belongs. May wait for the disk. */
+  /** Returns where the block belongs in the cluster. May wait for the disk. */
   BlockHome home() throws IOException {
     return Objects.requireNonNull(header(true), "it may wait").home();
   }
@@ -144,7 +144,7 @@ final class StoredBlock implements BlockLease {
     return verifiedHeader() != null;
   }
 
-  /** Looked up on first use: verified bytes leave without their header. */
+  /** Looks the header up only on first use, because sending verified bytes does not need it. */
   private @Nullable BlockHeader verifiedHeader() {
     if (header == null && usesRecentHeaders) {
       BlockHeader recent = disk.headers.get(key, place);
@@ -222,8 +222,8 @@ final class StoredBlock implements BlockLease {
   /**
    * Fills the target with bytes from {@code offset}, verified against the header.
    *
-   * @param mayWait for the disk
-   * @return false when it would have to wait and may not; the target's bytes mean nothing then
+   * @param mayWait whether the call may wait for the disk
+   * @return false when it would have to wait and may not; the target's content is then undefined
    */
   private boolean copy(int offset, ByteBuffer target, boolean mayWait) throws IOException {
     BlockHeader checksums = header(mayWait);
@@ -231,7 +231,7 @@ final class StoredBlock implements BlockLease {
       return false;
     }
     int end = offset + target.remaining();
-    // Whole cells can be read and verified where they are wanted.
+    // Whole cells are read straight into the target and verified there.
     boolean isInPlace =
         isPlain()
             && target.isDirect()
@@ -374,7 +374,7 @@ final class StoredBlock implements BlockLease {
   }
 
   /**
-   * Fills the target as far as the file goes; a disk that fails is judged, and the block dropped.
+   * Fills the target as far as the file goes. An error counts against the disk and drops the block.
    */
   void readFromDisk(ByteBuffer target, long from) throws IOException {
     int wanted = target.remaining();

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Whose blocks are on a disk: all volumes without settings of their own together, whatever is
- * pinned, and each volume with settings. Blocks are distinguished in memory by the number of such a
- * share and a coarse age, on the disk by a tag of the volume's id and the second they were filled.
+ * Divides a disk into shares: one for all volumes without settings, one for pinned blocks, and one
+ * for each volume with settings. In memory a block has its share's number and a coarse age (its
+ * mark). In the index it has its share's tag and the second in which it was filled.
  */
 final class Tenants {
   /** The share of volumes without settings. */
@@ -26,19 +26,19 @@ final class Tenants {
 
   private static final int FIRST_VOLUME = 2;
 
-  /** One region is being filled while another may be emptied for it. */
+  /** The smallest ceiling: one region is being filled while another may be emptied for it. */
   private static final int MIN_EXTENTS = 2;
 
   private static final int OTHERS_TAG = 0;
   private static final int PINNED_TAG = -1;
 
-  /** This many ticks make a TTL; a block goes within one more. */
+  /** A TTL has this many ticks. A block expires at most one tick late. */
   private static final int TICKS = Eviction.MARKS / 2;
 
   /**
-   * What holds now.
+   * The current limits, tags and TTLs, each by the number of the share.
    *
-   * @param numbers of the shares of volumes with settings; a volume keeps its number
+   * @param numbers the share of each volume with settings, which never changes
    */
   private record Rules(
       Map<VolumeId, Integer> numbers, List<Share> shares, List<Integer> tags, List<Duration> ttls) {
@@ -58,7 +58,7 @@ final class Tenants {
   /**
    * @param extents how many full extents the disk has room for
    * @param extentRoom the bytes that a full extent takes
-   * @param seconds since 1970, never less than before while the process lives
+   * @param seconds a clock of seconds since 1970 that never goes back
    */
   Tenants(
       Map<VolumeId, VolumeKeeping> volumes, int extents, long extentRoom, LongSupplier seconds) {
@@ -69,9 +69,10 @@ final class Tenants {
   }
 
   /**
-   * Other settings from now on. Blocks that came while their volume had none stay with the others'.
+   * Applies new settings. Blocks that came while their volume had no settings stay in {@link
+   * #OTHERS}.
    *
-   * @throws IllegalArgumentException when there are too many, and nothing has changed
+   * @throws IllegalArgumentException when too many volumes have settings; nothing changes
    */
   void change(Map<VolumeId, VolumeKeeping> volumes) {
     rules = rules(volumes, rules.numbers());
@@ -126,7 +127,7 @@ final class Tenants {
     return rules.numbers().getOrDefault(volume, OTHERS);
   }
 
-  /** Whose a block is that the index has with this tag. */
+  /** Returns the share of a block that has this tag in the index. */
   int shareOf(int tag) {
     int share = rules.tags().indexOf(tag);
     return share < 0 ? OTHERS : share;
@@ -156,9 +157,9 @@ final class Tenants {
   }
 
   /**
-   * The mark of a block that was filled then.
+   * Returns the mark of a block that was filled at this time.
    *
-   * @param filledSeconds 0 where nobody noted it: now, then
+   * @param filledSeconds seconds since 1970; 0 means unknown, and counts as now
    */
   int markOf(int share, int filledSeconds) {
     Duration ttl = ttl(share);
@@ -171,12 +172,12 @@ final class Tenants {
     return (int) Math.floorMod(tick(ttl, now) - age, Eviction.MARKS);
   }
 
-  /** When about a block with this mark was filled: as it goes to the index. */
+  /** Returns roughly when a block with this mark was filled, for the index. */
   int filledSeconds(int share, int mark) {
     return filledSeconds(ttl(share), mark);
   }
 
-  /** The same for a mark that was made when blocks stayed this long. */
+  /** Returns roughly when a block was filled whose mark was made under this TTL. */
   int filledSeconds(Duration ttl, int mark) {
     if (!ttl.isPositive()) {
       return 0;
@@ -207,7 +208,7 @@ final class Tenants {
     return priority.ordinal() - VolumeKeeping.Priority.NORMAL.ordinal();
   }
 
-  /** Never that of the others or of what is pinned. */
+  /** Derives a tag from a volume's id, and avoids the two reserved tags. */
   private static int tag(VolumeId volume) {
     int tag = (int) (volume.digest().high() >>> Integer.SIZE);
     return tag == OTHERS_TAG || tag == PINNED_TAG ? 1 : tag;

@@ -16,19 +16,19 @@ import org.slf4j.LoggerFactory;
 final class Upkeep {
   private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
 
-  /** How long extents are given back in one go, so that flushes are not late. */
+  /** A round releases space for at most this long, so that flushes are not late. */
   private static final long HANDING_BACK_NANOS = 500_000_000L;
 
-  /** A rewrite that failed, for want of space mostly, is not tried again before. */
+  /** The pause after a failed rewrite of the index, which mostly failed for lack of space. */
   private static final long REWRITE_PAUSE_NANOS = 10_000_000_000L;
 
-  /** Extents looked at while the table is held: tens of microseconds while few expire. */
+  /** The extents that are examined in one hold of the table's monitor, in tens of microseconds. */
   private static final int SCANNED_PER_BATCH = 1024;
 
   /** The whole disk is looked through in this many rounds. */
   private static final int ROUNDS_PER_LOOK = 16;
 
-  /** More extents than one new block evicts, as a rule. */
+  /** This is more extents than one new block usually evicts. */
   private static final int HANDED_BACK_PER_BATCH = 8;
 
   /** Blocks leave this much of a full file system to the index. */
@@ -37,7 +37,7 @@ final class Upkeep {
   /** The disk is reported as full for this long after a write found no space. */
   private static final long FULL_NANOS = 5_000_000_000L;
 
-  /** The round that runs, if one does. */
+  /** Times the running round, so that a flush that hangs is noticed. */
   final DeviceCalls flushes = new DeviceCalls();
 
   final PeriodicTask thread;
@@ -49,7 +49,7 @@ final class Upkeep {
   private final FileStore fileStore;
   final long floorBytes;
 
-  /** Of the file system, at the last look. */
+  /** The free space of the file system at the last look. */
   volatile long freeBytes;
 
   private volatile long fullUntilNanos;
@@ -57,12 +57,12 @@ final class Upkeep {
   /** Held while space is given back, so that no writer allocates it before it is free. */
   private final Object handBackLock = new Object();
 
-  /** Where the look for expired blocks goes on. */
+  /** The extent at which the search for expired blocks continues. */
   private int nextExtent;
 
   /**
    * @param nanoTime a monotonic clock
-   * @param name of the thread
+   * @param name the name of the thread
    */
   Upkeep(Disk disk, FileStore fileStore, long floorBytes, LongSupplier nanoTime, String name)
       throws IOException {
@@ -77,7 +77,7 @@ final class Upkeep {
     lookAtSpace();
   }
 
-  /** The caller holds the table's monitor. */
+  /** Starts a round early when enough bytes wait. The caller holds the table's monitor. */
   void wakeIfDue() {
     if (disk.commits.dirtyBytes() >= disk.settings.flushBytes()) {
       thread.wake();
@@ -85,8 +85,8 @@ final class Upkeep {
   }
 
   /**
-   * One round. What fails is counted against the disk and tried again in the next; while writes are
-   * left alone, so is all of this.
+   * Runs one round. A failure counts against the disk, and the next round tries again. Does nothing
+   * while the disk is not writable.
    */
   synchronized void tend() {
     if (!disk.health.isWritable()) {
@@ -151,7 +151,7 @@ final class Upkeep {
       noRewriteBeforeNanos = nanoTime.getAsLong() + REWRITE_PAUSE_NANOS;
       disk.log.rewrite(
           (extent, enough, target) -> {
-            flushes.begins(); // A long rewrite does not hang.
+            flushes.begins(); // A rewrite that progresses must not count as hanging.
             return table.copyCommitted(extent, enough, target);
           });
       noRewriteBeforeNanos = nanoTime.getAsLong();
@@ -171,7 +171,7 @@ final class Upkeep {
   }
 
   /**
-   * Gives back the space of evicted extents that the store may not keep; false when there is none.
+   * Releases the space of evicted extents if the store is too large. Returns whether there was any.
    */
   boolean handBack() throws IOException {
     synchronized (handBackLock) {
@@ -183,7 +183,7 @@ final class Upkeep {
     }
   }
 
-  /** False when there is none to give. */
+  /** Releases the space of one extent; returns false when there is none to release. */
   private boolean handBackOne() throws IOException {
     int extent = table.takeToHandBack();
     if (extent == ExtentTable.NONE) {
@@ -201,8 +201,8 @@ final class Upkeep {
   }
 
   /**
-   * A log that has no room for "extent freed" is no reason to keep the extent: were its entry to
-   * come back after a restart, it would meet zeros and be dropped. The log is rewritten later.
+   * Writes the log, and ignores a full disk. If the record that frees an extent is lost, the old
+   * entry comes back after a restart, finds zeros and is dropped. The log is rewritten later.
    */
   private void writeLog() throws IOException {
     try {
@@ -215,7 +215,7 @@ final class Upkeep {
   }
 
   /**
-   * Readers hardly notice: the table is let go of after every few extents, and no disk is touched.
+   * Drops expired blocks. It touches no disk, and releases the table's monitor after each batch.
    */
   private void expire() {
     int left = table.highWater() / ROUNDS_PER_LOOK + 1;

@@ -6,15 +6,15 @@ import java.time.Duration;
  * How a volume's blocks are kept.
  *
  * @param compression which of them are compressed
- * @param floor share of every disk that no other volume's blocks take from it, 0 to 1
- * @param ceiling share of every disk beyond which its own blocks make room for its own, 0 to 1
- * @param ttl after which a block goes, counted from when it was filled; zero: never
+ * @param floor the part of every disk that other volumes cannot take from this one, 0 to 1
+ * @param ceiling the part of every disk above which the volume evicts its own blocks, 0 to 1
+ * @param ttl how long after its fill a block expires; zero for never
  * @param priority whose blocks go first
  */
 public record VolumeKeeping(
     Compression compression, double floor, double ceiling, Duration ttl, Priority priority) {
 
-  /** Of a volume without settings, or one that is not known any more. */
+  /** The settings of a volume that has none, or that is no longer known. */
   public static final VolumeKeeping DEFAULT =
       new VolumeKeeping(Compression.NONE, 0, 1, Duration.ZERO, Priority.NORMAL);
 
@@ -31,13 +31,13 @@ public record VolumeKeeping(
   /** Which blocks are compressed. */
   public enum Compression {
     NONE,
-    /** All that shrink by an eighth or more. */
+    /** Every block that shrinks by an eighth or more. */
     LZ4,
-    /** Those whose first bytes shrink by an eighth: the others cost no more than that sample. */
+    /** Like LZ4, but a block is skipped if a sample from its start does not shrink by an eighth. */
     AUTO
   }
 
-  /** Blocks of a lower one go first, and none makes room for a block of a lower one. */
+  /** Blocks of a lower priority are evicted first, and never evict blocks of a higher one. */
   public enum Priority {
     LOW,
     NORMAL,

@@ -97,7 +97,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   /**
-   * The same for a process that must restart at once, even while the named nodes are away.
+   * Connects a process that must restart at once, even while the named nodes are away.
    *
    * @param topologyFile keeps the members and volumes; a client that finds the file starts from it
    */
@@ -129,7 +129,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   /**
    * Fills the rest of a buffer with bytes from {@code position} on, or fewer at the object's end.
-   * Blocks are fetched side by side, each verified and straight into its place; a direct buffer
+   * Blocks are fetched concurrently, straight into their places, and verified; a direct buffer
    * saves a copy.
    *
    * @return how many bytes; 0 at the end of the object
@@ -247,7 +247,10 @@ public final class CacheClient implements Namespace, AutoCloseable {
     control.close();
   }
 
-  /** What memory lacks: from any owner, near and idle ones first, then along the order. */
+  /**
+   * Fetches what memory lacks: from the owners, near and idle ones first, then from the other
+   * candidates.
+   */
   private Answer fetch(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     int replicas = cluster.replicasOf(range.version().name().volume());
     List<Routes.Member> order =

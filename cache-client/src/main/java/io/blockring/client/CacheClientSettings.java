@@ -11,12 +11,12 @@ import java.util.List;
  *
  * @param nodes control ports of some nodes, by default {@code HOST:7072}; the others are learnt
  * @param memoryBytes off-heap bytes of local memory; 0 keeps nothing
- * @param segmentBytes unit of local memory: a smaller read fetches this much
- * @param bytesInFlight of read-ahead and streaming, off-heap
+ * @param segmentBytes the unit of local memory: a smaller read fetches this much
+ * @param bytesInFlight the off-heap bytes for read-ahead and streaming
  * @param parallelBlocks how many blocks a bulk read fetches at once, and a stream reads ahead
  * @param credentials what the cluster's block and control ports ask for
- * @param zone this process's, to read from the nodes there first where several keep a block; empty:
- *     all are as near
+ * @param zone the zone of this process, whose nodes are preferred where several keep a block; empty
+ *     for no preference
  */
 public record CacheClientSettings(
     List<ControlAddress> nodes,
@@ -44,13 +44,13 @@ public record CacheClientSettings(
     }
   }
 
-  /** These for a cluster whose ports ask who calls. */
+  /** Returns these settings with credentials, for a cluster whose ports ask for them. */
   public CacheClientSettings withCredentials(PeerCredentials shown) {
     return new CacheClientSettings(
         nodes, memoryBytes, segmentBytes, bytesInFlight, parallelBlocks, peers, shown, zone);
   }
 
-  /** No local memory, 64 MiB in flight, 8 blocks at once. */
+  /** Returns the defaults: no local memory, 64 MiB in flight, and 8 concurrent blocks. */
   public static CacheClientSettings of(ControlAddress... nodes) {
     return new CacheClientSettings(
         List.of(nodes),

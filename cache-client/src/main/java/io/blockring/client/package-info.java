@@ -1,7 +1,8 @@
 /**
- * What applications and edges use: {@link io.blockring.client.read.Namespace} and its errors. Start
- * here; {@code object.CacheClient} is one over a cluster. The tiers behind it are in {@code read},
- * {@code peer}, {@code memory} and {@code origin}.
+ * Start here: {@link io.blockring.client.CacheClient} reads a cluster from a Java process. The
+ * subpackages hold what it is made of; nodes use them too. The module compiles for Java 21.
+ *
+ * <p>Must not live here: origins, disks, and what only a node needs.
  */
 @NullMarked
 package io.blockring.client;

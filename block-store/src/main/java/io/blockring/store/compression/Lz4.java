@@ -9,11 +9,11 @@ import net.jpountz.lz4.LZ4SafeDecompressor;
 
 /**
  * LZ4 blocks (the block format: no frame, no checksum, no length of its own). The length of the
- * plain bytes is always known from elsewhere and bounds what is written, so that no input, however
- * made, takes more memory than was set aside for it. Heap and direct buffers; any thread.
+ * plain bytes is always known from elsewhere and bounds what is written, so that no input can take
+ * more memory than was set aside for it. Takes heap and direct buffers. Safe for many threads.
  */
 public final class Lz4 {
-  /** As much as {@link #pays} looks at. */
+  /** The size of the sample that {@link #pays} compresses. */
   public static final int SAMPLE_BYTES = 64 * 1024;
 
   private static final LZ4Compressor COMPRESSOR = LZ4Factory.fastestInstance().fastCompressor();
@@ -22,7 +22,7 @@ public final class Lz4 {
 
   private Lz4() {}
 
-  /** The most that {@code plainBytes} can become. */
+  /** Returns the largest compressed size of this many bytes. */
   public static int maxCompressedBytes(int plainBytes) {
     return COMPRESSOR.maxCompressedLength(plainBytes);
   }

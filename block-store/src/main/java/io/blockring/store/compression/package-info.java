@@ -1,4 +1,4 @@
-/** LZ4 of one piece of memory. */
+/** Compresses buffers with LZ4. Must not live here: the layout of a compressed block. */
 @NullMarked
 package io.blockring.store.compression;
 

@@ -23,7 +23,7 @@ public final class DeviceCalls {
   private final ConcurrentMap<Thread, Call> calls = new ConcurrentHashMap<>();
   private final AtomicLong waitedNanos = new AtomicLong();
 
-  /** The current thread starts a call, or got an answer and starts the next call. */
+  /** Notes that the current thread starts a call, or got an answer and starts the next one. */
   public void begins() {
     calls.put(Thread.currentThread(), new Call(STAT_FILE.get(), waitedNanos()));
   }

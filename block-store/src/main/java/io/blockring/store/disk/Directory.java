@@ -31,10 +31,11 @@ public final class Directory implements AutoCloseable {
   }
 
   /**
-   * Makes the directory if need be and takes its lock, which the kernel lets go of when the process
+   * Makes the directory if need be and takes its lock, which the kernel releases when the process
    * dies.
    *
-   * @throws DirectoryInUseException when another process, or another store of this one, has it
+   * @throws DirectoryInUseException when another process, or another store of this process, has the
+   *     lock
    * @throws IOException when it cannot be made or written, or lacks what safe reuse needs
    */
   public static Directory take(Path path) throws IOException {
@@ -87,7 +88,7 @@ public final class Directory implements AutoCloseable {
     }
   }
 
-  /** Lets go of the lock. */
+  /** Releases the lock. */
   @Override
   public void close() throws IOException {
     lockFile.close();
@@ -105,7 +106,10 @@ public final class Directory implements AutoCloseable {
     }
   }
 
-  /** Without holes an extent could only be reused in place: refuse before a block is taken. */
+  /**
+   * Refuses a file system that cannot punch holes, because extents could not be reused safely
+   * there.
+   */
   private static void requireReusableRanges(Path path) throws IOException {
     Path probe = path.resolve("probe");
     try (DiskFile file = DiskFile.open(probe)) {

@@ -28,24 +28,24 @@ public final class DiskFile implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int OWNER_ONLY = 0600;
 
-  /** Set once a call is known to be missing here; races only repeat the discovery. */
+  /** Cleared once the kernel turns out to lack cachestat. A race only repeats the discovery. */
   private static volatile boolean canCountPages = true;
 
   private final Path path;
   private final int fd;
 
-  /** Of a file that is read directly: what lies around a range comes along. */
+  /** The buffer for direct reads, which must begin and end at aligned positions; else null. */
   private final @Nullable ByteBuffer aligned;
 
   private final @Nullable Arena arena;
 
-  /** Cleared once a call is known to be missing on this file system. */
+  /** Cleared once this file system turns out to lack {@code RWF_NOWAIT}. */
   private volatile boolean canReadWithoutWaiting = true;
 
   private FileChannel channel;
   private boolean isClosed;
 
-  /** Takes the result of {@code open}. */
+  /** Wraps the result of the system call {@code open}, which may be an error. */
   private DiskFile(Path path, int fd, boolean isDirect) throws IOException {
     this.path = path;
     this.fd = (int) check(fd, "open", path);
@@ -67,8 +67,8 @@ public final class DiskFile implements AutoCloseable {
   }
 
   /**
-   * Opens a file for reads that come from the device and leave the page cache alone. On a file
-   * system that knows no such reads they are as any other. For reading only, by one thread.
+   * Opens a file for reads that come from the device and leave the page cache alone. A file system
+   * without direct reads gets ordinary ones. Only the opening thread may use the file.
    */
   public static DiskFile openDirect(Path path) throws IOException {
     int flags = Kernel.O_RDONLY | Kernel.O_DIRECT | Kernel.O_CLOEXEC;
@@ -88,8 +88,8 @@ public final class DiskFile implements AutoCloseable {
   }
 
   /**
-   * For sendfile. Stays open until this file is closed; should an interrupted thread have closed
-   * it, this opens another.
+   * Returns a channel for sendfile. It stays open until this file is closed; should an interrupted
+   * thread have closed it, this opens another.
    */
   public FileChannel channel() {
     synchronized (this) {
@@ -148,10 +148,10 @@ public final class DiskFile implements AutoCloseable {
 
   /**
    * Asks the kernel to begin reading a range into the page cache, all of it at once, and does not
-   * wait for it: a device that takes long for each read then takes that long once.
+   * wait for it: on a device with a high latency the reader then waits only once.
    */
   public void readAhead(long position, long length) {
-    // More in one call than the device takes in one request is not begun.
+    // The kernel ignores what exceeds one request to the device, so we ask in parts.
     for (long at = position; at < position + length; at += READ_AHEAD_BYTES) {
       Kernel.advise(fd, at, Math.min(READ_AHEAD_BYTES, position + length - at), Kernel.WILLNEED);
     }
@@ -237,7 +237,7 @@ public final class DiskFile implements AutoCloseable {
    * <p>The pages are counted first, because even a read that does not wait ({@code RWF_NOWAIT})
    * begins to read missing pages.
    *
-   * @return false when it is not; the buffer is as it was then, but for its bytes
+   * @return false when it is not; the position is then unchanged, but the content is undefined
    */
   public boolean readNonBlocking(ByteBuffer target, long position) throws IOException {
     int wanted = target.remaining();
@@ -273,7 +273,7 @@ public final class DiskFile implements AutoCloseable {
     return (position + length - 1) / Kernel.PAGE_BYTES - position / Kernel.PAGE_BYTES + 1;
   }
 
-  /** Below 0 when the kernel cannot count them. */
+  /** Counts the cached pages of a range; negative when the kernel cannot count them. */
   private long cachedPages(long position, long length) {
     if (!canCountPages) {
       return -1;

@@ -160,10 +160,10 @@ final class Kernel {
     result(state -> (int) FADVISE.invokeExact(fd, position, length, advice));
   }
 
-  /** Like {@link #pread}, of what can be had without the device: fewer bytes, or -EAGAIN. */
+  /** Like {@link #pread}, but never waits for the device: it returns fewer bytes, or -EAGAIN. */
   static long preadWithoutWaiting(int fd, MemorySegment target, long position) {
     try (Arena arena = Arena.ofConfined()) {
-      // In one piece, since small hits come by here: a vector of one, and the state.
+      // Small hits pass here, so one allocation holds both the iovec and the errno state.
       MemorySegment all = arena.allocate(16 + STATE.byteSize(), 8);
       MemorySegment vector = all.asSlice(0, 16);
       MemorySegment state = all.asSlice(16);
@@ -202,7 +202,8 @@ final class Kernel {
   /** How many pages of a range are in the page cache. */
   static long cachedPages(int fd, long position, long length) {
     try (Arena arena = Arena.ofConfined()) {
-      // In one piece, since every hit comes by here: two longs of the range, five of the counts.
+      // Every hit passes here, so one allocation holds the range (2 longs), the counts (5 longs)
+      // and the errno state.
       MemorySegment all = arena.allocate(56 + STATE.byteSize(), 8);
       MemorySegment range = all.asSlice(0, 16);
       MemorySegment counts = all.asSlice(16, 40);

@@ -24,12 +24,12 @@ public final class KernelException extends IOException {
     this.errno = errno;
   }
 
-  /** Whether the kernel does not do what was asked, here or at all. */
+  /** Whether the error is EINVAL, with which a file system refuses direct reads. */
   public boolean isInvalidArgument() {
     return errno == EINVAL;
   }
 
-  /** Whether the file system or a quota is full: others' space, not a fault of the device. */
+  /** Whether the file system or a quota is full, which is no fault of the device. */
   public static boolean isOutOfSpace(IOException e) {
     return e instanceof KernelException kernel
         && (kernel.errno == ENOSPC || kernel.errno == EDQUOT);

@@ -19,7 +19,7 @@ public final class Eviction {
 
   public static final int MAX_SHARES = Links.SHARE_LIMIT;
 
-  /** Marks are from 0 to one below this. */
+  /** Every mark is at least 0 and below this. */
   public static final int MARKS = Links.MARK_LIMIT;
 
   private static final int MAX_RECENT = 64;
@@ -53,7 +53,7 @@ public final class Eviction {
   private final IntToLongFunction fingerprints;
   private final Order[] orders = new Order[MAX_SHARES];
 
-  /** The last used fingerprints, by hash: a block read in a thousand small ranges was used once. */
+  /** The last used fingerprints, so that a block read in a thousand ranges counts as used once. */
   private final long[] recent;
 
   private final int firstEntries;
@@ -72,10 +72,10 @@ public final class Eviction {
   private long periodBytes;
 
   /**
-   * For entries 0 to {@code entries} - 1.
+   * Creates an eviction for the entries 0 to {@code entries} - 1.
    *
    * @param entryBytes the size of a full entry
-   * @param copyFraction of all evictable bytes; copies above it are evicted first
+   * @param copyFraction the part of all evictable bytes above which copies are evicted first
    * @param fingerprints names what an entry holds now; asked only for entries that were added
    */
   public Eviction(
@@ -280,7 +280,9 @@ public final class Eviction {
     return victim == NONE ? leastUsedOwned(one -> true, mayGo) : victim;
   }
 
-  /** Copies compete by their last use: by use counts, every new copy would evict the one before. */
+  /**
+   * Copies compete by their last use. Under use counts, every new copy would evict the one before.
+   */
   private int victimAmong(
       IntPredicate isAsked, IntPredicate givesOwned, boolean areCopiesFirst, IntPredicate mayGo) {
     int copy = oldestCopy(isAsked, mayGo);

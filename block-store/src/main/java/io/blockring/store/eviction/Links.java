@@ -3,19 +3,19 @@ package io.blockring.store.eviction;
 import java.util.Arrays;
 
 /**
- * Where each entry is linked into which list of which share, and a small number that is kept for
- * its owner: 8 bytes an entry, shared by the orders of all shares, as an entry is in one of them.
+ * The links of the doubly linked lists, with each entry's list, share and mark: 8 bytes an entry.
+ * All orders use the same arrays, because an entry is in only one of them.
  */
 final class Links {
   static final int NONE = -1;
 
-  /** Entries must be fewer. */
+  /** The number of entries must stay below this. */
   static final int ENTRY_LIMIT = (1 << 24) - 1;
 
-  /** Shares must be fewer. */
+  /** The number of shares must stay below this. */
   static final int SHARE_LIMIT = 1 << 8;
 
-  /** Marks must be smaller. */
+  /** Every mark is below this. */
   static final int MARK_LIMIT = 1 << 5;
 
   private static final int ENTRY_BITS = 24;
@@ -23,12 +23,10 @@ final class Links {
   private static final int LIST_MASK = 7 << ENTRY_BITS;
   private static final int MARK_SHIFT = 27;
 
-  /**
-   * Towards the more recently used. Above it the list's number + 1, 0: in no list; then the mark.
-   */
+  /** Packs the next newer entry, the list's number + 1 (0 for none), and the mark. */
   private int[] newer = {};
 
-  /** Above it the share. */
+  /** Packs the next older entry and the share. */
   private int[] older = {};
 
   Links(int entries) {

@@ -11,20 +11,20 @@ import java.util.Map;
  * Saemundsson, Ahmad and Park, USENIX ATC 2017). About 0.6 MiB whatever the size of the store.
  */
 final class PolicyChoice {
-  private static final int LARGEST_SHADOW = 1024;
+  private static final int MAX_SHADOW = 1024;
 
   /** Hits count half after this many uses per entry of a shadow. */
   private static final int HALF_LIFE = 60;
 
   private static final int MIN_ENTRIES = 20;
 
-  /** Another policy must have hit more by this, so that equals do not alternate. */
+  /** Another policy must lead by this factor, so that equally good policies do not alternate. */
   private static final double LEAD = 1.01;
 
   private static final int SAMPLE_BITS = 24;
 
   /** Scores are scaled down before a double could lose the last hit. */
-  private static final double LARGEST_WEIGHT = 1e30;
+  private static final double MAX_WEIGHT = 1e30;
 
   private final List<Shadow> shadows;
   private final double[] scores;
@@ -34,14 +34,14 @@ final class PolicyChoice {
   private int best;
 
   PolicyChoice(int entries, UseCounts counts) {
-    int size = Math.min(entries, LARGEST_SHADOW);
+    int size = Math.min(entries, MAX_SHADOW);
     this.shadows = Policy.ALL.stream().map(policy -> new Shadow(size, policy, counts)).toList();
     this.scores = new double[shadows.size()];
     this.sampled = ((long) size << SAMPLE_BITS) / entries;
     this.growth = Math.pow(2, 1.0 / (HALF_LIFE * Math.max(size, MIN_ENTRIES)));
   }
 
-  /** The policy to follow, now that this was used. */
+  /** Counts a use of this fingerprint, and returns the policy to follow from now on. */
   Policy after(long fingerprint) {
     if ((fingerprint * 0x9E37_79B9_7F4A_7C15L) >>> (Long.SIZE - SAMPLE_BITS) < sampled) {
       // Instead of old hits counting less, new ones count more.
@@ -62,7 +62,7 @@ final class PolicyChoice {
       }
     }
     best = leader;
-    if (weight > LARGEST_WEIGHT) {
+    if (weight > MAX_WEIGHT) {
       for (int i = 0; i < scores.length; i++) {
         scores[i] /= weight;
       }
@@ -82,7 +82,7 @@ final class PolicyChoice {
       order.follow(policy);
     }
 
-    /** Uses a block, and brings it in where it is missing: whether it was there. */
+    /** Uses a block, and adds it if it is missing. Returns whether it was there. */
     boolean isHit(long fingerprint) {
       Integer held = entries.get(fingerprint);
       if (held != null) {

@@ -19,18 +19,18 @@ final class SegmentedOrder {
   private static final int PROTECTED = 2;
   private static final int LISTS = 3;
 
-  /** Entries moved from list to list in one call: bounds how long a change of policy can hold. */
+  /** The most entries that one call moves between lists, so that a new policy causes no pause. */
   private static final int MAX_MOVES = 64;
 
-  /** Entries passed over in one list because they may not go. */
+  /** The most entries that a search skips in one list because they may not be evicted. */
   private static final int MAX_PASSED = 1024;
 
-  /** A newcomer as often used as this is sometimes let in though it does not lead. */
+  /** A newcomer with this many uses is sometimes admitted although the resident has as many. */
   private static final int WARM = 6;
 
   private static final int WARM_ODDS = 128;
 
-  /** How often, in a loop, a newcomer is let in for one that seems unused. */
+  /** Under a margin, one newcomer in this many replaces a resident that seems unused. */
   private static final int UNUSED_ODDS = 8;
 
   private final IntToLongFunction fingerprints;
@@ -48,7 +48,7 @@ final class SegmentedOrder {
     this(new Links(entries), fingerprints, counts);
   }
 
-  /** Over entries of which others may be linked into other orders. */
+  /** Creates an order that shares its links with other orders. */
   SegmentedOrder(Links links, IntToLongFunction fingerprints, UseCounts counts) {
     this.links = links;
     this.fingerprints = fingerprints;
@@ -63,7 +63,7 @@ final class SegmentedOrder {
     return sizes[WINDOW] + sizes[PROBATION] + sizes[PROTECTED];
   }
 
-  /** An entry that is in no list becomes the newest of the window. */
+  /** Adds an entry, which must be in no list, as the newest of the window. */
   void add(int entry) {
     push(WINDOW, entry);
     settle();
@@ -89,7 +89,9 @@ final class SegmentedOrder {
     settle();
   }
 
-  /** An entry that is in no list goes on probation: under LRU it leaves before the window. */
+  /**
+   * Adds an entry, which must be in no list, on probation: under LRU it leaves before the window.
+   */
   void addUnused(int entry) {
     push(PROBATION, entry);
   }
@@ -112,7 +114,9 @@ final class SegmentedOrder {
     sizes[list]--;
   }
 
-  /** The entry to do without, still in its list; {@link #NONE} when none of those seen may go. */
+  /**
+   * Returns the entry to evict, which stays in its list; {@link #NONE} when the search found none.
+   */
   int victim(IntPredicate mayGo) {
     boolean isWindowFull = sizes[WINDOW] >= policy.window(size());
     int candidate = isWindowFull ? oldest(WINDOW, mayGo) : NONE;
@@ -139,8 +143,8 @@ final class SegmentedOrder {
       return true;
     }
     if (policy.margin() > 0) {
-      // A loop's residents are all used now and then. What is left of other days is not, and
-      // must go though no newcomer of a new loop can lead it by a margin.
+      // The residents of a running loop are all used now and then. Those of an earlier loop are
+      // not, and must go even though no newcomer can lead them by the margin.
       return residentUses == 0 && isOneIn(UNUSED_ODDS);
     }
     // Otherwise anyone who knows the counters' hashes could keep everything else out.
@@ -189,7 +193,7 @@ final class SegmentedOrder {
     sizes[list]++;
   }
 
-  /** A power of two. */
+  /** Returns true once in {@code odds} calls, at random. The odds must be a power of two. */
   private boolean isOneIn(int odds) {
     random ^= random << 13;
     random ^= random >>> 17;
@@ -198,17 +202,16 @@ final class SegmentedOrder {
   }
 
   /**
-   * What an order of eviction can be set to.
+   * The parameters of an eviction order.
    *
    * @param windowPercent share of the entries for newcomers, which are in order of last use: 100 is
    *     LRU, 1 leaves nearly all to blocks that were read again
    * @param margin by how many uses a newcomer must lead the one it would replace: above 0 a loop
-   *     larger than the store keeps what it has instead of replacing it by its like
+   *     larger than the store keeps what it has instead of replacing it with blocks that are no
+   *     more useful
    */
   record Policy(int windowPercent, int margin) {
-    /**
-     * From trusting the last use to distrusting all newcomers. The first is where a store starts.
-     */
+    /** The policies, from plain LRU to the strictest admission. A store starts with the first. */
     static final List<Policy> ALL =
         List.of(
             new Policy(100, 0),

@@ -7,13 +7,13 @@ package io.blockring.store.eviction;
  * whole table to be halved.
  */
 final class UseCounts {
-  /** Counts stop here. */
-  static final int MOST = 15;
+  /** The highest count. */
+  static final int MAX_COUNT = 15;
 
   private static final int ROWS = 4;
   private static final int COUNTERS_IN_WORD = 16;
 
-  /** Four counters a fingerprint, two bytes an entry; the least is 32 KiB. */
+  /** Four counters take two bytes an entry. The smallest table has 32 KiB. */
   private static final int COUNTERS_PER_ENTRY = 4;
 
   private static final int MIN_COUNTERS = 1 << 16;
@@ -44,23 +44,25 @@ final class UseCounts {
     usesPerLap = (long) USES_PER_AGEING * Math.max(entries, MIN_ENTRIES);
   }
 
-  /** At most {@link #MOST}; never less than the truth since the last ageing. */
+  /**
+   * Estimates the uses since the last ageing. It may be too high, and stops at {@link #MAX_COUNT}.
+   */
   int of(long fingerprint) {
-    int least = MOST;
+    int least = MAX_COUNT;
     for (int row = 0; row < ROWS; row++) {
       long counter = counter(fingerprint, row);
-      least = Math.min(least, (int) (words[word(counter)] >>> shift(counter)) & MOST);
+      least = Math.min(least, (int) (words[word(counter)] >>> shift(counter)) & MAX_COUNT);
     }
     return least;
   }
 
   void add(long fingerprint) {
     int least = of(fingerprint);
-    for (int row = 0; least < MOST && row < ROWS; row++) {
+    for (int row = 0; least < MAX_COUNT && row < ROWS; row++) {
       long counter = counter(fingerprint, row);
       int word = word(counter);
-      // Twice the same counter in two rows: the second finds it raised.
-      if (((words[word] >>> shift(counter)) & MOST) == least) {
+      // If two rows name the same counter, the second finds it raised already.
+      if (((words[word] >>> shift(counter)) & MAX_COUNT) == least) {
         words[word] += 1L << shift(counter);
       }
     }

@@ -11,7 +11,7 @@ class UseCountsTest {
     for (int uses = 1; uses <= 20; uses++) {
       for (long block = 1; block <= 100; block++) {
         counts.add(block);
-        assertThat(counts.of(block)).isGreaterThanOrEqualTo(Math.min(uses, UseCounts.MOST));
+        assertThat(counts.of(block)).isGreaterThanOrEqualTo(Math.min(uses, UseCounts.MAX_COUNT));
       }
     }
   }

@@ -22,7 +22,7 @@ import org.yaml.snakeyaml.representer.Representer;
 /**
  * The contexts of one file: {@code current} and {@code contexts}, each with {@code addresses} and
  * perhaps {@code tokenFile}, {@code caFile} and {@code readerTokenFile}. No secrets belong in it. A
- * missing file has no contexts; a wrong one is never half understood. Methods throw {@link
+ * missing file has no contexts; a file with an error is refused as a whole. Methods throw {@link
  * ContextException}. Needs SnakeYAML, which the command line and the mount bring along.
  */
 public final class ContextFile {
@@ -40,7 +40,7 @@ public final class ContextFile {
   /**
    * One cluster.
    *
-   * @param addresses of the admin API, as {@code [http[s]://]HOST[:PORT]}
+   * @param addresses the addresses of the admin API, as {@code [http[s]://]HOST[:PORT]}
    * @param readerTokenFile the token for mounts; empty for none
    */
   public record Context(List<String> addresses, LoginFiles files, String readerTokenFile) {
@@ -108,7 +108,7 @@ public final class ContextFile {
   }
 
   /**
-   * @param known empty when any name will do
+   * @param known the allowed keys; empty to allow any
    */
   private static Map<String, Object> map(Path path, String what, Object tree, Set<String> known) {
     if (!(tree instanceof Map<?, ?> map)) {
@@ -138,12 +138,12 @@ public final class ContextFile {
     return new ContextException(ContextException.Kind.INVALID, path + " " + message);
   }
 
-  /** Names, sorted. */
+  /** The names of the contexts, sorted. */
   public List<String> names() {
     return List.copyOf(contexts.keySet());
   }
 
-  /** Empty when none is chosen. */
+  /** The name of the current context; empty when none is chosen. */
   public String current() {
     return current;
   }
@@ -166,7 +166,7 @@ public final class ContextFile {
     return found;
   }
 
-  /** Makes or replaces one. The first becomes the current one. */
+  /** Adds or replaces a context. The first context becomes the current one. */
   public void set(String name, Context context) {
     contexts.put(name, context);
     current = current.isEmpty() ? name : current;
@@ -183,7 +183,7 @@ public final class ContextFile {
     current = current.equals(name) ? "" : current;
   }
 
-  /** Replaces the file at once or not at all; comments in it are lost. */
+  /** Replaces the file atomically; comments in it are lost. */
   public void write() {
     Map<String, Object> top = new LinkedHashMap<>();
     if (!current.isEmpty()) {

@@ -15,7 +15,7 @@ public sealed interface PeerCredentials {
   /** The ports ask for nothing. */
   record None() implements PeerCredentials {}
 
-  /** Tokens, for a network where nobody listens in. The first is proved; a node accepts all. */
+  /** Tokens, for a network without eavesdroppers. A caller uses the first; a node accepts all. */
   record Token(Supplier<List<PeerToken>> tokens) implements PeerCredentials {
     /** Begins the handshake with a node, which was dialled under the name {@code host}. */
     public TokenHandshake connect(String host, InetSocketAddress node) {

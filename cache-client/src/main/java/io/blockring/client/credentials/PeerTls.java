@@ -10,10 +10,10 @@ import javax.net.ssl.TrustManager;
 
 /** TLS both ways between members and clients of one cluster: version 1.3 only. */
 public final class PeerTls {
-  /** The only one that is spoken. */
+  /** The only version of TLS that is allowed. */
   public static final String PROTOCOL = "TLSv1.3";
 
-  /** How long a session may be taken up again, in seconds. */
+  /** How long a session may be resumed, in seconds. */
   public static final int SESSION_SECONDS = 600;
 
   private static final String[] PROTOCOLS = {PROTOCOL};
@@ -27,7 +27,7 @@ public final class PeerTls {
     this.authority = authority;
     this.context = SSLContext.getInstance("TLS");
     context.init(new KeyManager[] {identity}, new TrustManager[] {authority}, null);
-    // A session that goes on is not asked for its certificate again.
+    // A resumed session does not show its certificate again.
     context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
   }
 
@@ -45,7 +45,7 @@ public final class PeerTls {
     }
   }
 
-  /** For libraries that make their own context. */
+  /** The certificate and key, for libraries that make their own context. */
   public TlsIdentity identity() {
     return identity;
   }
@@ -54,7 +54,7 @@ public final class PeerTls {
     return authority;
   }
 
-  /** The accepting side: a caller that shows no certificate of the authority gets no further. */
+  /** Creates the engine of a port, which refuses callers without a certificate of the authority. */
   public SSLEngine serverEngine() {
     SSLEngine engine = context.createSSLEngine();
     engine.setEnabledProtocols(PROTOCOLS);
@@ -63,7 +63,7 @@ public final class PeerTls {
     return engine;
   }
 
-  /** The connecting side. Host and port only name a session to go on with. */
+  /** Creates the engine of a caller. The host and the port only name a session to resume. */
   public SSLEngine clientEngine(String host, int port) {
     SSLEngine engine = context.createSSLEngine(host, port);
     engine.setUseClientMode(true);

@@ -59,7 +59,7 @@ final class PemFile {
       byte[] encoded = Base64.getMimeDecoder().decode(matcher.group(1));
       return privateKey(new PKCS8EncodedKeySpec(encoded));
     } catch (GeneralSecurityException | IllegalArgumentException e) {
-      // The cause might say what is in it.
+      // The cause is left out, because it might quote the key.
       throw new IOException(file + " has a private key that is not one of " + ALGORITHMS);
     }
   }
@@ -70,13 +70,13 @@ final class PemFile {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(encoded);
       } catch (GeneralSecurityException e) {
-        // Of another kind.
+        // The key is of another algorithm.
       }
     }
     throw new GeneralSecurityException("none fits");
   }
 
-  /** Two files are replaced one after the other; in between they do not belong together. */
+  /** Checks that a key belongs to a certificate. During a rotation it does not, for a moment. */
   static void requirePair(Path certificate, PublicKey known, Path key, PrivateKey secret)
       throws IOException {
     String algorithm =
@@ -98,12 +98,12 @@ final class PemFile {
         return;
       }
     } catch (GeneralSecurityException e) {
-      // No pair, reported below.
+      // They are no pair, which is reported below.
     }
     throw new IOException(certificate + " is not the certificate of the key in " + key);
   }
 
-  /** For messages: an RSA key below what peers accept is refused here, where it can be changed. */
+  /** Refuses an RSA key that peers would reject, so that the error names the file to change. */
   static void requireStrong(Path key, PrivateKey secret) throws IOException {
     if (secret instanceof RSAPrivateKey rsa && rsa.getModulus().bitLength() < 2048) {
       throw new IOException(

@@ -31,7 +31,7 @@ public final class TlsIdentity extends X509ExtendedKeyManager {
   /**
    * Reads the files.
    *
-   * @param certificate with the chain behind it, the leaf first
+   * @param certificate a PEM file with the certificate first, then its chain
    * @param key PKCS #8, not encrypted, permissions 0600 or 0640
    * @throws IOException when they cannot be used; names the file and what is wrong
    */

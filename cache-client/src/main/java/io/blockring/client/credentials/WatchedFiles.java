@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A value made of files, made again when one of them has changed: an operator who rotates a secret
- * replaces the file and nothing else. If the files cannot be used, the value stays and a warning is
- * logged. They are then read again at every check, because the cause may end without a change to
- * the files. A virtual thread checks them once a second, until this object is unreachable, so a
- * caller never waits for a disk. Safe for many threads.
+ * A value that is read from files, and read again when one of them changes, so an operator rotates
+ * a secret by replacing its file. If the new files cannot be used, the old value stays, a warning
+ * is logged, and they are read again every second. A virtual thread checks the files once a second,
+ * and ends when this object is no longer referenced. So {@link #get} never waits for a disk. Safe
+ * for many threads.
  */
 public final class WatchedFiles<T> implements Supplier<T> {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
@@ -43,7 +43,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
   @GuardedBy("this")
   private @Nullable String problem;
 
-  /** Looks only on request. */
+  /** Creates a value that changes only when {@link #look} is called. */
   WatchedFiles(List<Path> files, Reader<T> reader) throws IOException {
     this.files = List.copyOf(files);
     this.reader = reader;
@@ -78,7 +78,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
   }
 
   synchronized void look() {
-    // Before reading: what changes while it is read is read again.
+    // The stamps are taken first, so that a change during the reading causes another reading.
     String now = stamps();
     if (!now.equals(stamps) || problem != null) {
       stamps = now;

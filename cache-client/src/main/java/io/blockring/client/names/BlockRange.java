@@ -5,7 +5,7 @@ import java.util.Objects;
 /**
  * Some bytes of one block of one version.
  *
- * @param offset of the first byte, from the start of the block
+ * @param offset the position of the first byte in the block
  * @param length at least 1, within the block
  */
 public record BlockRange(Version version, int blockIndex, int offset, int length) {
@@ -36,7 +36,7 @@ public record BlockRange(Version version, int blockIndex, int offset, int length
     return version.block(blockIndex);
   }
 
-  /** Bytes of the whole block that this is a part of. */
+  /** The length of the whole block. */
   public int blockLength() {
     return version.blockLength(blockIndex);
   }

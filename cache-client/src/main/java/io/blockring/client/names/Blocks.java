@@ -8,7 +8,7 @@ public final class Blocks {
    */
   public static final int CELL_BYTES = 4 * 1024;
 
-  /** Bytes of a block where the volume says nothing else. */
+  /** The size of a block, unless its volume sets another. */
   public static final int DEFAULT_BLOCK_BYTES = 4 * 1024 * 1024;
 
   private Blocks() {}

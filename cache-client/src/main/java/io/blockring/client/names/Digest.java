@@ -10,8 +10,8 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The first 128 bits of a SHA-256 over length-prefixed fields: names bytes for ever, so that equal
- * digests may be taken for equal fields.
+ * The first 128 bits of a SHA-256 over length-prefixed fields. Collisions are so unlikely that
+ * equal digests are taken to mean equal fields.
  */
 public record Digest(long high, long low) implements Comparable<Digest> {
 

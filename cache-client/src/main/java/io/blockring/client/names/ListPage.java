@@ -16,17 +16,18 @@ public record ListPage(
     List<Entry> entries, String nextStartAfter, long asOfEpochMillis, boolean isSortedHere) {
 
   /**
-   * A delimiter for callers who only ask whether a prefix has any name. It folds nothing, and
-   * spares a bucket without order a scan of the whole prefix. The page cannot be continued.
+   * A delimiter for callers who only ask whether a prefix has any name. It groups no names into
+   * prefixes, and spares an unordered bucket a scan of the whole prefix. The page cannot be
+   * continued.
    */
   public static final String ANY_NAME = "\0";
 
-  /** A page of an origin or index that lists in key order. */
+  /** Creates a page of an origin or index that lists in key order. */
   public ListPage(List<Entry> entries, String nextStartAfter, long asOfEpochMillis) {
     this(entries, nextStartAfter, asOfEpochMillis, false);
   }
 
-  /** What the origin says now. */
+  /** Creates a page that the origin has just listed. */
   public ListPage(List<Entry> entries, String nextStartAfter) {
     this(entries, nextStartAfter, 0);
   }

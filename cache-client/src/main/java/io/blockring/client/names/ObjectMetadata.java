@@ -39,7 +39,7 @@ public record ObjectMetadata(
         contentType.isEmpty() ? Map.of() : Map.of(CONTENT_TYPE, contentType));
   }
 
-  /** Empty when unknown. */
+  /** The content type; empty when unknown. */
   public String contentType() {
     return headers.getOrDefault(CONTENT_TYPE, "");
   }

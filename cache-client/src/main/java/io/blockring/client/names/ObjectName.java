@@ -23,8 +23,8 @@ public record ObjectName(VolumeId volume, String key) {
   }
 
   /**
-   * What placement hashes: volume and key, never the identity, so that owners are known before any
-   * metadata.
+   * Returns where this key's blocks go. That depends on the volume and the key, never on the
+   * identity, so the owners are known before any metadata is.
    */
   public Placement placement() {
     return new Placement(Digest.of("place", volume.toString(), key));

@@ -20,7 +20,7 @@ public final class Version {
 
   /**
    * @param size bytes of the whole object
-   * @param blockBytes of the volume; part of the volume's id
+   * @param blockBytes the volume's block size, which is part of the volume's id
    */
   public Version(ObjectName name, Identity identity, long size, int blockBytes) {
     if (size < 0 || size > (long) Integer.MAX_VALUE * blockBytes) {
@@ -56,8 +56,8 @@ public final class Version {
   }
 
   /**
-   * A version of which only the digest is known, as a store knows it. It is good for this one
-   * block, its key and its length. It has no name and no place in the ring.
+   * Returns a version of which only the digest is known, as in a store. It gives the key and the
+   * length of this one block, but has no name and no place on the ring.
    */
   public static Version unnamed(Digest digest, int blockIndex, int blockLength) {
     if (blockIndex < 0 || blockLength <= 0) {
@@ -103,7 +103,7 @@ public final class Version {
     return (int) ((size + blockBytes - 1) / blockBytes);
   }
 
-  /** Bytes of this block: {@link #blockBytes} but for the last. */
+  /** The length of this block: {@link #blockBytes}, except for the last block. */
   public int blockLength(int index) {
     Objects.checkIndex(index, blockCount());
     return (int) Math.min(blockBytes, size - (long) index * blockBytes);

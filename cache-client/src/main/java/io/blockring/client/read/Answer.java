@@ -10,11 +10,12 @@ public sealed interface Answer {
   /** Every byte was committed. */
   record Complete() implements Answer {}
 
-  /** It does not have the block; nothing was committed. */
+  /** The source does not have the block; nothing was committed. */
   record Absent(String reason) implements Answer {}
 
   /**
-   * It failed. What was committed before stands; the next source goes on at the first missing byte.
+   * The source failed. What was committed before stands; the next source goes on at the first
+   * missing byte.
    *
    * @param reason for people: what happened, to what, with values and limits
    */
@@ -27,7 +28,7 @@ public sealed interface Answer {
   record Changed(String reason) implements Answer {}
 
   /**
-   * The source is well but will not take this now: too much in flight. Final, because asking
+   * The source is healthy, but has too much in flight. This answer is final, because asking
    * elsewhere would only move the load and fill the block twice.
    */
   record Busy(String reason, Duration retryAfter) implements Answer {}

@@ -32,7 +32,7 @@ public final class ArrivingBlock implements ByteSink {
   private volatile @Nullable ByteBuffer buffer;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition progress = lock.newCondition();
-  // Called outside of the lock.
+  // The listeners are called outside of the lock.
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /** No waiting reader has enough before this many bytes have arrived. */
@@ -43,7 +43,7 @@ public final class ArrivingBlock implements ByteSink {
   private volatile TierName deepest = TierName.MEMORY;
   private volatile @Nullable Answer outcome;
 
-  /** Arrives from its front. */
+  /** Creates a block that arrives from its first byte on. */
   public ArrivingBlock(int length) {
     this(length, 0);
   }
@@ -57,9 +57,9 @@ public final class ArrivingBlock implements ByteSink {
   }
 
   /**
-   * Gives it room, before the first claim.
+   * Sets the block's buffer. Call it before the first claim.
    *
-   * @param room at least {@link #length} bytes from its position 0; written here only
+   * @param room has at least the block's length from position 0 on; only this block writes to it
    */
   public void begin(ByteBuffer room) {
     if (room.capacity() < length) {
@@ -74,17 +74,17 @@ public final class ArrivingBlock implements ByteSink {
     return first;
   }
 
-  /** How many bytes are there and final, wherever. */
+  /** How many bytes have arrived in all. */
   public int arrived() {
     return arrived;
   }
 
-  /** How many bytes from this one on are there and final, without a gap. */
+  /** How many bytes have arrived without a gap from this offset on. */
   public int availableFrom(int offset) {
     return reach(offset, arrived) - offset;
   }
 
-  /** Behind the last byte that is there without a gap from {@code offset} on. */
+  /** Returns the end of the bytes that are there without a gap from {@code offset} on. */
   private int reach(int offset, int count) {
     int tail = length - first;
     if (offset >= first) {
@@ -98,7 +98,7 @@ public final class ArrivingBlock implements ByteSink {
     return deepest;
   }
 
-  /** Null while it arrives. After it is set, no more bytes come. */
+  /** How the block ended; null while it is still arriving. */
   public @Nullable Answer outcome() {
     return outcome;
   }
@@ -118,7 +118,7 @@ public final class ArrivingBlock implements ByteSink {
     publish(() -> arrived += bytes);
   }
 
-  /** Ends it. The first call counts. */
+  /** Ends the block with this outcome. Only the first call counts. */
   public void finish(Answer answer) {
     publish(
         () -> {
@@ -129,7 +129,7 @@ public final class ArrivingBlock implements ByteSink {
   }
 
   /**
-   * A read-only view.
+   * Returns a read-only view of bytes that have arrived.
    *
    * @throws IndexOutOfBoundsException beyond what is there
    */
@@ -178,7 +178,7 @@ public final class ArrivingBlock implements ByteSink {
   /**
    * Waits until the byte at {@code offset} is there, or will not come, or the deadline.
    *
-   * @param end behind the last byte that the reader wants
+   * @param end the position after the last byte that the reader wants
    * @param isBatched whether to wait up to 10 ms for more bytes; false for a reader's first bytes
    * @return the end of the wanted bytes that are there; {@code offset} when none came
    */
@@ -201,7 +201,8 @@ public final class ArrivingBlock implements ByteSink {
         if (nanos <= 0) {
           break;
         }
-        // Bytes behind the middle where the block began are there before the gap to them closes.
+        // A reader before the starting byte cannot tell how many bytes it lacks: later ones may
+        // have arrived already.
         int missing = offset < first ? 1 : end - reach(offset, arrived);
         awaited = Math.min(awaited, arrived + missing);
         progress.await(nanos, TimeUnit.NANOSECONDS);

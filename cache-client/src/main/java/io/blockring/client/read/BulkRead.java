@@ -11,8 +11,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several ranges into their places in one buffer at once, on virtual threads. The first failure
- * stops the rest, and no thread writes into the buffer after {@link #run} has returned.
+ * Reads several ranges concurrently into their places in one buffer, on virtual threads. The first
+ * failure stops the rest, and no thread writes into the buffer after {@link #run} has returned.
  */
 final class BulkRead {
 
@@ -79,7 +79,7 @@ final class BulkRead {
   }
 
   /**
-   * Waits to the end even when interrupted: pieces then stop at their next claim, so that is short.
+   * Waits for a thread even when interrupted. That is short: pieces then stop at their next claim.
    */
   private void join(Thread thread) {
     boolean wasInterrupted = false;

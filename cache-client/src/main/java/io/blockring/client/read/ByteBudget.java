@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The bytes a process may have in flight: fills, read-ahead, replies in the making. One per
  * process. Buffers are direct, made when first needed and kept.
  *
- * <p>Who must have a buffer waits a bounded time and is then refused; who would only like one
- * (read-ahead), or holds it while it waits for another member, never takes the last quarter.
+ * <p>A caller that needs a buffer waits a bounded time and is then refused. Read-ahead, and work
+ * that holds its buffer while it waits for another member, never gets the last quarter.
  */
 public final class ByteBudget {
   private static final long SPARE_PAUSE_MILLIS = 10;
@@ -30,7 +30,7 @@ public final class ByteBudget {
 
   /**
    * @param totalBytes what may be in flight; rounded down to whole buffers, of which there must be
-   *     4
+   *     at least 4
    * @param bufferBytes the largest block of any volume
    */
   public ByteBudget(long totalBytes, int bufferBytes) {
@@ -45,7 +45,7 @@ public final class ByteBudget {
   }
 
   /**
-   * A buffer to fill, cleared, waiting for one at most this long.
+   * Borrows a cleared buffer, and waits at most this long for one.
    *
    * @return null when none came free in time; the refusal is counted
    */
@@ -62,8 +62,9 @@ public final class ByteBudget {
   }
 
   /**
-   * As {@link #borrow}, but never of the last quarter: for work that waits for another member,
-   * whose own work may wait for this one's. So what waits for nobody always finds a buffer.
+   * Like {@link #borrow}, but leaves the last quarter free. Use it for work that waits for another
+   * member, whose own work may wait for this node: work that waits for nobody then always finds a
+   * buffer.
    *
    * @return null when none came free in time; the refusal is counted
    */
@@ -80,7 +81,9 @@ public final class ByteBudget {
     return loan;
   }
 
-  /** A buffer for work nobody waits for: null at once when the process is busy. */
+  /**
+   * Borrows a buffer for work that nobody waits for. Returns null at once when the process is busy.
+   */
   public @Nullable Loan borrowIfQuiet() {
     synchronized (free) { // Two at once would both take the last that they may have.
       if (!isQuiet() || !free.tryAcquire()) {
@@ -99,7 +102,7 @@ public final class ByteBudget {
     return (long) buffers * bufferBytes;
   }
 
-  /** That may be on loan at once. */
+  /** The number of buffers that may be on loan at once. */
   public int buffers() {
     return buffers;
   }
@@ -122,7 +125,7 @@ public final class ByteBudget {
     return ByteBuffer.allocateDirect(bufferBytes);
   }
 
-  /** A buffer until it is closed; closing twice is harmless. */
+  /** A borrowed buffer, which closing gives back. Closing twice is harmless. */
   public final class Loan implements AutoCloseable {
     @GuardedBy("idle")
     private @Nullable ByteBuffer buffer;

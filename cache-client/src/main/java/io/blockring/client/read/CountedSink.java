@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Passes bytes on and knows how many, and from how deep, so that the next tier knows where to go
- * on. Used by one thread.
+ * Passes bytes on, and notes their number and their deepest tier, so that the next tier knows where
+ * to continue. Used by one thread.
  */
 public final class CountedSink implements ByteSink {
   private final ByteSink reader;

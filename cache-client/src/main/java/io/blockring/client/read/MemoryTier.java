@@ -26,7 +26,7 @@ public final class MemoryTier {
   private final Cache<SegmentKey, SegmentPool.Segment> segments;
 
   /**
-   * @param totalBytes off-heap; 0 keeps nothing
+   * @param totalBytes the off-heap memory to use; 0 keeps nothing
    * @param segmentBytes a multiple of the cell size
    */
   public MemoryTier(long totalBytes, int segmentBytes) {
@@ -78,7 +78,7 @@ public final class MemoryTier {
     }
   }
 
-  /** Bytes kept now, about. */
+  /** An estimate of the bytes that are kept now. */
   public long bytes() {
     return segments.estimatedSize() * segmentBytes;
   }

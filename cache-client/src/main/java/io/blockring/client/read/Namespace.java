@@ -64,7 +64,7 @@ public interface Namespace {
   TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
       throws ReadException, IOException;
 
-  /** One page of names in UTF-8 byte order, see {@link io.blockring.origin.Origin#list}. */
+  /** Returns one page of names in UTF-8 byte order. */
   ListPage list(
       VolumeInfo volume,
       String prefix,

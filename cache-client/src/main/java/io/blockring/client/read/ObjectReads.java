@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * busy, and turns the read path's answers into what readers catch.
  */
 public final class ObjectReads {
-  /** Blocks fetched ahead of readers at once, for them all. */
+  /** The most blocks that are fetched ahead concurrently, for all readers together. */
   private static final int MAX_FETCHED_AHEAD = 16;
 
   private static final int MAX_ATTEMPTS = 10;
@@ -34,7 +34,7 @@ public final class ObjectReads {
   private final Semaphore fetches = new Semaphore(MAX_FETCHED_AHEAD);
 
   /**
-   * @param aheadBlocks how many blocks a streaming reader may be ahead of itself
+   * @param aheadBlocks how many blocks are fetched ahead of a streaming reader
    * @param parallelBlocks how many blocks of one bulk read are fetched at once
    */
   public ObjectReads(BlockSource readPath, ByteBudget budget, int aheadBlocks, int parallelBlocks) {
@@ -92,7 +92,7 @@ public final class ObjectReads {
     return false;
   }
 
-  /** Null when the process is too busy to do more than it is asked. */
+  /** Starts to read a range ahead; returns null when the process is too busy for that. */
   private @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
     TrafficClass trafficClass =
         scope.trafficClass() == TrafficClass.READ ? TrafficClass.READ_AHEAD : scope.trafficClass();
@@ -125,9 +125,8 @@ public final class ObjectReads {
   }
 
   /**
-   * A reader who comes back for the bytes behind this range should not find each block cold. The
-   * first byte of a block is asked for: its owner brings in all of it, and nothing is kept here.
-   * Never waits.
+   * Warms the blocks after this range for a sequential reader. It asks for the first byte of each
+   * block, so the owner fills the whole block and nothing is kept here. Never waits.
    */
   public void fetchAhead(Version version, long offset, long length, ReadScope scope) {
     // Nothing follows the last block, so small objects need not be remembered.
@@ -166,8 +165,7 @@ public final class ObjectReads {
         return;
       }
     }
-    // Whatever went wrong ahead of the reader: the reader itself asks for the rest, and gets the
-    // true answer.
+    // If the read-ahead failed, the reader asks for the rest itself, and gets a current answer.
     deliver(range.after((int) (sink.delivered() - before)), sink, scope);
   }
 
@@ -211,7 +209,7 @@ public final class ObjectReads {
         && refusal.retryAfter().compareTo(LONGEST_WAIT) <= 0;
   }
 
-  /** What readers catch. */
+  /** Turns an incomplete answer into the exception that readers catch. */
   private static ReadException refusal(BlockRange range, Answer answer) {
     return switch (answer) {
       case Answer.Complete complete ->

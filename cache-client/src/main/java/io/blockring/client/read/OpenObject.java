@@ -47,7 +47,7 @@ public record OpenObject(
         identity != null && identity.kind() == Identity.Kind.VERSION_ID ? identity.value() : "");
   }
 
-  /** Empty when unknown. */
+  /** The content type; empty when unknown. */
   public String contentType() {
     return headers.getOrDefault("content-type", "");
   }
@@ -60,7 +60,7 @@ public record OpenObject(
    */
   public boolean pauseForIdentity(ReadScope scope) {
     long ageMillis = Math.abs(System.currentTimeMillis() - lastModifiedEpochMillis);
-    // Twice the time, because the bucket's clock decides and ours may differ.
+    // The limit is doubled, because the bucket's clock decides and ours may differ.
     if (version != null
         || ageMillis > 2 * Identity.SETTLED.toMillis()
         || scope.remainingMillis() < 2 * PAUSE.toMillis()) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public final class OriginException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** What a caller does about it. */
+  /** The kinds of failure that callers treat differently. */
   public enum Kind {
     /** There is no such key: a plain answer, cached for a short while. */
     NOT_FOUND,
@@ -79,7 +79,9 @@ public final class OriginException extends Exception {
     return culprit == Culprit.CREDENTIALS;
   }
 
-  /** Whether it shows how the origin is; else the caller left, or this process did not ask. */
+  /**
+   * Whether this says something about the origin. It does not if the caller left, or never asked.
+   */
   public boolean isOfOrigin() {
     return culprit != Culprit.CALLER;
   }
@@ -88,7 +90,7 @@ public final class OriginException extends Exception {
     return kind;
   }
 
-  /** As the origin asked, zero when it did not say. */
+  /** How long the origin asked us to wait; zero when it did not say. */
   public Duration retryAfter() {
     return retryAfter;
   }

@@ -4,7 +4,7 @@ import java.io.IOException;
 
 /** A range that is on its way before its reader needs it. One thread uses it and closes it. */
 public interface Prefetch extends AutoCloseable {
-  /** For a range that is in memory already: the reader reads the range itself. */
+  /** Stands for a range that needs no read-ahead: the reader reads the range itself. */
   Prefetch NONE = (sink, scope) -> new Answer.Absent("not read ahead");
 
   /**
@@ -15,7 +15,7 @@ public interface Prefetch extends AutoCloseable {
    */
   Answer copyTo(ByteSink sink, ReadScope scope) throws IOException;
 
-  /** The reader has the range, or will never come for it. */
+  /** Releases the prefetch, once the reader has the range or will never come for it. */
   @Override
   default void close() {}
 }

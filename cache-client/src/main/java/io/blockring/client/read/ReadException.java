@@ -20,7 +20,10 @@ public final class ReadException extends Exception {
     DENIED,
     /** The object is in an archive, and has to be restored in the bucket first. */
     ARCHIVED,
-    /** The bucket asks for less; nobody has the block. Come back after {@link #retryAfter}. */
+    /**
+     * No member has the block, and the bucket is throttling us. Come back after {@link
+     * #retryAfter}.
+     */
     THROTTLED,
     /** This cluster has too much in flight. Come back after {@link #retryAfter}. */
     BUSY,
@@ -45,7 +48,7 @@ public final class ReadException extends Exception {
     return kind;
   }
 
-  /** Zero when the refusal named no time. */
+  /** How long to wait before asking again; zero when the refusal named no time. */
   public Duration retryAfter() {
     return retryAfter;
   }

@@ -10,24 +10,22 @@ import java.util.function.Supplier;
  *
  * @param traceId up to 64 characters of {@code [A-Za-z0-9._-]}, the same in every log line and
  *     header of this read
- * @param forWhom the bytes move; may become more important while they do
+ * @param forWhom the traffic class, which may become more important during the read
  * @param deadlineNanos when the reader gives up, on {@link System#nanoTime}'s clock
  */
 public record ReadScope(String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos) {
 
-  /** Of bytes that move for the same readers to the end. */
+  /** Creates a scope whose traffic class never changes. */
   public ReadScope(String traceId, TrafficClass trafficClass, long deadlineNanos) {
     this(traceId, () -> trafficClass, deadlineNanos);
   }
 
-  /** For whom the bytes move at this moment. */
+  /** The traffic class at this moment. */
   public TrafficClass trafficClass() {
     return forWhom.get();
   }
 
-  /**
-   * A read of a person or a job that gives up after this many milliseconds, with a new trace id.
-   */
+  /** Creates the scope of an application's read, with this timeout and a new trace id. */
   public static ReadScope forReader(long deadlineMillis) {
     return new ReadScope(
         newTraceId(), TrafficClass.READ, System.nanoTime() + deadlineMillis * 1_000_000);

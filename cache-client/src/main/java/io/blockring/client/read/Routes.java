@@ -10,10 +10,10 @@ import java.util.Optional;
 public interface Routes {
 
   /**
-   * How many members {@link #candidates} names at most: more than may be dead at once before
-   * anybody has noticed, when a rack loses its power. Who is dead refuses at once, and who hangs is
-   * asked last from its second silence on. The one bound of opens, of clients' reads and of
-   * listings; nodes, which have the bucket, read from fewer.
+   * The most members that {@link #candidates} names. It exceeds the number that may die unnoticed
+   * when a rack loses power. A long list is cheap: a dead member refuses at once, and a member that
+   * hangs twice is asked last. It bounds opens, listings and clients' reads. Nodes try fewer
+   * members, because they can ask the bucket.
    */
   int MAX_CANDIDATES = 8;
 
@@ -26,7 +26,7 @@ public interface Routes {
   record Member(
       String id, String host, int blockPort, int controlPort, boolean isSelf, boolean isNear) {
 
-    /** One in this process's zone. */
+    /** Creates a member in this process's zone. */
     public Member(String id, String host, int blockPort, int controlPort, boolean isSelf) {
       this(id, host, blockPort, controlPort, isSelf, true);
     }

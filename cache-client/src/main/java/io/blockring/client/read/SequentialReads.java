@@ -3,17 +3,16 @@ package io.blockring.client.read;
 import io.blockring.client.names.Version;
 
 /**
- * Readers that go through an object in separate reads, each from where the one before ended:
- * recognised by that alone, on any connection. Says which blocks such a reader comes to next. Safe
- * for many threads.
+ * Recognises sequential readers, on any connection, by a read that starts where an earlier one
+ * ended. Says which blocks such a reader needs next. Safe for many threads.
  */
 final class SequentialReads {
   /**
-   * Places where reads ended that are remembered; places with the same hash push each other out.
+   * The number of ends of reads that are remembered. Those with the same hash replace each other.
    */
   private static final int PLACES = 8_192;
 
-  /** A header and what it points to are two; nobody knows what comes then. */
+  /** Two reads are no sequence yet: they may be a header and the part that it points to. */
   private static final int MIN_READS = 3;
 
   // The fields of a run: what was read up to a place without a gap.
@@ -37,8 +36,8 @@ final class SequentialReads {
   private final long[] runs = new long[PLACES * FIELDS];
 
   /**
-   * @param aheadBlocks how far it looks beyond the block in which a read ends; half a block read
-   *     without a gap earns one
+   * @param aheadBlocks the most blocks to fetch beyond a read; each half block read without a gap
+   *     earns one
    */
   SequentialReads(int aheadBlocks) {
     this.aheadBlocks = aheadBlocks;

@@ -22,7 +22,7 @@ public enum TierName {
     this.label = label;
   }
 
-  /** As in headers and metrics. */
+  /** The name in headers and metrics. */
   public String label() {
     return label;
   }
@@ -37,7 +37,7 @@ public enum TierName {
     throw new IllegalArgumentException("no tier is called '" + label + "'");
   }
 
-  /** Whichever lies further from the reader. */
+  /** Returns the tier that lies further from the reader. */
   public TierName deeper(TierName other) {
     return compareTo(other) >= 0 ? this : other;
   }

@@ -1,8 +1,8 @@
 package io.blockring.client.read;
 
 /**
- * For whom bytes move; more important first. Only {@link #READ} and {@link #READ_AHEAD} count in
- * the hit rate.
+ * Why bytes are read, the most important reason first. Only {@link #READ} and {@link #READ_AHEAD}
+ * count in the hit rate.
  */
 public enum TrafficClass {
   READ("read"),
@@ -20,7 +20,7 @@ public enum TrafficClass {
     this.label = label;
   }
 
-  /** Whichever is more important. */
+  /** Returns the more important of the two classes. */
   public TrafficClass before(TrafficClass other) {
     return compareTo(other) <= 0 ? this : other;
   }
@@ -30,7 +30,7 @@ public enum TrafficClass {
     return compareTo(READ_AHEAD) <= 0;
   }
 
-  /** As in headers and metrics. */
+  /** The name in headers and metrics. */
   public String label() {
     return label;
   }

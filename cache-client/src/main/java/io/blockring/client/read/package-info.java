@@ -1,7 +1,9 @@
 /**
- * The read path: one small interface for every place that may have a block, and the one method that
- * asks them in order. No sockets, no files, no metrics in here: those wrap or implement {@link
- * BlockSource} elsewhere.
+ * The read path: one small interface for every place that may have a block ({@link BlockSource}),
+ * the method that asks them in order, and the reading of whole objects with read-ahead and local
+ * memory.
+ *
+ * <p>Must not live here: sockets, files and metrics.
  */
 @NullMarked
 package io.blockring.client.read;

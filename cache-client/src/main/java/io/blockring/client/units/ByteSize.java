@@ -46,7 +46,7 @@ public record ByteSize(long bytes) {
     }
   }
 
-  /** In the largest unit that loses nothing; in powers of 1024 where both do. */
+  /** Formats the size exactly, in the largest unit that allows it. Prefers powers of 1024. */
   @Override
   public String toString() {
     String binary = in(1024, "iB");
@@ -63,7 +63,7 @@ public record ByteSize(long bytes) {
     return power == 0 ? Long.toString(value) : value + LETTERS.substring(power - 1, power) + ending;
   }
 
-  /** With the largest unit of which there is one: {@code 1.5 TiB}. */
+  /** Formats a size for people, with one decimal: {@code 1.5 TiB}. */
   public static String rounded(long bytes) {
     List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB");
     double amount = bytes;

@@ -31,7 +31,7 @@ public final class Durations {
     };
   }
 
-  /** In the largest unit that loses nothing. */
+  /** Formats a duration exactly, in the largest unit that allows it. */
   public static String format(Duration duration) {
     long millis = duration.toMillis();
     if (millis % 1000 != 0) {

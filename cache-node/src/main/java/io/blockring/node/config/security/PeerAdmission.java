@@ -12,7 +12,7 @@ public sealed interface PeerAdmission {
   /** A caller proves its role anew after this time, so expired credentials lose their use. */
   Duration MAX_CONNECTION_AGE = Duration.ofMinutes(10);
 
-  /** Nothing. */
+  /** The port asks for nothing. */
   record Everyone() implements PeerAdmission {}
 
   /** A connection that begins with a {@link TokenHandshake}. */
