@@ -55,9 +55,9 @@ public final class BlockTiers implements FillTiers {
   }
 
   /**
-   * The members that should fill a block before this node does: those ahead of it in the block's
-   * order, first the owner. None when this node is the first. A node that cannot keep the block has
-   * the next in the order fill it: through this node alone each read would cost the bucket a block.
+   * Returns the members that should fill a block before this node does: those ahead of it in the
+   * block's order. A node whose store takes no blocks also asks those behind it, because otherwise
+   * each read would cost a request to the origin.
    */
   @Override
   public List<Tier> fillers(BlockRange block) {
@@ -89,14 +89,14 @@ public final class BlockTiers implements FillTiers {
       }
     }
     List<Routes.Member> fillers = peers.inOrder(ahead, 1, block);
-    int most = Math.min(Math.max(MAX_FILLERS, replicas + 1), fillers.size());
-    tiers.addAll(members(fillers.subList(0, most), Kind.FILL));
+    int count = Math.min(Math.max(MAX_FILLERS, replicas + 1), fillers.size());
+    tiers.addAll(members(fillers.subList(0, count), Kind.FILL));
     return tiers;
   }
 
   /**
-   * This node's disks, because another fill may have ended meanwhile; the other owners and previous
-   * owners; the buckets.
+   * Returns this node's disks (another fill may have ended meanwhile), then the other and the
+   * previous owners, then the origins.
    */
   @Override
   public List<Tier> own(BlockRange block) {
@@ -163,7 +163,7 @@ public final class BlockTiers implements FillTiers {
     return owners(block).stream().anyMatch(Routes.Member::isSelf);
   }
 
-  /** As many as the volume wants, or all there are; the first one fills. */
+  /** Returns as many owners as the volume has replicas. The first one fills. */
   private List<Routes.Member> owners(BlockRange block) {
     int replicas = replicas(block);
     List<Routes.Member> order = routes.candidates(block.placementHash(), replicas);

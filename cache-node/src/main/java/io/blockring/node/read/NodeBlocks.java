@@ -29,8 +29,7 @@ public final class NodeBlocks implements ServedBlocks {
   private final Fills fills;
   private final VolumeTable volumes;
   private final ReadCounters counters;
-  // More suspicions than this at once are dropped: readers that meet a bad block again will say so
-  // again.
+  // Suspicions beyond this limit are ignored: a reader that meets the block reports it again.
   private final Semaphore checks = new Semaphore(8);
 
   public NodeBlocks(BlockStore store, Fills fills, VolumeTable volumes, ReadCounters counters) {
@@ -65,8 +64,7 @@ public final class NodeBlocks implements ServedBlocks {
 
   @Override
   public @Nullable Filling fill(BlockRange wanted, ReadScope scope, Kind kind) {
-    // Where nothing can be kept each read would cost the bucket a block: the next in the order
-    // fills.
+    // If the store takes no blocks, each read would cost a fill. The next candidate fills instead.
     return kind == Kind.FILL && !store.isWritable() ? null : fills.fill(wanted, scope, kind);
   }
 

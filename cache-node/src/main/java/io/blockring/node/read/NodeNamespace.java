@@ -29,10 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The volumes of this cluster as its S3 endpoint and admin API read them: through this node's read
- * path.
- */
+/** Reads the cluster's volumes through this node's read path, for the S3 port and the admin API. */
 public final class NodeNamespace implements ServedObjects {
   private static final int STEP_BYTES = 64 * 1024;
 
@@ -48,7 +45,7 @@ public final class NodeNamespace implements ServedObjects {
 
   /**
    * @param versions of this node, asked first
-   * @param cluster the present one
+   * @param cluster gives the current view
    * @param listings says which names there are
    */
   public NodeNamespace(
@@ -69,7 +66,7 @@ public final class NodeNamespace implements ServedObjects {
     this.listings = listings;
   }
 
-  /** The same namespace with other listings. */
+  /** Returns the same namespace with other listings. */
   public NodeNamespace with(VolumeTable.Listings others) {
     return new NodeNamespace(volumes, opens, reads, blocks, versions, cluster, others);
   }
@@ -189,8 +186,8 @@ public final class NodeNamespace implements ServedObjects {
   }
 
   /**
-   * An object without identity: one request from its first byte, whatever the offset, because two
-   * requests could answer from two versions.
+   * Reads an object without identity in one request from its first byte, whatever the offset,
+   * because two requests could answer from two versions.
    */
   static TierName readThrough(
       Volume volume,

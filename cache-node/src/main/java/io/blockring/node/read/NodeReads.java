@@ -40,7 +40,7 @@ public final class NodeReads implements BlockSource {
   /** A fill that asks the members ahead of this node first. */
   private final Tier fillAsOwner;
 
-  /** A fill when those members were asked in vain. */
+  /** A fill that asks no member, for use when those members have failed. */
   private final Tier fillAlone;
 
   public NodeReads(
@@ -145,7 +145,10 @@ public final class NodeReads implements BlockSource {
         && !tiers.isOwner(range);
   }
 
-  /** What memory lacks. A block that this node should keep, and can, arrives on its disks. */
+  /**
+   * Fetches what the memory tier lacks. A block that this node should keep, and can, arrives on its
+   * disks.
+   */
   private Answer fetch(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     if (store.isWritable() && tiers.isOwner(range)) {
       return ReadPath.read(List.of(fillAsOwner), range, sink, scope);

@@ -27,7 +27,7 @@ public final class ReadCounters {
   private volatile @Nullable Failure lastFailure;
 
   /**
-   * @param latency of each tier: receives how long a whole read took; must return at once
+   * @param latency gives for each tier a receiver of the durations of reads, which must not block
    */
   public ReadCounters(Function<TierName, Consumer<Duration>> latency) {
     this.latencies = Arrays.stream(TierName.values()).map(latency).toList();

@@ -11,10 +11,7 @@ import io.blockring.node.read.fill.Filling;
 import io.blockring.store.BlockLease;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the block port asks of its node. Every method returns at once and may be called on an event
- * loop.
- */
+/** What the block port asks of its node. No method blocks, so an event loop may call them. */
 public interface ServedBlocks {
 
   /**
@@ -32,8 +29,8 @@ public interface ServedBlocks {
   @Nullable BlockLease lease(BlockRange range);
 
   /**
-   * The tier to report for a resident block, for requests of kind {@code read}. Asked once for
-   * each: a block that just came in with an open is the bucket's for its first reader.
+   * The tier to report for a resident block, for requests of kind {@code read}. Call it once for
+   * each request: the first reader of a block that came in with an open is told the origin.
    */
   default TierName tierOfResident(BlockKey key) {
     return TierName.SSD;
@@ -43,7 +40,7 @@ public interface ServedBlocks {
    * Joins the fill of a block, or starts it: for requests that missed. The caller closes what it
    * gets.
    *
-   * @param wanted what of it is read first
+   * @param wanted the part of the block that is read first
    * @param kind {@code READ} or {@code FILL}
    * @return null when this node refuses to fill: another member should be asked
    */
@@ -56,7 +53,8 @@ public interface ServedBlocks {
   void suspect(BlockKey key);
 
   /**
-   * Bytes that were handed to the kernel for a reader who is no node. Comes often: must be cheap.
+   * Counts bytes that were handed to the kernel for a reader that is not a node. It is called
+   * often, so it must be cheap.
    *
    * @param tier where they came from
    */

@@ -105,7 +105,7 @@ public final class Fills {
   }
 
   /**
-   * Joins the fill of a block or starts it. Returns at once. The caller closes what it gets.
+   * Joins the fill of a block or starts it. Never blocks. The caller closes what it gets.
    *
    * @param wanted the part of the block that is read first
    * @param kind {@code READ}: other members may be asked to fill the block first; {@code FILL}:
@@ -169,10 +169,7 @@ public final class Fills {
     if (!budget.isQuiet()) {
       return null; // A slow reader would keep the buffers of blocks that the store refuses.
     }
-    Fill.View joined = join(running, range.key(), scope);
-    if (joined == null) {
-      joined = join(relayed, range.key(), scope);
-    }
+    Fill.View joined = join(range.key(), Kind.READ, scope);
     Fill.View view =
         joined != null
             ? joined
@@ -199,7 +196,10 @@ public final class Fills {
     };
   }
 
-  /** A slow reader keeps the buffer that it sends from, so it copies from the last quarter. */
+  /**
+   * Sends straight from the buffer, or copies while buffers are scarce: a slow reader would keep
+   * it.
+   */
   private Answer send(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     try (Fill.View held = budget.isQuiet() ? view.hold() : null) {
@@ -323,10 +323,7 @@ public final class Fills {
     BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
     int first = wanted.offset() < MID_BLOCK_BYTES ? 0 : wanted.wholeCells().offset();
     while (true) {
-      Fill.View joined = join(running, block.key(), scope);
-      if (joined == null && kind == Kind.READ) {
-        joined = join(relayed, block.key(), scope);
-      }
+      Fill.View joined = join(block.key(), kind, scope);
       if (joined != null) {
         return joined;
       }
@@ -357,6 +354,11 @@ public final class Fills {
 
   private ConcurrentMap<BlockKey, Fill> mapOf(Fill fill) {
     return fill.fillers().isEmpty() ? running : relayed;
+  }
+
+  private Fill.@Nullable View join(BlockKey key, Kind kind, ReadScope scope) {
+    Fill.View joined = join(running, key, scope);
+    return joined == null && kind == Kind.READ ? join(relayed, key, scope) : joined;
   }
 
   private Fill.@Nullable View join(

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The server side of the block port. Bind it once; it answers until it is closed. What it serves is
- * the {@link ServedBlocks}'s business.
+ * The server side of the block port. Bind it once; it answers until it is closed. It gets its
+ * blocks from {@link ServedBlocks}.
  */
 public final class BlockPort implements AutoCloseable {
   private final BlockPortSettings settings;
@@ -35,7 +35,7 @@ public final class BlockPort implements AutoCloseable {
   /**
    * @param admission what readers must show
    * @param ringFingerprint of this node's ring now; empty while it has none
-   * @param otherRing called for each request whose ring is another one; must return at once
+   * @param otherRing called for each request whose ring is another one; must not block
    */
   public BlockPort(
       BlockPortSettings settings,
@@ -112,7 +112,7 @@ public final class BlockPort implements AutoCloseable {
     return http.traces();
   }
 
-  /** For health checks. */
+  /** Returns the event loops, for health checks. */
   public List<Executor> eventLoops() {
     return http.eventLoops();
   }
@@ -121,14 +121,14 @@ public final class BlockPort implements AutoCloseable {
     return counters;
   }
 
-  /** Those that are open, for tests. */
+  /** Returns the open connections, for tests. */
   List<Connection> connections() {
     return http.connections();
   }
 
   /**
    * Stops listening, lets replies in progress end for as long as the settings say, then closes what
-   * is left. The leases are closed before this returns, but for those a disk still works on.
+   * is left. The leases are closed before this returns, except those that a disk still works on.
    */
   @Override
   public void close() {

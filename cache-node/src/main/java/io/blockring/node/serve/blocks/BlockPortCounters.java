@@ -34,6 +34,4 @@ public final class BlockPortCounters {
 
   /** Requests that came because a reader's checksums had failed. */
   public final LongAdder suspects = new LongAdder();
-
-  BlockPortCounters() {}
 }

@@ -9,8 +9,8 @@ import java.time.Duration;
  * Limits of a {@link BlockPort}.
  *
  * @param eventLoops threads that serve all connections
- * @param sendBufferBytes SO_SNDBUF. Bounded because the kernel's own growth doubles the CPU per
- *     byte; at least bandwidth times round trip of one connection
+ * @param sendBufferBytes SO_SNDBUF. It is bounded because the kernel's own growth doubles the CPU
+ *     per byte; at least bandwidth times round trip of one connection
  * @param maxConnections see {@link io.blockring.node.serve.http.ConnectionLimit}
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
@@ -21,7 +21,7 @@ import java.time.Duration;
  *     own deadline
  * @param defaultDeadline for requests that name none
  * @param verifyThreads threads that verify large blocks for plain readers
- * @param verifyQueue such blocks that may wait; then 503
+ * @param verifyQueue how many such blocks may wait; further requests get 503
  * @param drain how long {@link BlockPort#close} lets replies end
  * @param hostNames checked where readers show no credentials
  */
@@ -39,14 +39,6 @@ public record BlockPortSettings(
     int verifyQueue,
     Duration drain,
     HostNames hostNames) {
-
-  public BlockPortSettings {
-    requireAtLeast("eventLoops", eventLoops, 1);
-    requireAtLeast("sendBufferBytes", sendBufferBytes, 4096);
-    requireAtLeast("maxConnections", maxConnections, 1);
-    requireAtLeast("verifyThreads", verifyThreads, 1);
-    requireAtLeast("verifyQueue", verifyQueue, 1);
-  }
 
   public static BlockPortSettings defaults() {
     return sizedFor(2, 2, 4096, HostNames.PRIVATE_ONLY);
@@ -74,12 +66,5 @@ public record BlockPortSettings(
   HttpConnection.Limits ofConnection() {
     return new HttpConnection.Limits(
         BlockWire.MAX_HEAD_BYTES, idleTimeout, headTimeout, stallTimeout);
-  }
-
-  private static void requireAtLeast(String name, int value, int least) {
-    if (value < least) {
-      throw new IllegalArgumentException(
-          "block port: " + name + " is " + value + ", must be at least " + least);
-    }
   }
 }

@@ -6,6 +6,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.ReadScope;
@@ -51,14 +52,14 @@ record BlockRequest(
       throws RefusedException {
     try {
       return parseFields(head, defaultDeadline, previous);
-    } catch (HttpHead.MalformedHeadException | IllegalArgumentException e) {
+    } catch (MalformedHeadException | IllegalArgumentException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
   }
 
   private static BlockRequest parseFields(
       HttpHead head, Duration defaultDeadline, @Nullable NamedVersion previous)
-      throws RefusedException, HttpHead.MalformedHeadException {
+      throws RefusedException, MalformedHeadException {
     HttpHead.RequestLine line = head.requestLine();
     requireFraming(head, line.version());
     String target = line.target();
@@ -83,7 +84,7 @@ record BlockRequest(
   private record NamedBlock(NamedVersion named, int index) {}
 
   private static NamedBlock block(String target, HttpHead head, @Nullable NamedVersion previous)
-      throws RefusedException, HttpHead.MalformedHeadException {
+      throws RefusedException, MalformedHeadException {
     int volumeEnd = target.indexOf('/', BlockWire.PATH.length());
     int indexEnd = target.indexOf('/', volumeEnd + 1);
     if (!target.startsWith(BlockWire.PATH)
@@ -104,7 +105,7 @@ record BlockRequest(
   }
 
   private static NamedBlock held(String target, HttpHead head)
-      throws RefusedException, HttpHead.MalformedHeadException {
+      throws RefusedException, MalformedHeadException {
     int digestEnd = target.indexOf('/', BlockWire.HELD_PATH.length());
     if (digestEnd < 0) {
       throw new RefusedException(
@@ -120,7 +121,7 @@ record BlockRequest(
     return (kind == Kind.READ || kind == Kind.PEEK) && member == null && !named.isHeld();
   }
 
-  /** The version and the bytes of it that are asked for. */
+  /** Returns the version and the range that the request asks for. */
   BlockRange resolve(int blockBytes) throws RefusedException {
     Version version;
     try {
@@ -168,9 +169,9 @@ record BlockRequest(
     }
   }
 
-  /** What leaves doubt where this request ends. */
+  /** Refuses a request whose end is in doubt. */
   private static void requireFraming(HttpHead head, String version)
-      throws RefusedException, HttpHead.MalformedHeadException {
+      throws RefusedException, MalformedHeadException {
     if (!version.equals("HTTP/1.1")) {
       throw version.startsWith("HTTP/")
           ? new RefusedException(Refusal.HTTP_VERSION, "only HTTP/1.1 is spoken here")
@@ -199,39 +200,38 @@ record BlockRequest(
         Refusal.METHOD, "GET is allowed here, and HEAD with " + BlockWire.KIND + ": peek");
   }
 
-  private static int blockIndex(String digits) throws RefusedException {
+  private static int blockIndex(String digits) throws MalformedHeadException {
     if (!HttpHead.isDigits(digits) || Long.parseLong(digits) > Integer.MAX_VALUE) {
-      throw malformed("'" + digits + "' is not the index of a block");
+      throw new MalformedHeadException("'" + digits + "' is not the index of a block");
     }
     return Integer.parseInt(digits);
   }
 
-  private static String identity(@Nullable String escaped) throws RefusedException {
+  private static String identity(@Nullable String escaped) throws MalformedHeadException {
     if (escaped == null) {
-      throw malformed("no " + BlockWire.IDENTITY);
+      throw new MalformedHeadException("no " + BlockWire.IDENTITY);
     }
     return escaped;
   }
 
-  private static @Nullable String member(HttpHead head)
-      throws RefusedException, HttpHead.MalformedHeadException {
+  private static @Nullable String member(HttpHead head) throws MalformedHeadException {
     String id = head.value(BlockWire.MEMBER);
     if (id != null && id.length() > BlockWire.MAX_KEY_BYTES) {
-      throw malformed(
+      throw new MalformedHeadException(
           "a member id of " + id.length() + " bytes, at most " + BlockWire.MAX_KEY_BYTES);
     }
     return id;
   }
 
-  private static long size(HttpHead head) throws RefusedException, HttpHead.MalformedHeadException {
+  private static long size(HttpHead head) throws MalformedHeadException {
     long size = head.number(BlockWire.SIZE);
     if (size < 0) {
-      throw malformed("no " + BlockWire.SIZE);
+      throw new MalformedHeadException("no " + BlockWire.SIZE);
     }
     return size;
   }
 
-  private static Kind kind(HttpHead head) throws RefusedException, HttpHead.MalformedHeadException {
+  private static Kind kind(HttpHead head) throws MalformedHeadException {
     String label = head.value(BlockWire.KIND);
     if (label == null) {
       return Kind.READ;
@@ -241,20 +241,21 @@ record BlockRequest(
         return kind;
       }
     }
-    throw malformed(BlockWire.KIND + " '" + label + "' is neither read, fill nor peek");
+    throw new MalformedHeadException(
+        BlockWire.KIND + " '" + label + "' is neither read, fill nor peek");
   }
 
-  private static boolean isVerified(HttpHead head)
-      throws RefusedException, HttpHead.MalformedHeadException {
+  private static boolean isVerified(HttpHead head) throws MalformedHeadException {
     String form = head.value(BlockWire.FORM);
     if (form != null && !form.equals(BlockWire.VERIFIED)) {
-      throw malformed(BlockWire.FORM + " '" + form + "' is not " + BlockWire.VERIFIED);
+      throw new MalformedHeadException(
+          BlockWire.FORM + " '" + form + "' is not " + BlockWire.VERIFIED);
     }
     return form != null;
   }
 
   private static ReadScope scope(HttpHead head, Duration defaultDeadline)
-      throws RefusedException, HttpHead.MalformedHeadException {
+      throws MalformedHeadException {
     long given = head.number(BlockWire.DEADLINE);
     long millis =
         Math.min(given < 0 ? defaultDeadline.toMillis() : given, BlockWire.MAX_DEADLINE_MILLIS);
@@ -265,19 +266,18 @@ record BlockRequest(
         System.nanoTime() + millis * 1_000_000);
   }
 
-  private static TrafficClass trafficClass(HttpHead head) throws HttpHead.MalformedHeadException {
+  private static TrafficClass trafficClass(HttpHead head) throws MalformedHeadException {
     String label = head.value(BlockWire.TRAFFIC_CLASS);
     return label == null ? TrafficClass.READ : TrafficClass.of(label);
   }
 
-  private static String token(HttpHead head, String name)
-      throws RefusedException, HttpHead.MalformedHeadException {
+  private static String token(HttpHead head, String name) throws MalformedHeadException {
     String token = head.value(name);
     if (token == null) {
       return "";
     }
     if (!BlockWire.isToken(token)) {
-      throw malformed(
+      throw new MalformedHeadException(
           name + " is not 1 to " + BlockWire.MAX_TOKEN_CHARS + " characters of [A-Za-z0-9._-]");
     }
     return token;
@@ -287,7 +287,7 @@ record BlockRequest(
     return new RefusedException(Refusal.MALFORMED, message);
   }
 
-  /** A request that is answered with a refusal. Made often and handled at once: no stack trace. */
+  /** A request that is answered with a refusal. It is frequent, so it has no stack trace. */
   static final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -29,7 +29,7 @@ final class Connection extends HttpConnection {
   static final int BACKGROUND = 0x20;
 
   private final PortContext port;
-  private final long proofExpiresNanos =
+  private final long loginExpiresNanos =
       System.nanoTime() + PeerAdmission.MAX_CONNECTION_AGE.toNanos();
   private @Nullable Role role;
   private @Nullable PortExchange exchange;
@@ -50,7 +50,7 @@ final class Connection extends HttpConnection {
       context
           .pipeline()
           .addBefore(
-              context.name(), null, new TokenHandshakeHandler(handshake, proved -> role = proved));
+              context.name(), null, new TokenHandshakeHandler(handshake, shown -> role = shown));
     }
   }
 
@@ -118,7 +118,7 @@ final class Connection extends HttpConnection {
     }
   }
 
-  /** A reader asks on other connections for what nobody waits for: a mark stays. */
+  /** Marks background traffic for good: readers send it on connections of its own. */
   private void mark(TrafficClass trafficClass) {
     if (!isMarked && !trafficClass.isForReader()) {
       isMarked = true;
@@ -126,7 +126,7 @@ final class Connection extends HttpConnection {
     }
   }
 
-  /** Before anything else is looked at: who may not ask learns nothing, not even of mistakes. */
+  /** Runs first, so that a stranger learns nothing, not even that its request is malformed. */
   private Role requireRole() throws RefusedException {
     if (port.admission() instanceof PeerAdmission.Everyone) {
       return Role.MEMBER;
@@ -137,7 +137,7 @@ final class Connection extends HttpConnection {
     if (role == null) {
       throw new RefusedException(Refusal.UNAUTHORISED, "this port needs a token of its cluster");
     }
-    if (System.nanoTime() - proofExpiresNanos > 0) {
+    if (System.nanoTime() - loginExpiresNanos > 0) {
       drain();
     }
     return role;
@@ -164,9 +164,9 @@ final class Connection extends HttpConnection {
     }
   }
 
-  /** For a head that is no request: where the next would start is in doubt, so there is none. */
+  /** Refuses a bad head and ends the connection, because the start of the next is in doubt. */
   private void refuse(Trouble trouble) {
-    ByteBuf reply = channel().alloc().directBuffer(2 * ReplyHeads.HEAD_BYTES);
+    ByteBuf reply = buffer(2 * ReplyHeads.HEAD_BYTES);
     String ring = trouble.refusal() == Refusal.UNAUTHORISED ? "" : port.ring().get();
     ReplyHeads.refusal(reply, trouble, "", null, ring, false, true);
     write(reply, true, _ -> replied(true));

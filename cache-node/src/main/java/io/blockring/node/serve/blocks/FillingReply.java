@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A reply from a block that is being filled: its bytes leave as they come in, framed for verified
- * readers. What waits for the kernel are copies, bounded by the channel's water mark. A verified
- * reader that lags behind the end of the fill must ask again: it reads on from the extent.
+ * readers. It sends copies, and the channel's water mark bounds them. A verified reader that lags
+ * behind the end of the fill must ask again: it reads on from the extent.
  */
 final class FillingReply implements PortExchange.Body {
   private static final long KEEP_ALIVE_NANOS =
       TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS);
 
   private final PortExchange exchange;
+  private final Connection connection;
   private final PortContext port;
   private final BlockRequest request;
   private final BlockRange range;
@@ -40,11 +41,13 @@ final class FillingReply implements PortExchange.Body {
 
   FillingReply(
       PortExchange exchange,
+      Connection connection,
       PortContext port,
       BlockRequest request,
       BlockRange range,
       Filling filling) {
     this.exchange = exchange;
+    this.connection = connection;
     this.port = port;
     this.request = request;
     this.range = range;
@@ -59,10 +62,10 @@ final class FillingReply implements PortExchange.Body {
     pump();
   }
 
-  /** On any thread. */
+  /** Any thread may call this. */
   private void progressed() {
     if (isPumpDue.compareAndSet(false, true)) {
-      exchange.onLoop(
+      connection.onLoop(
           () -> {
             isPumpDue.set(false);
             pump();
@@ -77,7 +80,7 @@ final class FillingReply implements PortExchange.Body {
 
   /** Sends what is there, as far as the connection takes it. */
   private void pump() {
-    // A flush may call back that the connection takes bytes again, right into the middle of this.
+    // A flush may call writable(), and so enter this method again.
     if (isClosing || hasYielded || isPumping) {
       return;
     }
@@ -90,7 +93,7 @@ final class FillingReply implements PortExchange.Body {
   }
 
   private void pumpOnce() {
-    // In this order: once there is an outcome, what is available does not change any more.
+    // The outcome is read first: once there is one, no more bytes become available.
     Answer outcome = filling.outcome();
     int available = available();
     if (!isHeadSent && !begin(available, outcome)) {
@@ -132,7 +135,8 @@ final class FillingReply implements PortExchange.Body {
   }
 
   /**
-   * How many bytes can leave next. Verified readers get the first at once, then whole frames only.
+   * How many bytes can leave next. Verified readers get the first piece without delay, then whole
+   * frames only.
    */
   private int nextPiece(int available) {
     int frame = Math.min(BlockWire.FRAME_BYTES, range.length() - sent);
@@ -148,7 +152,7 @@ final class FillingReply implements PortExchange.Body {
       heartbeatsLeft =
           request.isVerified() ? BlockWire.heartbeats(request.scope().remainingMillis()) : 0;
     }
-    ByteBuf head = exchange.buffer(ReplyHeads.HEAD_BYTES);
+    ByteBuf head = connection.buffer(ReplyHeads.HEAD_BYTES);
     ReplyHeads.data(
         head,
         request,
@@ -168,7 +172,9 @@ final class FillingReply implements PortExchange.Body {
   private void sendPieces(int available) {
     int piece = nextPiece(available);
     int chunk = 0;
-    while (piece > 0 && chunk < BlockTransfer.SMALL_CHUNK_BYTES && exchange.isWritable()) {
+    while (piece > 0
+        && chunk < BlockTransfer.SMALL_CHUNK_BYTES
+        && connection.channel().isWritable()) {
       if (!sendPiece(piece)) {
         lags();
         return;
@@ -176,10 +182,10 @@ final class FillingReply implements PortExchange.Body {
       chunk += piece;
       piece = nextPiece(available);
     }
-    exchange.flush();
-    if (piece > 0 && exchange.isWritable()) {
+    connection.channel().flush();
+    if (piece > 0 && connection.channel().isWritable()) {
       hasYielded = true;
-      exchange.yieldThen(this::resume);
+      connection.later(this::resume, 0); // The loop serves its other connections first.
     }
   }
 
@@ -188,10 +194,10 @@ final class FillingReply implements PortExchange.Body {
     pump();
   }
 
-  /** False when the bytes were given back: this reader is too slow for them. */
+  /** Returns false when the fill has released its buffer, because this reader is too slow. */
   private boolean sendPiece(int length) {
     int head = request.isVerified() ? BlockWire.FRAME_HEAD_BYTES : 0;
-    ByteBuf out = exchange.buffer(head + length);
+    ByteBuf out = connection.buffer(head + length);
     if (!filling.read(range.offset() + sent, out.nioBuffer(head, length))) {
       out.release();
       return false;
@@ -217,12 +223,12 @@ final class FillingReply implements PortExchange.Body {
   }
 
   private ByteBuf frameHead(int length, int checksum) {
-    return exchange.buffer(BlockWire.FRAME_HEAD_BYTES).writeInt(length).writeInt(checksum);
+    return connection.buffer(BlockWire.FRAME_HEAD_BYTES).writeInt(length).writeInt(checksum);
   }
 
   /**
-   * What has come of the next frame, or an empty one, unless bytes have moved just now or wait for
-   * the reader. So never more than 300 ms go by without a byte.
+   * Sends what has arrived of the next frame, or an empty frame, unless bytes have moved just now
+   * or wait for the reader. So never more than 300 ms go by without a byte.
    */
   @Override
   public void keepAlive() {
@@ -236,17 +242,17 @@ final class FillingReply implements PortExchange.Body {
       heartbeatsLeft--;
       write(frameHead(0, 0), true);
     } else if (sendPiece(there)) {
-      exchange.flush();
+      connection.channel().flush();
     } else {
       lags();
     }
   }
 
-  /** The empty frames that were not needed make the length true. */
+  /** Pads the reply to its announced length with the empty frames that were not needed. */
   private void finish() {
     abandon();
     int padding = heartbeatsLeft * BlockWire.FRAME_HEAD_BYTES;
-    write(exchange.buffer(Math.max(1, padding)).writeZero(padding), true, exchange::end);
+    write(connection.buffer(Math.max(1, padding)).writeZero(padding), true, exchange::end);
   }
 
   /**
@@ -283,7 +289,7 @@ final class FillingReply implements PortExchange.Body {
 
   private void write(ByteBuf bytes, boolean isFlushed, Runnable whenWritten) {
     writesUnderWay++;
-    exchange.write(
+    connection.write(
         bytes,
         isFlushed,
         isWritten -> {

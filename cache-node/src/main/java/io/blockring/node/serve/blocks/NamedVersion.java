@@ -13,9 +13,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The version that a request names, and the texts by which it does. A connection's next request
- * mostly names the same: then this stands for it again, since to read names and hash them (two
- * SHA-256) would cost more than all else in a small hit. Used on one event loop.
+ * The version that a request names, with the texts that name it. A connection's next request mostly
+ * names the same version and reuses this object, because parsing and hashing the names (two
+ * SHA-256) would cost more than the rest of a small hit. Only one event loop uses it.
  */
 final class NamedVersion {
   private final String volumeText;
@@ -51,7 +51,7 @@ final class NamedVersion {
     this.digest = held.digest().toString();
   }
 
-  /** Of a block that is asked for by its digest. */
+  /** Returns the version of a block that a request names by its digest. */
   static NamedVersion held(String digest, int blockIndex, long length) throws RefusedException {
     if (length < 1 || length > Integer.MAX_VALUE) {
       throw new RefusedException(
@@ -60,7 +60,7 @@ final class NamedVersion {
     return new NamedVersion(Version.unnamed(Digest.parse(digest), blockIndex, (int) length));
   }
 
-  /** Whether it is asked for by the digest of its version. */
+  /** Whether the request names only the digest of the version. */
   boolean isHeld() {
     return volumeText.isEmpty();
   }
@@ -118,7 +118,7 @@ final class NamedVersion {
     return known;
   }
 
-  /** Of the version, as replies say it; empty before it was asked for. */
+  /** Returns the digest as replies write it; empty until {@link #version} was called. */
   String digest() {
     return digest;
   }

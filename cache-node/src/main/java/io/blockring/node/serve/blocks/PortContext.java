@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param admission what a request must show
  * @param verifier verifies large ranges for plain readers: 4 MiB would hold up an event loop
  * @param ring this node's ring, as a fingerprint; empty while it has none
- * @param otherRing called for a reader's fingerprint that is not ours; must return at once
+ * @param otherRing called for a reader's fingerprint that is not ours; must not block
  */
 record PortContext(
     BlockPortSettings settings,

@@ -12,14 +12,13 @@ import io.blockring.store.BlockLease;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One request being answered: finds the bytes, sends keep-alives until they are there, and makes
- * sure that the reply ends. On the connection's event loop only, but for {@link #onLoop}.
+ * Answers one request: finds the bytes, sends keep-alives until they are there, and makes sure that
+ * the reply ends. Use it only on the connection's event loop.
  */
 final class PortExchange {
   private static final Logger LOG = LoggerFactory.getLogger(PortExchange.class);
@@ -64,7 +63,7 @@ final class PortExchange {
     refuse(new Trouble(Refusal.FAILED, "internal error: " + e));
   }
 
-  /** The reply in the making is not to be sent. */
+  /** Abandons the reply that is being prepared. */
   private void release() {
     Body given = reply;
     reply = null;
@@ -98,7 +97,8 @@ final class PortExchange {
       }
     } else {
       TierName tier = isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
-      ResidentReply resident = new ResidentReply(this, port, request, resolved, lease, tier);
+      ResidentReply resident =
+          new ResidentReply(this, connection, port, request, resolved, lease, tier);
       reply = resident;
       resident.start();
     }
@@ -152,7 +152,7 @@ final class PortExchange {
     if (filling == null) {
       refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));
     } else {
-      FillingReply following = new FillingReply(this, port, request, asked, filling);
+      FillingReply following = new FillingReply(this, connection, port, request, asked, filling);
       reply = following;
       following.start();
     }
@@ -198,12 +198,8 @@ final class PortExchange {
         reply.keepAlive();
       }
     } else if (connection.channel().isWritable()) {
-      byte[] head =
-          reply instanceof ResidentReply resident
-              ? resident.keepAliveHead()
-              : ReplyHeads.PROCESSING;
-      ByteBuf processing = connection.channel().alloc().directBuffer(head.length);
-      connection.channel().writeAndFlush(processing.writeBytes(head));
+      byte[] head = reply == null ? ReplyHeads.PROCESSING : reply.keepAliveHead();
+      connection.channel().writeAndFlush(connection.buffer(head.length).writeBytes(head));
       port.counters().keepAlives.increment();
     }
   }
@@ -226,7 +222,7 @@ final class PortExchange {
     }
   }
 
-  /** A complete reply without the bytes; also instead of {@link #start}. */
+  /** Sends a refusal. It may be called instead of {@link #start}. */
   void refuse(Trouble trouble) {
     if (isOver || isHeadSent) {
       return;
@@ -238,7 +234,7 @@ final class PortExchange {
     if (trouble.refusal() == Refusal.BUSY) {
       port.counters().shed.increment();
     }
-    ByteBuf out = connection.channel().alloc().directBuffer(2 * ReplyHeads.HEAD_BYTES);
+    ByteBuf out = connection.buffer(2 * ReplyHeads.HEAD_BYTES);
     ReplyHeads.refusal(
         out,
         trouble,
@@ -247,16 +243,12 @@ final class PortExchange {
         port.ring().get(),
         request.isHead(),
         isLast());
-    write(out, true, this::endIf);
+    connection.write(out, true, this::endIf);
   }
 
   /** Notes a failure for the log. The first reason counts. */
   void failed(String reason) {
     failure = failure == null ? reason : failure;
-  }
-
-  SendQueue.Ticket ticket(Runnable send) {
-    return port.queue().new Ticket(connection, send);
   }
 
   private void endIf(boolean isWritten) {
@@ -276,28 +268,11 @@ final class PortExchange {
     isHeadSent = true;
   }
 
-  /**
-   * Writes to the connection.
-   *
-   * @param end called with true when the kernel has it all, false when the connection died
-   */
-  void write(Object message, boolean isFlushed, Consumer<Boolean> end) {
-    connection.write(message, isFlushed, end);
-  }
-
   long startedNanos() {
     return startedNanos;
   }
 
-  Connection connection() {
-    return connection;
-  }
-
-  void flush() {
-    connection.channel().flush();
-  }
-
-  /** Called periodically: a slow reader is not waited for without end. */
+  /** Resets a reader that is too slow. The connection calls this periodically. */
   void tick(long now, boolean isStalled) {
     boolean isTooLong =
         request.isVerified()
@@ -310,7 +285,7 @@ final class PortExchange {
     }
   }
 
-  /** Bytes that cannot follow a head that has left: the reader sees the connection break. */
+  /** Resets the connection, because the head has left and its bytes cannot follow. */
   void reset() {
     failed("the reply broke off");
     port.counters().brokenOff.increment();
@@ -326,7 +301,7 @@ final class PortExchange {
     connection.exchangeEnded(isLast);
   }
 
-  /** Like {@link #end}, of a reply that is short: nothing may follow it on this connection. */
+  /** Ends a reply that is shorter than its head said, and with it the connection. */
   void endBrokenOff() {
     isLast = true;
     port.counters().brokenOff.increment();
@@ -362,48 +337,26 @@ final class PortExchange {
     }
   }
 
-  boolean isWritable() {
-    return connection.channel().isWritable();
-  }
-
-  ByteBuf buffer(int bytes) {
-    return connection.channel().alloc().directBuffer(bytes);
-  }
-
-  /** Runs this when the loop has served its other connections. */
-  void yieldThen(Runnable step) {
-    connection.later(step, 0);
-  }
-
-  /** As {@link Connection#onLoop}. */
-  void onLoop(Runnable step) {
-    connection.onLoop(step);
-  }
-
-  /** From any thread: as {@link #onLoop}, at once when this is the loop. */
-  void onLoopNow(Runnable step) {
-    if (connection.channel().eventLoop().inEventLoop()) {
-      step.run();
-    } else {
-      onLoop(step);
-    }
-  }
-
-  /** The bytes of one reply on their way out. On the connection's event loop only. */
+  /** Sends the bytes of one reply. Use it only on the connection's event loop. */
   interface Body {
 
     /** The connection takes bytes again. */
     default void writable() {}
 
-    /** Every 200 ms while the reader may be waiting: the time for a keep-alive. */
+    /** Sends a keep-alive behind the head if one is needed. It is called every 200 ms. */
     default void keepAlive() {}
+
+    /** Returns the keep-alive to send while the head has not left. */
+    default byte[] keepAliveHead() {
+      return ReplyHeads.PROCESSING;
+    }
 
     /** The head has left, and the bytes behind it cannot all follow. */
     void breakOff(Trouble trouble);
 
     /**
-     * The connection is gone. What is held is let go of as soon as neither the kernel nor another
-     * thread is busy with it.
+     * The connection is gone. The body releases what it holds as soon as neither the kernel nor
+     * another thread uses it.
      */
     void abandon();
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes the heads of replies. */
 final class ReplyHeads {
-  /** More than any head written here takes, its checksums not counted. */
+  /** Every head fits into this many bytes, without its checksums. */
   static final int HEAD_BYTES = 1024;
 
   /** A keep-alive. */
@@ -31,7 +31,7 @@ final class ReplyHeads {
   }
 
   /**
-   * A head with bytes to follow.
+   * Writes the head of a reply with bytes.
    *
    * @param form null for a plain reader
    * @param heartbeats with the filling form; else -1
@@ -72,7 +72,7 @@ final class ReplyHeads {
   }
 
   /**
-   * A whole reply that says no.
+   * Writes a whole refusal.
    *
    * @param trace empty when the request did not get that far
    * @param range null when the request did not get that far
@@ -124,7 +124,7 @@ final class ReplyHeads {
     if (isLast) {
       field(head, "connection").append("close");
     }
-    // In one call: each call on a direct buffer has a price.
+    // One call writes the head, because each call on a direct buffer has a cost.
     out.writeBytes(ascii(head.append("\r\n\r\n").toString()));
   }
 

@@ -24,20 +24,21 @@ import org.jspecify.annotations.Nullable;
  * the last byte is with the kernel, and as long as another thread works with it.
  */
 final class ResidentReply implements PortExchange.Body {
-  /** Up to here one write of a copy is cheaper than a head and a sendfile. */
+  /** Up to this size, one write of a copy is cheaper than a head and a sendfile. */
   static final int COPY_BYTES = 64 * 1024;
 
   private static final ThreadLocal<ByteBuffer> SCRATCH =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(256 * 1024));
 
   private final PortExchange exchange;
+  private final Connection connection;
   private final PortContext port;
   private final BlockRequest request;
   private final BlockRange range;
   private final BlockLease lease;
   private final TierName tier;
 
-  /** Small enough to leave as a copy, in one write with its head. */
+  /** Whether the range is small enough to leave in one write with its head. */
   private final boolean isCopied;
 
   private SendQueue.@Nullable Ticket ticket;
@@ -49,12 +50,14 @@ final class ResidentReply implements PortExchange.Body {
 
   ResidentReply(
       PortExchange exchange,
+      Connection connection,
       PortContext port,
       BlockRequest request,
       BlockRange range,
       BlockLease lease,
       TierName tier) {
     this.exchange = exchange;
+    this.connection = connection;
     this.port = port;
     this.request = request;
     this.range = range;
@@ -107,16 +110,17 @@ final class ResidentReply implements PortExchange.Body {
       send(true);
       return;
     }
-    ticket = exchange.ticket(() -> send(true));
+    ticket = port.queue().new Ticket(connection, () -> send(true));
     ticket.enter(request.scope());
     if (ticket.isWaiting()) {
-      exchange.connection().trace().queued();
+      connection.trace().queued();
       exchange.waits();
     }
   }
 
-  /** The reader holds a wait for the disk against this node, but not a wait in the queue. */
-  byte[] keepAliveHead() {
+  /** A reader judges this node as slow when it waits for the disk, but not in the queue. */
+  @Override
+  public byte[] keepAliveHead() {
     if (ticket == null) {
       return ReplyHeads.LOADING;
     }
@@ -124,7 +128,7 @@ final class ResidentReply implements PortExchange.Body {
     return member == null ? ReplyHeads.PROCESSING : ReplyHeads.copyAt(member);
   }
 
-  /** On a thread of the verifier. */
+  /** Runs on a thread of the verifier. */
   private void verify() {
     ByteBuffer buffer = SCRATCH.get();
     int end = range.offset() + range.length();
@@ -148,7 +152,14 @@ final class ResidentReply implements PortExchange.Body {
   private void await(CompletionStage<Void> step, Runnable next) {
     isInUse = true;
     exchange.waits();
-    step.whenComplete((done, failure) -> exchange.onLoopNow(() -> awaited(failure, next)));
+    step.whenComplete(
+        (_, failure) -> {
+          if (connection.channel().eventLoop().inEventLoop()) {
+            awaited(failure, next);
+          } else {
+            connection.onLoop(() -> awaited(failure, next));
+          }
+        });
   }
 
   private void awaited(@Nullable Throwable failure, Runnable next) {
@@ -173,18 +184,19 @@ final class ResidentReply implements PortExchange.Body {
           Trouble.of(
               new Answer.Busy("too many reads wait for a disk here", Duration.ofMillis(100))));
     } else {
-      // Unreadable or wrong: to readers that is a miss.
+      // A block that is unreadable or wrong is a miss.
       exchange.missed(range);
     }
   }
 
   /**
-   * @param isLoaded whether the bytes were in the page cache a moment ago; if not, they are if they
-   *     can be had at once
+   * @param isLoaded whether the bytes were just loaded; if not, this loads them when they are
+   *     missing
    */
   private void send(boolean isLoaded) {
     ByteBuf out =
-        exchange.buffer(ReplyHeads.HEAD_BYTES + checksumBytes() + (isCopied ? range.length() : 0));
+        connection.buffer(
+            ReplyHeads.HEAD_BYTES + checksumBytes() + (isCopied ? range.length() : 0));
     boolean isFilled;
     try {
       isFilled = fill(out, isLoaded);
@@ -205,12 +217,12 @@ final class ResidentReply implements PortExchange.Body {
     exchange.headLeaves();
     if (request.isHead() || isCopied) {
       release();
-      exchange.write(out, true, this::copied);
+      connection.write(out, true, this::copied);
     } else {
-      exchange.connection().writeHead(out);
+      connection.writeHead(out);
       isInUse = true;
       new BlockTransfer(
-              exchange.connection(),
+              connection,
               lease,
               this::nextChunkBytes,
               isVerifiedHere() ? BlockTransfer.Mode.VERIFIED : BlockTransfer.Mode.UNVERIFIED,
@@ -225,9 +237,9 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   /**
-   * Everything that is not sent by sendfile.
+   * Writes the head, the checksums and a small range into the buffer.
    *
-   * @return false when that is not to be had at once
+   * @return false when the range is not in the page cache
    */
   private boolean fill(ByteBuf out, boolean isLoaded) throws IOException {
     ReplyHeads.data(
@@ -261,7 +273,7 @@ final class ResidentReply implements PortExchange.Body {
     return isRead;
   }
 
-  /** The next bytes of the buffer, for somebody else to write. */
+  /** Reserves the next bytes of the buffer, for the caller to fill. */
   private static ByteBuffer room(ByteBuf out, int bytes) {
     ByteBuffer room = out.nioBuffer(out.writerIndex(), bytes);
     out.writerIndex(out.writerIndex() + bytes);
@@ -296,7 +308,7 @@ final class ResidentReply implements PortExchange.Body {
     release();
     if (isWhole) {
       exchange.end();
-    } else if (exchange.connection().channel().isActive()) {
+    } else if (connection.channel().isActive()) {
       exchange.reset();
     }
   }

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a port send 16 whole blocks at once; further replies wait in order. The first readers of a
- * crowd finish early and go on to other owners, so the crowd does not walk in step behind one
+ * Lets a port send 16 whole blocks concurrently; further replies wait in order. The first readers
+ * of a crowd finish early and go on to other owners, so the crowd does not walk in step behind one
  * network link. The port's connection limit bounds the queue. See ADR 0028. Safe for many threads.
  */
 final class SendQueue {
@@ -58,13 +58,13 @@ final class SendQueue {
   }
 
   void smallRangeCame(long nowNanos) {
-    // Seldom written, because all event loops read it.
+    // The field is seldom written, because all event loops read it.
     if (nowNanos - smallRangeNanos > SMALL_RANGES_NANOS / 2) {
       smallRangeNanos = nowNanos;
     }
   }
 
-  /** Small while others wait: small ranges for the event loop, or a crowd for permits. */
+  /** Chunks are small while small ranges wait for the event loop, or a crowd for permits. */
   int chunkBytes(long nowNanos) {
     return queued.sum() > 0 || nowNanos - smallRangeNanos < SMALL_RANGES_NANOS
         ? BlockTransfer.SMALL_CHUNK_BYTES
@@ -85,7 +85,9 @@ final class SendQueue {
     }
   }
 
-  /** One of the members that copied the block, chosen at random; null when none is known. */
+  /**
+   * Returns one of the members that copied the block, chosen at random; null when none is known.
+   */
   @Nullable String memberWithCopy(BlockKey block) {
     List<String> members = copies.get(block);
     return members == null

@@ -44,18 +44,21 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * What this node has on its disks: members and this node itself ask for it, have blocks brought in,
- * pinned or forgotten, and offer blocks. Bytes never come this way.
+ * Lets members, and this node itself, ask which blocks this node stores, have it fill, pin or drop
+ * blocks, and offer it blocks. Block bytes never come this way.
  */
 public final class BlockService extends BlocksGrpc.BlocksImplBase {
   private static final int CONCURRENT_FILLS = 8;
   private static final long BUSY_PAUSE_MILLIS = 100;
 
-  /** Of one object: 16 TiB in blocks of 4 MiB. Calls loop over all blocks of a version. */
+  /**
+   * The limit for one object is 16 TiB in blocks of 4 MiB. Calls loop over all blocks of a version.
+   */
   private static final int MAX_BLOCKS = 1 << 22;
 
   private static final FillResult UNRESOLVED = failed(0, "");
@@ -67,7 +70,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
   private final Takeover takeover;
   private final ThreadFactory background;
 
-  /** Small objects that are being brought in, over all calls: readers' fills need buffers too. */
+  /** Limits the fills of small objects over all calls, because readers' fills need buffers too. */
   private final Semaphore smallObjects;
 
   /**
@@ -211,7 +214,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     KeepCounts sum = KeepCounts.NONE;
     for (int block : ControlWire.blocks(request.getBlocks())) {
       checkBlock(version, block);
-      // Every member is asked to evict every block, so a missing one is no news.
+      // Every member is asked to evict every block, so a missing block is not counted.
       if (action != KeepAction.EVICT || store.contains(version.block(block))) {
         sum = sum.plus(store.keep(action, version.block(block), version.name().volume()));
       }
@@ -236,7 +239,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
         () -> {
           KeepCounts sum = KeepCounts.NONE;
           for (Version version : versions(request)) {
-            // First, so that no reader who comes meanwhile is sent for what is about to go.
+            // The version goes first, so that no new reader asks for the blocks that go next.
             keys.resolver().versions().forget(version.name());
             for (int block = 0; block < version.blockCount(); block++) {
               if (store.contains(version.block(block))) {
@@ -256,28 +259,20 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       Version version = version(request.getVersion());
       ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
       request.getBlocksList().forEach(block -> checkBlock(version, block));
-      Semaphore free = new Semaphore(CONCURRENT_FILLS);
-      for (int block : request.getBlocksList()) {
-        free.acquireUninterruptibly();
-        background
-            .newThread(
-                () -> {
-                  try {
-                    FillResult filled = bringIn(version, block, scope);
-                    if (request.getRenew()) {
-                      store.renew(version.block(block));
-                    }
-                    // The stream takes one call at a time.
-                    synchronized (reply) {
-                      reply.onNext(filled);
-                    }
-                  } finally {
-                    free.release();
-                  }
-                })
-            .start();
-      }
-      free.acquireUninterruptibly(CONCURRENT_FILLS);
+      forEachConcurrently(
+          request.getBlocksCount(),
+          new Semaphore(CONCURRENT_FILLS),
+          index -> {
+            int block = request.getBlocks(index);
+            FillResult filled = bringIn(version, block, scope);
+            if (request.getRenew()) {
+              store.renew(version.block(block));
+            }
+            // The stream takes one call at a time.
+            synchronized (reply) {
+              reply.onNext(filled);
+            }
+          });
       reply.onCompleted();
     } catch (RuntimeException e) {
       reply.onError(ControlService.status(e));
@@ -294,21 +289,26 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
     FillResult[] filled = new FillResult[listed.size()];
     Arrays.fill(filled, UNRESOLVED);
+    forEachConcurrently(filled.length, smallObjects, i -> filled[i] = object(listed.get(i), scope));
+    return FilledObjects.newBuilder().addAllObjects(List.of(filled)).build();
+  }
+
+  /** Runs the work for each index on a background thread that holds a permit, and waits for all. */
+  private void forEachConcurrently(int count, Semaphore permits, IntConsumer work) {
     try (ExecutorService threads = Executors.newThreadPerTaskExecutor(background)) {
-      for (int i = 0; i < filled.length; i++) {
+      for (int i = 0; i < count; i++) {
         int index = i;
-        smallObjects.acquireUninterruptibly();
+        permits.acquireUninterruptibly();
         threads.execute(
             () -> {
               try {
-                filled[index] = object(listed.get(index), scope);
+                work.accept(index);
               } finally {
-                smallObjects.release();
+                permits.release();
               }
             });
       }
     }
-    return FilledObjects.newBuilder().addAllObjects(List.of(filled)).build();
   }
 
   private FillResult object(Version listed, ReadScope scope) {

@@ -41,7 +41,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import javax.net.ssl.SSLException;
 
-/** Listens on the control port. Calls run on virtual threads, a bounded number at once. */
+/** Listens on the control port. Calls run on virtual threads, a bounded number of them. */
 public final class ControlServer implements AutoCloseable {
   /** The address that the current call came from. A call of this node itself has none. */
   static final Context.Key<InetAddress> CALLER = Context.key("caller");
@@ -53,14 +53,14 @@ public final class ControlServer implements AutoCloseable {
   private static final int MAX_RESETS = 4 * MAX_CALLS_PER_CONNECTION;
 
   /**
-   * What callers may take.
+   * The limits of the port.
    *
    * @param connections see {@link ConnectionLimit}
-   * @param calls running at once in all; further ones are refused as busy
-   * @param handshake how long a connection may take to say what it is
+   * @param calls that may run concurrently; further ones are refused as busy
+   * @param handshake how long a connection may take for its TLS and token handshakes
    */
   public record Limits(int connections, int calls, Duration handshake) {
-    /** With a handshake of 10 s. */
+    /** Returns limits with a handshake timeout of 10 s. */
     public static Limits of(int connections) {
       return new Limits(connections, connections, Duration.ofSeconds(10));
     }
@@ -124,7 +124,7 @@ public final class ControlServer implements AutoCloseable {
     this.server = builder.build();
   }
 
-  /** As {@link PeerTls} has it for the other port. */
+  /** Returns the same TLS settings that {@link PeerTls} gives the block port. */
   static SslContext encrypted(PeerTls tls) {
     try {
       return GrpcSslContexts.configure(SslContextBuilder.forServer(tls.identity()), SslProvider.JDK)
@@ -153,7 +153,7 @@ public final class ControlServer implements AutoCloseable {
     }
   }
 
-  /** For health checks. */
+  /** Returns the event loops, for health checks. */
   public List<Executor> eventLoops() {
     return loops.executors();
   }

@@ -66,8 +66,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who is in the cluster, and which versions are current: what clients, members and this node itself
- * ask. Asks no other node. An {@link IllegalArgumentException} means that the caller's request is
+ * Tells clients, members and this node itself who is in the cluster and which versions are current.
+ * It asks no other node. An {@link IllegalArgumentException} means that the caller's request is
  * wrong; its message is sent.
  */
 public final class ControlService extends ControlGrpc.ControlImplBase {
@@ -78,7 +78,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   private static final int MAX_ID_LENGTH = 64;
   private static final int KNOWN_IN_ANSWER = 1_000;
 
-  /** For callers that name no deadline. */
+  /** The timeout of a call whose caller names no deadline. */
   private static final Duration LONGEST_CALL = Duration.ofSeconds(30);
 
   private final String clusterName;
@@ -183,7 +183,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     answer(reply, () -> awaitWithKeepAlives(answer, reply));
   }
 
-  /** Waits for the answer and says meanwhile that this node is well. */
+  /** Waits for the answer and sends keep-alives meanwhile. */
   private static OpenReply awaitWithKeepAlives(
       FutureTask<OpenReply> answer, StreamObserver<OpenReply> reply) {
     while (true) {
@@ -385,9 +385,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   }
 
   /**
-   * The scope that a caller asked for.
+   * Returns the scope that a caller asked for.
    *
-   * @param deadlineMillis 0 for that of the call itself
+   * @param deadlineMillis 0 to use the deadline of the gRPC call
    */
   static ReadScope scope(String traceId, String trafficClass, int deadlineMillis) {
     long millis = deadlineMillis > 0 ? deadlineMillis : LONGEST_CALL.toMillis();

@@ -102,7 +102,7 @@ public record BlockTransfer(
   static @Nullable ByteBuf copy(
       HttpConnection connection, StoredBytes block, int offset, int bytes, boolean isVerified)
       throws IOException {
-    ByteBuf copy = connection.channel().alloc().directBuffer(bytes);
+    ByteBuf copy = connection.buffer(bytes);
     try {
       boolean isRead = block.readNonBlocking(offset, copy.nioBuffer(0, bytes), isVerified);
       return isRead ? copy.writerIndex(bytes).retain() : null;

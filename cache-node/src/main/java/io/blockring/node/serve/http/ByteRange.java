@@ -16,7 +16,7 @@ public sealed interface ByteRange {
   /** Well-formed, but no byte of the object is in it. */
   record Unsatisfiable() implements ByteRange {}
 
-  /** By hand, without a pattern: the block port reads one for every small hit. */
+  /** Parses without a regular expression, because every small hit has a range. */
   static ByteRange of(@Nullable String header, long size) {
     String text = header == null ? "" : header.strip();
     int dash = text.indexOf('-');
@@ -55,7 +55,7 @@ public sealed interface ByteRange {
     return true;
   }
 
-  /** Digits only; more than a long holds is more than any object has. */
+  /** A number that is too large for a long lies beyond every object. */
   private static long number(String digits) {
     try {
       return Long.parseLong(digits);

@@ -38,7 +38,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final long DISCARD_NANOS = 5 * LINGER_NANOS;
 
   /**
-   * What a client may take.
+   * The limits of a client.
    *
    * @param idle between two requests
    * @param head from a head's first byte to its last
@@ -46,7 +46,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
    */
   public record Limits(int maxHeadBytes, Duration idle, Duration head, Duration stall) {}
 
-  /** Why a head is no request. */
+  /** Why a head is refused. */
   public enum BadHead {
     MALFORMED,
     TOO_LARGE,
@@ -145,7 +145,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    // The reader has reset the connection, or something that no reply can mend any more.
+    // The reader has reset the connection, or it failed in a way that no reply can mend.
     channel.close();
   }
 
@@ -158,7 +158,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     return client.getHostAddress();
   }
 
-  /** From any thread: where replies note what they read. */
+  /** Returns where replies note what they read. Any thread may call this. */
   public final ReadTrace trace() {
     return trace;
   }
@@ -168,7 +168,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     return isEncrypted;
   }
 
-  /** From any thread: see {@link ConnectionLimit#admit}. */
+  /** See {@link ConnectionLimit#admit}. Any thread may call this. */
   public final boolean admit() {
     if (!isAdmitted) {
       isAdmitted = connections.admit(channel.remoteAddress(), channel.localAddress());
@@ -180,7 +180,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     return isAdmitted;
   }
 
-  /** From any thread: whether the connection ends after the reply in progress. */
+  /** Whether the connection ends after the current reply. Any thread may call this. */
   public final boolean isDraining() {
     return isDraining;
   }
@@ -189,6 +189,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   protected final @Nullable RequestBody openBody(HttpHead head) throws MalformedHeadException {
     body = RequestBody.of(head, this, limits.stall);
     return body;
+  }
+
+  /** Allocates a direct buffer from the connection's pool. */
+  public final ByteBuf buffer(int bytes) {
+    return channel.alloc().directBuffer(bytes);
   }
 
   /**
@@ -258,27 +263,29 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     serve();
   }
 
-  /** From any thread: a TCP reset, so that the client cannot take a short reply for a whole one. */
+  /** Resets the connection, from any thread, so that a short reply does not look whole. */
   public final void reset() {
     ConnectionLimit.reset(channel);
   }
 
-  /** On the event loop: runs the step after the delay and after the loop's pending work. */
+  /** Runs the step on the event loop, after the delay and the loop's pending work. */
   public final Future<?> later(Runnable step, long nanos) {
     return channel.eventLoop().schedule(step, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** From any thread: runs this on the event loop; when that has ended, here and now. */
+  /** Runs a step on the event loop, from any thread. After the loop has ended, runs it here. */
   public final void onLoop(Runnable step) {
     try {
       channel.eventLoop().execute(step);
     } catch (RejectedExecutionException e) {
-      // The port is closed and so is the channel; what is held must still be let go of.
+      // The port is closed and so is the channel; the step must still release what it holds.
       step.run();
     }
   }
 
-  /** From any thread: ends the connection after the reply in progress, or now. */
+  /**
+   * Ends the connection after the current reply, or now if there is none. Any thread may call this.
+   */
   protected final void drain() {
     isDraining = true;
     onLoop(() -> closeIf(!isReplying && !isLingering));
@@ -296,7 +303,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     pendingBytes += added;
   }
 
-  /** Uses the pending input. A reply that ends at once must not nest the next one in its stack. */
+  /** Uses the pending input. A reply that ends within this call must not nest the next one. */
   final void serve() {
     if (isServing || isLingering) {
       return;

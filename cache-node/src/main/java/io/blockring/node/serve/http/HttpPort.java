@@ -118,7 +118,7 @@ public final class HttpPort<C extends HttpConnection> {
     return traces;
   }
 
-  /** For health checks. */
+  /** Returns the event loops, for health checks. */
   public List<Executor> eventLoops() {
     return loops.executors();
   }

@@ -290,7 +290,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     byte[] bytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
     // The pool would set up a cache for each virtual thread.
     return isOnEventLoop()
-        ? connection.channel().alloc().directBuffer(bytes.length).writeBytes(bytes)
+        ? connection.buffer(bytes.length).writeBytes(bytes)
         : Unpooled.wrappedBuffer(bytes);
   }
 

@@ -179,9 +179,15 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
   /** Returns the transfer of the next block, for the caller to start. It closes the lease. */
   private BlockTransfer transfer(
       Namespace namespace, ResidentRead read, HttpReply reply, BlockLease lease, Mode mode) {
-    TierName tier = read.begin();
-    if (!reply.isBegun()) {
-      reply.connection().writeHead(reply.header("x-cache", tier.label()).head());
+    TierName tier;
+    try {
+      tier = read.begin();
+      if (!reply.isBegun()) {
+        reply.connection().writeHead(reply.header("x-cache", tier.label()).head());
+      }
+    } catch (RuntimeException | Error e) {
+      lease.close();
+      throw e;
     }
     long before = reply.committed();
     reply.runner.counters.active.increment();

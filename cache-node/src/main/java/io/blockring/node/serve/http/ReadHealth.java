@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says whether the threads that answer reads still run. A heartbeat takes a request's way: through
- * each event loop of a port, then onto a request thread. Buckets, peers and disks are not asked,
- * because a restart does not mend them. Safe for many threads.
+ * Says whether the threads that answer reads still run. A heartbeat takes the same way as a
+ * request: through each event loop of a port, then onto a request thread. Buckets, peers and disks
+ * are not asked, because a restart does not mend them. Safe for many threads.
  *
  * <p>A heartbeat's age is counted in checks, not by a clock. A busy or paused machine delays the
  * checks as it delays the heartbeat, so it does not look frozen.

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * only the sampler shares it, ten times a second.
  */
 public final class ReadTrace {
-  /** Between two samples. Further reads are only counted. */
+  /** The number of reads that are kept between two samples. Further reads are only counted. */
   static final int MAX_READS = 32;
 
   /**
@@ -109,7 +109,7 @@ public final class ReadTrace {
   private final Supplier<SendState> socket;
   private final LongSupplier epochMillis;
 
-  /** Used by the sampler alone. */
+  /** Only the sampler uses this field. */
   private SendState lastState = SendState.CLEAR;
 
   @GuardedBy("this")
@@ -214,7 +214,10 @@ public final class ReadTrace {
     }
   }
 
-  /** For one thread. Returns null, without a system call, while the connection is idle. */
+  /**
+   * Only one thread may call this. Returns null, without a system call, while the connection is
+   * idle.
+   */
   public @Nullable Sample sample() {
     Reader who;
     List<Step> reads;

@@ -105,7 +105,7 @@ final class AwsChunks {
     }
   }
 
-  /** Null at the end of the body. */
+  /** Returns null at the end of the body. */
   private @Nullable String line() throws IOException, S3Exception {
     StringBuilder line = new StringBuilder();
     for (int c = in.read(); c != '\n'; c = in.read()) {

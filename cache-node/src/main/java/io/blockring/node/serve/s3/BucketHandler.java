@@ -14,16 +14,10 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 
-/**
- * ListBuckets, HeadBucket, GetBucketLocation, ListObjects and ListObjectVersions: documents of
- * bounded size.
- */
+/** Answers ListBuckets, HeadBucket, GetBucketLocation, ListObjects and ListObjectVersions. */
 record BucketHandler(Namespace namespace, Details details, String region) {
 
-  /**
-   * The volumes that the asker may see. They have no date of creation, tools want one: it is always
-   * 1970.
-   */
+  /** Lists the volumes that the asker may see. Tools need a creation date, so it is always 1970. */
   byte[] listBuckets(S3Request request, ApiKey asker) {
     String prefix = request.parameterOr("prefix", "");
     Xml xml = Xml.ofS3("ListAllMyBucketsResult");

@@ -116,7 +116,7 @@ final class CheckedBody {
     return Long.parseLong(given);
   }
 
-  /** In bytes, without framing. */
+  /** Returns the length in bytes, without framing. */
   long length() {
     return length;
   }
@@ -131,7 +131,10 @@ final class CheckedBody {
     return sha256 == null ? null : payloadHash;
   }
 
-  /** {@code name:value}, or empty. Before the end only the name and the length are right. */
+  /**
+   * Returns the trailer as {@code name:value}, or empty. Before the end only the name and the
+   * length are right.
+   */
   String trailer() {
     return trailer;
   }
@@ -141,9 +144,9 @@ final class CheckedBody {
     return next(PIECE_BYTES);
   }
 
-  /** The same with another size. */
-  byte[] next(int most) throws S3Exception {
-    byte[] piece = new byte[(int) Math.min(left, most)];
+  /** Like {@link #next()}, with another size of the piece. */
+  byte[] next(int maxBytes) throws S3Exception {
+    byte[] piece = new byte[(int) Math.min(left, maxBytes)];
     in.beginPiece(piece.length);
     try {
       fill(piece);

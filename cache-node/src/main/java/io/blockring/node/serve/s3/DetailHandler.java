@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * GetObjectTagging, GetObjectAttributes and GetBucketVersioning. A bucket is asked each time. A
- * directory answers like a bucket without tags and versions.
+ * Answers GetObjectTagging, GetObjectAttributes and GetBucketVersioning. A bucket is asked each
+ * time. A directory answers like a bucket without tags and versions.
  */
 record DetailHandler(Namespace namespace, Details details) {
   private static final String ATTRIBUTES = "x-amz-object-attributes";

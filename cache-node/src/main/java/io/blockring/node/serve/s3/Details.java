@@ -29,7 +29,7 @@ import java.util.concurrent.FutureTask;
  * threads.
  */
 final class Details {
-  /** Owns the volumes, and the files of directories. */
+  /** This owner has the volumes, and the files of directories. */
   static final Owner BLOCKRING = new Owner("blockring", "blockring");
 
   private static final int MAX_PART_NUMBER = 10_000;
@@ -68,7 +68,7 @@ final class Details {
     }
   }
 
-  /** Only for a volume that {@linkplain #hasBucket has a bucket}. */
+  /** Asks the bucket. Call it only for a volume that {@linkplain #hasBucket has a bucket}. */
   <T> T ask(VolumeInfo volume, String key, Question<T> question) throws S3Exception, ReadException {
     try {
       return question.ask(Objects.requireNonNull(buckets.details(volume)));

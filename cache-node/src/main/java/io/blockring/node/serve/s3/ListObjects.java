@@ -192,7 +192,7 @@ final class ListObjects {
       boolean isUrlEncoded,
       S3Request request) {
 
-    /** Entries of a page, as Amazon has it. */
+    /** Amazon's limit for the entries of a page. */
     static final int MAX_KEYS = 1000;
 
     /** Continuation tokens are this and the name to go on after, in URL-safe base 64. */

@@ -17,7 +17,9 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** GetObject and HeadObject. One response is of one version, whole or reset. */
+/**
+ * Answers GetObject and HeadObject: adds the headers and errors of S3 to an {@link ObjectResponse}.
+ */
 final class ObjectHandler {
   /** How often an object may be overwritten between open and first byte before we say so. */
   private static final int MAX_OPENS = 3;

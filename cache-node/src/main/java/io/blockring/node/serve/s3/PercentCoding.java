@@ -12,12 +12,12 @@ final class PercentCoding {
 
   private PercentCoding() {}
 
-  /** A path: {@code +} is a plus. */
+  /** Decodes a path, where {@code +} is a plus. */
   static String decodePath(String raw) throws S3Exception {
     return decode(raw, false);
   }
 
-  /** A part of a query: {@code +} is a space. */
+  /** Decodes a part of a query, where {@code +} is a space. */
   static String decodeQuery(String raw) throws S3Exception {
     return decode(raw, true);
   }
@@ -57,12 +57,12 @@ final class PercentCoding {
         S3Code.INVALID_URI, "'%' at position " + at + " is not followed by two hex digits");
   }
 
-  /** All but unreserved characters as upper-case {@code %XX}, of the text's UTF-8 bytes. */
+  /** Writes the UTF-8 bytes of all but unreserved characters as upper-case {@code %XX}. */
   static String encode(String text) {
     return encode(text, UNRESERVED);
   }
 
-  /** The same, but slashes stay. */
+  /** Like {@link #encode}, but keeps slashes. */
   static String encodeKey(String text) {
     return encode(text, UNRESERVED + "/");
   }

@@ -42,7 +42,7 @@ public enum S3Code {
     this.status = status;
   }
 
-  /** As in the {@code Code} element. */
+  /** Returns the text of the {@code Code} element. */
   public String text() {
     return text;
   }

@@ -28,7 +28,7 @@ public final class S3Counters extends RequestCounters {
   private final LongAdder[] errors =
       Stream.of(S3Code.values()).map(_ -> new LongAdder()).toArray(LongAdder[]::new);
 
-  /** Error documents of this code (of HEAD requests too, which have no document). */
+  /** Returns the number of errors with this code, those of HEAD requests included. */
   public long errors(S3Code code) {
     return errors[code.ordinal()].sum();
   }

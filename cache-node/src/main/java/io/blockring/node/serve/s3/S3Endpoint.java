@@ -31,9 +31,8 @@ import org.slf4j.LoggerFactory;
  * Serves the volumes of a namespace as S3 buckets over HTTP/1.1. {@link S3Service} says which
  * thread answers a request.
  *
- * <p>Bounds: connections and requests at once as {@link S3Settings.Limits} says (and so send
- * buffers); a request waits at most its queue timeout, without progress a read ends at its deadline
- * and a stalled reader's connection is reset at its own. The namespace is not closed here.
+ * <p>{@link S3Settings.Limits} bounds connections, concurrent requests and their send buffers, and
+ * every wait. The namespace is not closed here.
  */
 public final class S3Endpoint implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(S3Endpoint.class);
@@ -45,16 +44,10 @@ public final class S3Endpoint implements AutoCloseable {
   private final HttpPort<S3Connection> http;
 
   /**
-   * An endpoint that does not listen yet. Its event loops are its own: close it always.
+   * Makes an endpoint that does not listen yet. Close it even then, to end its event loops.
    *
    * @param tls null for plain HTTP
-   */
-  public S3Endpoint(S3Settings settings, @Nullable TlsIdentity tls, ServedObjects namespace) {
-    this(settings, tls, namespace, _ -> null, null);
-  }
-
-  /**
-   * Creates an endpoint that also passes requests on to buckets. Null writes refuses all writes.
+   * @param writes null refuses all writes
    */
   public S3Endpoint(
       S3Settings settings,
@@ -91,7 +84,7 @@ public final class S3Endpoint implements AutoCloseable {
     return http.traces();
   }
 
-  /** For health checks. */
+  /** Returns the event loops, for health checks. */
   public List<Executor> eventLoops() {
     return http.eventLoops();
   }

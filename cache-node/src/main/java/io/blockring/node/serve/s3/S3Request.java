@@ -23,7 +23,7 @@ record S3Request(
     String bucket,
     String key) {
 
-  /** Amazon's limit, in bytes of UTF-8. */
+  /** Amazon's limit for a key, in bytes of UTF-8. */
   static final int MAX_KEY_BYTES = 1024;
 
   /** A part of the query; {@code ?acl} has an empty value. */

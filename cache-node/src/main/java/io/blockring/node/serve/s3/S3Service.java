@@ -17,12 +17,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What comes between a request's head and its answer: who asks, for what, and whether they may. The
- * whole API is in {@link #answer}.
- */
+/** Finds out who asks and whether they may, and gives the request to its handler. */
 final class S3Service {
-  /** What S3 can be asked about a bucket or an object besides its content, and we cannot. */
+  /** The subresources of S3 that this endpoint does not implement. */
   private static final Set<String> UNSUPPORTED =
       Set.of(
           "accelerate",

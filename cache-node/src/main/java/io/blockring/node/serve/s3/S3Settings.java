@@ -27,17 +27,18 @@ public record S3Settings(
     HostNames hostNames,
     Limits limits) {
 
-  /** No authentication, loopback only, path style, the default limits. */
+  /** Returns settings for loopback: no keys, path style and the default limits. */
   public static S3Settings loopback() {
     return new S3Settings(
         ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, Limits.of(2));
   }
 
   /**
-   * What the endpoint may use at most.
+   * The limits of the endpoint. See also {@link RequestRunner.Limits}.
    *
    * @param maxConnections see {@link ConnectionLimit}
-   * @param maxRequests at work at once; each holds at most 512 KiB of send buffers
+   * @param maxRequests that may run on threads concurrently; each holds at most 512 KiB of send
+   *     buffers
    * @param maxHeaderBytes of the request line and all headers together
    * @param eventLoops threads that move bytes between buffers and sockets
    * @param sendBufferBytes of each socket ({@code SO_SNDBUF})

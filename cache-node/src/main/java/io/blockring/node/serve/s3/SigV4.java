@@ -35,14 +35,17 @@ record SigV4(InstantSource clock) {
   /** How far a signer's clock may be off, either way. */
   static final Duration MAX_SKEW = Duration.ofMinutes(15);
 
-  /** By secret and scope. A key lasts a day, and deriving it takes four of a check's five HMACs. */
+  /**
+   * The signing keys, by secret and scope. A key lasts a day, and deriving it takes four of a
+   * check's five HMACs.
+   */
   private static final Cache<List<String>, byte[]> SIGNING_KEYS =
       Caffeine.newBuilder().maximumSize(256).executor(Runnable::run).build();
 
   /**
-   * Who signed the request.
+   * Returns the key that signed the request.
    *
-   * @param keys of whom there is at least one
+   * @param keys at least one
    * @throws S3Exception when it is unsigned, or the signature is of someone else, for something
    *     else or for another time
    */
@@ -105,12 +108,11 @@ record SigV4(InstantSource clock) {
   private static void requireAllAmzHeadersSigned(S3Request request, Claim claim)
       throws S3Exception {
     for (String name : request.headers().names()) {
-      String lower = name.toLowerCase(Locale.ROOT);
-      if (lower.startsWith("x-amz-") && !claim.signedHeaders().contains(lower)) {
+      if (name.startsWith("x-amz-") && !claim.signedHeaders().contains(name)) {
         throw new S3Exception(
                 S3Code.ACCESS_DENIED,
                 "There were headers present in the request which were not signed")
-            .detail("HeadersNotSigned", lower);
+            .detail("HeadersNotSigned", name);
       }
     }
   }
@@ -169,12 +171,15 @@ record SigV4(InstantSource clock) {
     return key;
   }
 
-  /** For the body of a request that {@link #check} has found signed by this key. */
+  /** Begins to check the body of a request that {@link #check} found signed by this key. */
   static Chain chain(S3Request request, ApiKey key) throws S3Exception {
     return new Chain(Objects.requireNonNull(Claim.of(request)), key.secretAccessKey().reveal());
   }
 
-  /** The signatures in a streamed body. Each covers the one before; the first, the request's. */
+  /**
+   * The signatures in a streamed body. Each covers the one before, and the first covers the
+   * request's.
+   */
   static final class Chain {
     private static final String NO_HEADERS = HexFormat.of().formatHex(sha256(""));
 

@@ -35,7 +35,7 @@ final class Write {
   private static final String COPY_SOURCE = "x-amz-copy-source";
   private static final int MAX_DELETED_KEYS = 1_000;
 
-  /** Of one DeleteObjects. An escaped character takes up to six times its memory. */
+  /** The limit for one DeleteObjects. An escaped character takes up to six times its memory. */
   private static final int MAX_ESCAPED = 20_000;
 
   private static final Duration HEAD_DEADLINE = Duration.ofSeconds(10);
@@ -53,7 +53,7 @@ final class Write {
   /** The keys whose current version this write may change. */
   private final List<String> changed = new ArrayList<>();
 
-  /** Belongs to this write until the spool or the cache takes it over. */
+  /** The spooled body belongs to this write until the spool or the cache takes it over. */
   private UploadSpool.@Nullable Body spooled;
 
   /**
@@ -212,8 +212,8 @@ final class Write {
   }
 
   /**
-   * The parts that the client listed, if the object's ETag proves that the bucket joined these
-   * parts in this order; else none. Some buckets sort the list, or ignore its ETags.
+   * Returns the parts that the client listed, if the object's ETag proves that the bucket joined
+   * these parts in this order; else none. Some buckets sort the list, or ignore its ETags.
    */
   private List<UploadSpool.Part> parts(byte[] document, String etagOfObject) {
     XmlElement root = XmlElement.parse(document);

@@ -7,9 +7,9 @@ import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Admits writes: who may write, to which volumes, and how many at once. */
+/** Admits writes: who may write, to which volumes, and how many concurrently. */
 final class WriteHandler {
-  /** Of one XML request: 10,000 parts with their checksums, or 1,000 long keys. */
+  /** One XML request may list 10,000 parts with their checksums, or 1,000 long keys. */
   private static final int MAX_DOCUMENT_BYTES = 3 << 20;
 
   private static final int ALL_DOCUMENTS_BYTES = 6 << 20;

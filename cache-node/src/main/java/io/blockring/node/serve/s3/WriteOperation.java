@@ -10,18 +10,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The requests that a writable volume passes on, and what of them. The bucket sees the node's
- * credentials, so only the parameters and headers named here reach it.
+ * The requests that a writable volume passes on, and which of their parts. The bucket sees the
+ * node's credentials, so only the parameters and headers named here reach it.
  */
 enum WriteOperation {
-  /** Also CopyObject. */
+  /** This includes CopyObject. */
   PUT_OBJECT("PUT", List.of()),
   DELETE_OBJECT("DELETE", List.of(), "versionId"),
   DELETE_OBJECTS("POST", List.of("delete")),
   PUT_TAGS("PUT", List.of("tagging"), "versionId"),
   DELETE_TAGS("DELETE", List.of("tagging"), "versionId"),
   CREATE_UPLOAD("POST", List.of("uploads")),
-  /** Also UploadPartCopy. */
+  /** This includes UploadPartCopy. */
   UPLOAD_PART("PUT", List.of("uploadId", "partNumber")),
   COMPLETE_UPLOAD("POST", List.of("uploadId")),
   ABORT_UPLOAD("DELETE", List.of("uploadId")),
@@ -60,7 +60,7 @@ enum WriteOperation {
   private static final Set<String> OWNER_ACLS =
       Set.of("", "private", "bucket-owner-read", "bucket-owner-full-control");
 
-  /** Makes a store unpack an archive into keys that nobody has checked or marked. */
+  /** This header makes a store unpack an archive into keys that nobody has checked or marked. */
   private static final String UNPACK = "x-amz-meta-snowball-auto-extract";
 
   private final String method;

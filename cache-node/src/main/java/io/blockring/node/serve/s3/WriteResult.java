@@ -44,7 +44,7 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
         || (document != null && document.textOf("Code").equals("SlowDown"));
   }
 
-  /** Without quotes; empty when there is none. */
+  /** Returns the ETag without quotes; empty when there is none. */
   String etag() {
     return (document == null ? headers.getOrDefault("etag", "") : document.textOf("ETag"))
         .replace("\"", "");

@@ -22,7 +22,7 @@ final class Xml {
       new StringBuilder(512).append("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
   private final Deque<String> open = new ArrayDeque<>();
 
-  /** The root, in S3's namespace. */
+  /** Begins a document whose root is in S3's namespace. */
   static Xml ofS3(String root) {
     Xml xml = new Xml();
     xml.text.append('<').append(root).append(" xmlns=\"").append(S3_NAMESPACE).append("\">");
@@ -41,7 +41,7 @@ final class Xml {
     return this;
   }
 
-  /** Text in the open element. Characters that XML 1.0 does not have become U+FFFD. */
+  /** Adds text to the open element. Characters that XML 1.0 does not have become U+FFFD. */
   Xml text(String value) {
     value.codePoints().forEach(this::append);
     return this;
@@ -55,7 +55,7 @@ final class Xml {
     return element(name, Long.toString(value));
   }
 
-  /** With milliseconds: {@code 2026-10-21T07:28:00.123Z}. */
+  /** Adds a time with milliseconds: {@code 2026-10-21T07:28:00.123Z}. */
   Xml element(String name, Instant value) {
     return element(name, DATE.format(value));
   }

@@ -49,7 +49,9 @@ class S3FaultsTest {
         new S3Endpoint(
             new S3Settings(ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, limits),
             null,
-            namespace);
+            namespace,
+            _ -> null,
+            null);
     port = endpoint.listen("127.0.0.1", 0);
   }
 

@@ -85,7 +85,9 @@ class S3SdkTest {
                 HostNames.PRIVATE_ONLY,
                 S3Settings.Limits.of(2)),
             tls(),
-            namespace);
+            namespace,
+            _ -> null,
+            null);
     String scheme = tls() == null ? "http" : "https";
     address = URI.create(scheme + "://127.0.0.1:" + endpoint.listen("127.0.0.1", 0));
     s3 = client(ALICE.secretAccessKey().reveal());

@@ -55,7 +55,9 @@ class S3ToolsIT {
                 HostNames.PRIVATE_ONLY,
                 S3Settings.Limits.of(2)),
             null,
-            namespace);
+            namespace,
+            _ -> null,
+            null);
     address = "http://127.0.0.1:" + endpoint.listen("127.0.0.1", 0);
   }
 
