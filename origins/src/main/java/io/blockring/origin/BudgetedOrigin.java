@@ -11,15 +11,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An origin within a budget: every body waits for a grant of its bytes. What moves no objects'
- * bytes (metadata, listings) costs nothing and is never refused.
+ * An origin within a budget: every body waits for a grant of its bytes. Metadata and listings cost
+ * nothing and are never refused.
  */
 public final class BudgetedOrigin implements Origin {
   private final Origin origin;
   private final OriginBudget budget;
   private final Supplier<TrafficClass> trafficClass;
 
-  /** As readers ask. */
+  /** Creates an origin whose requests count as readers' requests. */
   public BudgetedOrigin(Origin origin, OriginBudget budget) {
     this(origin, budget, () -> TrafficClass.READ);
   }

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bucket as the home of copies: objects that say of themselves which version of another origin's
- * object they are. Every answer is held against that mark before a byte is given out, so that an
- * object which is no copy, or one of another version, is as good as not there. Calls block, and
- * each gives up at its deadline, as an {@link Origin}'s do.
+ * object they are. Every answer is compared with that mark before a byte is given out, so an object
+ * that is no copy, or a copy of another version, counts as missing. Calls block, and each gives up
+ * at its deadline, as an {@link Origin}'s do.
  */
 public interface Copies extends AutoCloseable {
 
@@ -46,7 +46,7 @@ public interface Copies extends AutoCloseable {
   @Override
   void close();
 
-  /** A copy on its way; nobody sees it before it is complete. For one thread. */
+  /** A copy that is being uploaded by one thread. Nobody sees it before it is complete. */
   interface Upload extends AutoCloseable {
 
     /** Sends the next part; the bucket checks its bytes. */
@@ -55,7 +55,7 @@ public interface Copies extends AutoCloseable {
     /** Makes the parts one object, over whatever is there. */
     void complete(long deadlineNanos) throws OriginException;
 
-    /** Lets the bucket forget the parts, unless they were completed. Says nothing if it cannot. */
+    /** Lets the bucket forget the parts, unless they were completed. A failure is ignored. */
     @Override
     void close();
   }

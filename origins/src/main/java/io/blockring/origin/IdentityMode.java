@@ -2,7 +2,7 @@ package io.blockring.origin;
 
 import java.util.Arrays;
 
-/** Where a volume takes the identity of its versions from. Part of the volume's id. */
+/** Where a volume takes the identity of its versions from. It is part of the volume's id. */
 public enum IdentityMode {
   /** The bucket's version id where it has one, else the strong ETag. */
   AUTO("auto"),
@@ -19,7 +19,7 @@ public enum IdentityMode {
     this.label = label;
   }
 
-  /** As in settings. */
+  /** Returns the name that settings use. */
   public String label() {
     return label;
   }

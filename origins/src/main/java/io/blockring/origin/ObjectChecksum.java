@@ -18,7 +18,7 @@ import java.util.zip.Checksum;
  */
 public record ObjectChecksum(Algorithm algorithm, String value) {
 
-  /** Those that S3 has, the cheapest first. */
+  /** The algorithms that S3 has, the cheapest first. */
   public enum Algorithm {
     CRC32C(() -> new Crc(new CRC32C(), Integer.BYTES)),
     CRC32(() -> new Crc(new CRC32(), Integer.BYTES)),
@@ -43,7 +43,7 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
     /** Takes the buffer's remaining bytes. */
     void add(ByteBuffer bytes);
 
-    /** Of all that was added, as {@link ObjectChecksum#value}. */
+    /** Returns the checksum of all added bytes, as in {@link ObjectChecksum#value}. */
     String value();
   }
 

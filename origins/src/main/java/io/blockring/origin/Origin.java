@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket (and prefix) or a directory: the truth that is cached. Calls block and are made on
+ * The place whose bytes are cached, such as a bucket or a directory. Calls block and are made on
  * virtual threads; each gives up at its deadline. Implementations hold their own connections and
  * bound how many requests run at once; a throttled origin is asked less (AIMD), a caller then waits
  * or gets {@link OriginException.Kind#THROTTLED}.
@@ -24,9 +24,9 @@ public interface Origin extends AutoCloseable {
   Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
   /**
-   * This origin as it is asked for the sake of such traffic; the same where that is no matter.
+   * Returns this origin for requests of a traffic class. Only a budget tells the classes apart.
    *
-   * @param trafficClass looked at again while a request waits
+   * @param trafficClass is asked again while a request waits
    */
   default Origin askedFor(Supplier<TrafficClass> trafficClass) {
     return this;
@@ -58,7 +58,7 @@ public interface Origin extends AutoCloseable {
       throws OriginException;
 
   /**
-   * One page of names in key order (UTF-8 byte order).
+   * Returns one page of names in key order (UTF-8 byte order).
    *
    * @param delimiter empty, or what folds names into common prefixes
    * @param startAfter names after this one only, empty for the first page
@@ -68,8 +68,8 @@ public interface Origin extends AutoCloseable {
       throws OriginException;
 
   /**
-   * The MD5 of the current object, where the origin vouches for one: stores that keep it as the
-   * ETag of what was uploaded in one piece and is not encrypted with a key of somebody's own.
+   * The MD5 of the current object, if the origin knows it. S3 keeps it as the ETag of an object
+   * that was uploaded in one piece and is not encrypted with a customer's key.
    *
    * @return in hex; empty when the origin has none
    */
@@ -107,7 +107,7 @@ public interface Origin extends AutoCloseable {
   /** A response's bytes as they arrive. Close it always; closing early drops the connection. */
   interface Body extends AutoCloseable {
 
-    /** Of the version that these bytes belong to; {@code size} is the whole object's. */
+    /** Returns the metadata of the bytes' version. Its size is that of the whole object. */
     ObjectMetadata metadata();
 
     /** How many bytes this body has when it is whole. */
@@ -126,7 +126,7 @@ public interface Origin extends AutoCloseable {
     void close();
   }
 
-  /** Of an object without bytes: there is nothing to close. */
+  /** The body of an empty object, which has nothing to close. */
   record EmptyBody(ObjectMetadata metadata) implements Body {
 
     @Override

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 public final class OriginBudget {
 
   /**
-   * For the whole cluster.
+   * The limits of the whole cluster.
    *
    * @param bytesPerSecond 0 for no limit
    * @param bytesPerDay 0 for no limit
@@ -121,7 +121,7 @@ public final class OriginBudget {
     }
   }
 
-  /** Other limits, from now on: also for requests that are waiting. */
+  /** Changes the limits, also for requests that are waiting. */
   public void limit(Limits now) {
     lock.lock();
     try {
@@ -152,12 +152,12 @@ public final class OriginBudget {
     return refused.sum();
   }
 
-  /** Whether not even a reader gets as much as this today. */
+  /** Returns whether even a reader cannot get this many bytes today. */
   public boolean isSpentFor(long bytes) {
     return limits.bytesPerDay() > 0 && spent().bytes() + bytes > bytesPerDay();
   }
 
-  /** In one line, for people: volume, limit, value. */
+  /** Returns one line for people that names the volume, the limit and its value. */
   public String describe() {
     Day today = spent();
     return "/%s: budget.bytesPerDay is %d, this node's share %d, and %d bytes came on %s (UTC)"
@@ -230,7 +230,7 @@ public final class OriginBudget {
     if (isReader && readers.peek() != grant) {
       return LOOK_AGAIN_NANOS; // or earlier, when the reader before has started
     }
-    // What a request takes beyond what there is the next ones wait for: the average holds.
+    // A request may overdraw. The next ones wait for that, so the average holds.
     long pause = seconds.pauseNanos(isReader ? 0 : (double) limits.readerReserve() / PERCENT);
     return isReader ? pause : Math.min(pause, LOOK_AGAIN_NANOS);
   }
@@ -241,7 +241,9 @@ public final class OriginBudget {
     return mayReaderWait || (!isAhead && aheadWaiting > 0);
   }
 
-  /** At least 1, so that a throttled bucket does not stop background work altogether. */
+  /**
+   * The result is at least 1, so that a throttled bucket does not stop background work altogether.
+   */
   private int maxOthers() {
     int all = concurrentRequests.getAsInt();
     return all == 0 ? Integer.MAX_VALUE : (int) Math.max(1, unreserved(all));
@@ -360,7 +362,7 @@ public final class OriginBudget {
       unused -= count;
     }
 
-    /** It is over: gives back what did not come. Closing twice is harmless. */
+    /** Ends the request and gives back the bytes that did not arrive. Closing twice is harmless. */
     @Override
     public void close() {
       lock.lock();

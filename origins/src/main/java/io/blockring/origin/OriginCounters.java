@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Requests to one origin and their outcomes, since the process's start. Read by metrics at any
- * time; written by origins only.
+ * Requests to one origin and their outcomes, since the process's start. Metrics read them at any
+ * time, and only origins write them.
  */
 public final class OriginCounters {
   /** Requests answered as asked, to the last byte. Every request is counted under one outcome. */
@@ -20,10 +20,10 @@ public final class OriginCounters {
   /** Requests whose reader closed the body before its end. */
   public final LongAdder abandoned = new LongAdder();
 
-  /** Requests that asked a failed question again. */
+  /** Requests that repeated or hedged another. */
   public final LongAdder retries = new LongAdder();
 
-  /** Failures passed on at once because too much had been asked again. */
+  /** Failures passed on at once because the retry budget was spent. */
   public final LongAdder notRetried = new LongAdder();
 
   /** Body bytes given to readers. */

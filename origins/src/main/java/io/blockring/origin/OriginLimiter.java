@@ -141,7 +141,7 @@ public final class OriginLimiter {
     try {
       switch (verdict) {
         case SUCCEEDED -> {
-          // An idle limit proves nothing: it grows only while it is used.
+          // The limit grows only while at least half of it is used.
           if (inFlight * 2 >= (int) limit) {
             limit = Math.min(max, limit + 1 / limit);
           }

@@ -17,7 +17,7 @@ import java.time.Duration;
  * @param tier {@link TierName#ORIGIN}, or {@link TierName#SOURCE_REGION} for the bucket behind it
  */
 public record OriginSource(Origin origin, TierName tier) implements BlockSource {
-  // Small enough that followers see progress, large enough that it costs nothing.
+  // A step is small enough that followers see progress, and large enough to be cheap.
   private static final int STEP_BYTES = 256 * 1024;
 
   @Override

@@ -1,7 +1,8 @@
 /**
- * Buckets and directories behind volumes: what any origin can do, how it is set up, and how it says
- * no. {@code origin.s3} is the only place that knows the AWS SDK, {@code origin.file} the only one
- * that reads the user's files.
+ * The buckets and directories behind volumes: what every origin can do, its settings, its limits
+ * and its budget. Each kind has a package with an {@link io.blockring.origin.OriginProvider}, and
+ * {@code origin.remote} has what the kinds behind a network share. This package must not import any
+ * of them.
  *
  * <h2>Awkward keys</h2>
  *

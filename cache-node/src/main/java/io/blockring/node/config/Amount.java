@@ -33,7 +33,7 @@ public record Amount(Unit unit, long number) {
   }
 
   /**
-   * In bytes.
+   * Returns the amount in bytes.
    *
    * @param whole what a percentage is taken of
    * @param automatic what {@code auto} means
@@ -46,7 +46,7 @@ public record Amount(Unit unit, long number) {
     };
   }
 
-  /** As a fraction of a whole, 0 to 1. */
+  /** Returns the amount as a fraction of a whole, from 0 to 1. */
   public double fractionOf(long whole) {
     return unit == Unit.PERCENT ? number / 100.0 : Math.min(1, (double) number / whole);
   }

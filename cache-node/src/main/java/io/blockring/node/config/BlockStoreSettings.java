@@ -35,7 +35,7 @@ public record BlockStoreSettings(List<Disk> disks, Amount localCopies) {
           "a size or between 1% and 100%");
     }
 
-    /** What blocks may take there; 0 when the file system cannot be asked for its size. */
+    /** Returns the bytes that blocks may take, or 0 if the file system's size is unknown. */
     long budgetBytes() {
       if (budget.unit() == Amount.Unit.BYTES) {
         return budget.number();
@@ -60,12 +60,12 @@ public record BlockStoreSettings(List<Disk> disks, Amount localCopies) {
         : disks;
   }
 
-  /** All budgets together, in bytes; those in percent of what their file systems are now. */
+  /** Returns the sum of the budgets in bytes. A percentage is of the file system's size now. */
   public long budgetBytes(NodeSettings.Member node) {
     return LongStream.of(budgets(node)).sum();
   }
 
-  /** Each disk's budget, as above. */
+  /** Returns the budget of each disk in bytes. */
   public long[] budgets(NodeSettings.Member node) {
     return disksOr(node).stream().mapToLong(Disk::budgetBytes).toArray();
   }

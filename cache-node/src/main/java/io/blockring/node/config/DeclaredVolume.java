@@ -75,12 +75,12 @@ public final class DeclaredVolume {
         .toList();
   }
 
-  /** Also however it is written: {@code 1024KiB} is {@code 1MiB}. */
+  /** Compares the meaning, not the spelling: {@code 1024KiB} is {@code 1MiB}. */
   private static boolean isSame(Map<String, String> before, Map<String, String> after) {
     try {
       return read("any", before).equals(read("any", after));
     } catch (SettingsException e) {
-      return before.equals(after); // Of a version that knows other keys.
+      return before.equals(after); // Another release wrote keys that this one lacks.
     }
   }
 }

@@ -10,8 +10,8 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Replaces small files so that a crash leaves the old content or the new, never a part. Also on a
- * thread that was interrupted: a caller who gives up must not keep a record off the disk.
+ * Replaces small files so that a crash leaves the old content or the new, never a part. It also
+ * works on an interrupted thread, because a record must reach the disk even if its caller gives up.
  */
 public final class DurableFile {
   private DurableFile() {}
@@ -19,7 +19,7 @@ public final class DurableFile {
   /** Writes next to the file, flushes, renames over it, flushes the directory. */
   public static void replace(Path file, byte[] content) throws IOException {
     Path next = SecretFile.recreate(file.resolveSibling(file.getFileName() + ".next"));
-    // A stream, because an interrupt closes a channel under its writer.
+    // This uses a stream, because an interrupt would close a channel.
     try (FileOutputStream stream = new FileOutputStream(next.toFile())) {
       stream.write(content);
       stream.getFD().sync();

@@ -75,7 +75,7 @@ final class GivenSettings {
   private static final Map<String, String> RENAMED =
       Map.of("mounts", "volumes", "ownPatience", "localTimeout", "sourcePatience", "sourceTimeout");
 
-  /** In a problem of a file. */
+  /** Finds the line number in a problem of a file. */
   private static final Pattern LINE = Pattern.compile("^\\S+:(\\d{1,7}): ");
 
   private static final int MAX_CHARACTERS = 1 << 20;
@@ -183,7 +183,7 @@ final class GivenSettings {
     }
   }
 
-  /** What is no text is refused as one: YAML allows sections as keys and in lists. */
+  /** YAML allows sections as keys and in lists. They become "?", which is refused later. */
   private static String text(Node node) {
     return node instanceof ScalarNode scalar ? scalar.getValue() : "?";
   }
@@ -351,7 +351,7 @@ final class GivenSettings {
     }
   }
 
-  /** What took the place of a key that was removed, or what is near one that never was. */
+  /** Names the replacement of a removed key, or else the nearest valid key. */
   private static String instead(List<String> key, String nearest) {
     String unknown = "." + dotted(key) + ".";
     return REMOVED.entrySet().stream()

@@ -57,12 +57,12 @@ public record LimitSettings(
     BLOCK_LOOPS("event loops of the block port", "half", 2, cpus -> cpus / 2),
     VERIFIERS("verifying for readers that do not check themselves", "half", 2, cpus -> cpus / 2),
     S3_LOOPS("event loops of the S3 port", "half", 2, cpus -> cpus / 2),
-    /** The server has this many, and so have its clients together: small messages. */
+    /** The server has this many threads, and all its clients share as many again. */
     CONTROL_LOOPS("event loops of the control port", "a quarter, at most 8", 1, atMost(8)),
-    /** Wait for the device more than they compute; two, so that one long read blocks no other. */
+    /** These threads mostly wait for the device. With two, one long read blocks no other. */
     DISK_READS("reads of each disk", "half, 2 to 16", 4, cpus -> Math.clamp(cpus / 2, 2, 16)),
     DISK_WRITES("writes of each disk", "a quarter, at most 4", 2, atMost(4)),
-    /** Of the JVM; a node's own code gives it time-outs only. */
+    /** This is the JVM's pool. The node's own code uses it only for timeouts. */
     COMMON("the JVM's common pool", "a quarter, at most 8", 1, atMost(8));
 
     private final String work;
@@ -77,17 +77,17 @@ public record LimitSettings(
       this.share = share;
     }
 
-    /** What its threads do, for people. */
+    /** Returns what the threads do, as the reference page says it. */
     public String work() {
       return work;
     }
 
-    /** How many of the processors it is sized for, for people. */
+    /** Returns the rule for the pool's size, as the reference page says it. */
     String rule() {
       return rule;
     }
 
-    /** Threads where nobody limits them: a stream of blocks must not hold up every small range. */
+    /** Returns the threads without limits.cpu. A stream of blocks must not hold up small reads. */
     int leastUnlimited() {
       return leastUnlimited;
     }

@@ -4,8 +4,8 @@ import io.blockring.client.units.ByteSize;
 
 /**
  * How the memory that a node may take is divided: heap, kept blocks, bytes in flight, and the rest
- * of the JVM. Made before anything is allocated, so that a node that cannot live within its limit
- * says so at its start and is not killed under load.
+ * of the JVM. The plan is made before anything is allocated, so that a node that cannot live within
+ * its limit says so at its start and is not killed under load.
  *
  * @param keptBytes of blocks kept in memory
  * @param inFlightBytes of fills and replies
@@ -21,7 +21,7 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
   private static final long MIN_IN_FLIGHT = 16 * MIB;
 
   /**
-   * Divides.
+   * Divides the memory.
    *
    * @param hostBytes what the host, or the container, has
    * @param heapBytes the JVM's maximum
@@ -34,7 +34,7 @@ public record MemoryPlan(long keptBytes, long inFlightBytes) {
     long most = Math.min(hostBytes / 4 * 3, heapBytes + JVM_BYTES + 2 * MAX_SHARE);
     long limit = limits.memory().bytes(hostBytes, most);
     long left = limit - heapBytes - JVM_BYTES;
-    // Half of what is left each, or all that the other leaves when that one is given.
+    // Each gets half of what is left. If one is set, the other gets all that it leaves.
     long half = left - memory.size().bytes(limit, left / 2);
     long inFlight = limits.bytesInFlight().bytes(limit, Math.clamp(half, MIN_IN_FLIGHT, MAX_SHARE));
     long kept = memory.size().bytes(limit, Math.clamp(left - inFlight, 0, MAX_SHARE));

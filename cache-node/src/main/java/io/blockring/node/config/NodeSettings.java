@@ -37,10 +37,10 @@ public record NodeSettings(
 
   private static final int FILES_PER_DISK = 64;
 
-  /** Of a disk's space, in files that stay open; each has two descriptors. */
+  /** The size of a disk's files. They stay open, each with two descriptors. */
   private static final long SEGMENT_BYTES = 2L << 30;
 
-  /** The rest is for volumes without a floor. */
+  /** All floors together may take this share. The rest is for volumes without a floor. */
   private static final double MAX_FLOORS = 0.9;
 
   /** Section {@code node}: who this node is. */

@@ -3,8 +3,8 @@ package io.blockring.node.config;
 /**
  * A secret, which is never printed.
  *
- * @param reveal the secret itself: hand it to whatever signs with it, and nothing else. Empty when
- *     not given.
+ * @param reveal the secret itself: give it only to the code that signs with it. It is empty when
+ *     none is set.
  */
 public record Secret(String reveal) {
 

@@ -64,7 +64,7 @@ public record SecuritySettings(
     return insecure || trustedNetwork;
   }
 
-  /** What is missing before this node may listen beyond loopback, one sentence; empty if none. */
+  /** Returns what this node lacks to listen beyond loopback; empty if it lacks nothing. */
   String missingBeyondLoopback() {
     if (insecure) {
       return "";

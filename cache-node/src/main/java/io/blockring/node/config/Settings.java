@@ -222,7 +222,7 @@ public final class Settings {
     return Map.copyOf(plain);
   }
 
-  /** No settings yet, for a record whose components are sections. */
+  /** Returns empty settings for a record whose components are sections. */
   static GivenSettings nothing(Class<? extends Record> type) {
     return new GivenSettings(
         DEFAULTS

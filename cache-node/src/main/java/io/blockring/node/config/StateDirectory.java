@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory with what a node must not lose: its id, its cluster state. Locked against a second
- * process while open; the id in it names this node for ever, whatever its address.
+ * The directory with what a node must not lose: its id, its cluster state. It is locked against a
+ * second process while it is open. The id in it names this node for ever, whatever its address.
  */
 public final class StateDirectory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
@@ -39,7 +39,7 @@ public final class StateDirectory implements AutoCloseable {
    * Locks the directory (made if it is not there) and reads the node's id, or makes one at the
    * first start.
    *
-   * @param wantedId as set; empty for whatever is there
+   * @param wantedId the id in the settings; empty to accept the stored one
    * @throws StartException when another process has it, the id is unreadable, or another one is
    *     wanted
    */
@@ -78,7 +78,7 @@ public final class StateDirectory implements AutoCloseable {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
       }
     } catch (IOException e) {
-      // A volume may belong to another user. The files in it are private all the same.
+      // The directory may belong to another user. The files in it are private all the same.
       LOG.warn("{} cannot get permissions {}: {}", path, permissions, e.getMessage());
     }
   }

@@ -134,7 +134,7 @@ public record VolumeSettings(
     return source.isGiven();
   }
 
-  /** The places of the volume: one, or of a mirror with a bucket of its own two. */
+  /** Returns the origins of the volume: one, or two for a mirror with a bucket of its own. */
   public List<VolumeOrigin> places() {
     return Stream.of(origin, source).filter(VolumeOrigin::isGiven).toList();
   }

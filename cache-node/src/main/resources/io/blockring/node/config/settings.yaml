@@ -226,7 +226,7 @@ volumes:
   NAME:
     # The volume's own bucket or directory. May be left out when source is there: a mirror without a bucket of its own.
     origin: &place
-      # Where the bytes are: s3://BUCKET, s3://BUCKET/PREFIX or file:///DIR.
+      # Where the bytes are, such as s3://BUCKET, s3://BUCKET/PREFIX or file:///DIR.
       url: ""
 
       # URL of the S3 endpoint. Empty: the endpoint of AWS for the region.

@@ -36,7 +36,7 @@ final class InitCommand implements Callable<Integer> {
   @Option(
       names = "--bucket",
       paramLabel = "URL",
-      description = "s3://BUCKET[/PREFIX] or file:///DIRECTORY.")
+      description = "Such as s3://BUCKET[/PREFIX] or file:///DIRECTORY.")
   private String bucket = "";
 
   @Option(

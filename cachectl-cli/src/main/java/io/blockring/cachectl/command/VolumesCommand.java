@@ -200,7 +200,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
     int probe(
         @Parameters(
                 paramLabel = "URL",
-                description = "s3://BUCKET/PREFIX or file:///DIRECTORY, without credentials.")
+                description = "Such as s3://BUCKET/PREFIX or file:///DIR, without credentials.")
             String url,
         @Option(
                 names = "--endpoint",

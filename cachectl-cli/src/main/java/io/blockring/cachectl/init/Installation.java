@@ -35,7 +35,12 @@ public record Installation(
   public record Bucket(
       String volume, String url, String endpoint, String region, boolean isPathStyle, String key) {
     public Bucket {
-      require("--bucket", url, "(s3://|file:///).+", "s3://BUCKET[/PREFIX] or file:///DIRECTORY");
+      // Only a node knows the schemes, and it is asked when the bucket is tried.
+      require(
+          "--bucket",
+          url,
+          "(file:///|(?!file:|https?:)[a-z][a-z0-9]*://).+",
+          "a URL such as s3://BUCKET[/PREFIX] or file:///DIRECTORY");
       require("--volume", volume, "[a-z0-9][a-z0-9.-]{0,62}", "1 to 63 of a-z, 0-9, dot and dash");
       require("--endpoint", endpoint, "(https?://.+)?", "a URL such as https://minio:9000");
     }

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The named platform threads that touch one directory's disk, as blocked file reads would starve
- * virtual threads. As many tasks as threads: further callers wait at the limiter, in its bounded
- * queue. A task that hangs in the kernel keeps its thread and its permit until it comes back.
+ * virtual threads. There are never more tasks than threads: further callers wait at the limiter, in
+ * its bounded queue. A task that hangs in the kernel keeps its thread and its permit until it comes
+ * back.
  */
 final class DirectoryThreads implements AutoCloseable {
   private final DirectoryRoot root;
@@ -125,7 +126,7 @@ final class DirectoryThreads implements AutoCloseable {
         if (cancel(true)) {
           throw e;
         }
-        return get(); // it ended in this very moment
+        return get(); // The call ended at this very moment.
       } catch (InterruptedException e) {
         if (!cancel(true)) {
           if (state() == State.SUCCESS) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Bytes of a file, chunk by chunk. A chunk is given out only after the file has been found
- * unchanged behind it, so that even a reader who passes bytes on at once passes on one version.
+ * unchanged after its read, so that even a reader who passes bytes on at once passes on one
+ * version.
  *
  * <p>Disk threads read into a buffer of this body, never into the caller's: a read that hangs in
  * the kernel beyond the deadline may still write there, long after the caller has gone.

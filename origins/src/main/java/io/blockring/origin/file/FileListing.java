@@ -140,7 +140,7 @@ final class FileListing {
     }
   }
 
-  /** Cheap, before the file system is asked: whether this name, as file or directory, can count. */
+  /** Returns whether a file or directory of this name can matter, without a disk access. */
   private boolean mayMatter(String key) {
     boolean mayMatch = key.startsWith(prefix) || prefix.startsWith(key + "/");
     return mayMatch

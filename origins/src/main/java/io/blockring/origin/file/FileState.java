@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the file system says of the file behind a path at one moment. Two equal states around a read
- * prove that the bytes between are of one content: a write changes the modification time before it
+ * What the file system says of the file behind a path at one moment. Equal states before and after
+ * a read show that its bytes are of one content: a write changes the modification time before it
  * changes bytes, and a file moved away and back has another change time.
  *
- * <p>Not seen: writes through a shared mapping after its first dirty page, and writes to file
- * systems whose times are coarser than {@link #SETTLED_NANOS}.
+ * <p>It does not show writes through a shared mapping after its first dirty page, and writes to
+ * file systems whose times are coarser than {@link #SETTLED_NANOS}.
  */
 record FileState(
     Object device,

@@ -1,6 +1,6 @@
 /**
- * Directory trees as origins. The only place of the client that reads the user's files; disk reads
- * run on this package's own threads.
+ * Directory trees as origins. Only this package reads the files of a volume, and it does so on
+ * threads of its own.
  */
 @NullMarked
 package io.blockring.origin.file;

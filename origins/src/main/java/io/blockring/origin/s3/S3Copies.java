@@ -195,8 +195,8 @@ final class S3Copies implements Copies {
 
   /**
    * What a copy says of the version it was made of, as user metadata: {@code
-   * x-amz-meta-blockring-source-identity} and the like. A copy of another place's object is no
-   * copy: two places may give different bytes one identity, as files do with size and time.
+   * x-amz-meta-blockring-source-identity} and the like. A copy from another place does not count:
+   * two places may give different bytes one identity, as files do with size and time.
    *
    * @param source names the place that is copied, see {@link #ofSource}
    */

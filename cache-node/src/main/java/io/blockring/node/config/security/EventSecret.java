@@ -19,7 +19,7 @@ public final class EventSecret {
   private static final String SCHEME = "sha256=";
   private static final int MIN_LENGTH = 32;
 
-  /** Without a file: nothing is signed. */
+  /** The secret of a node without such a file. No body counts as signed. */
   public static final EventSecret NONE = new EventSecret(() -> "");
 
   private final Supplier<String> secret;

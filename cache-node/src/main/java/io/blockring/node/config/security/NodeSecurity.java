@@ -12,10 +12,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What section {@code security} comes to: the files it names, read and watched.
+ * The content of the files that section {@code security} names. They are watched for changes.
  *
  * @param keys who may use the S3 and admin ports, as it is now
- * @param tls of the S3 and admin ports; null for plain HTTP
+ * @param tls the identity of the S3 and admin ports; null for plain HTTP
  * @param credentials what this node shows to others
  * @param admission what others show to this node's block and control ports
  * @param events the secret of bucket notifications
@@ -50,7 +50,7 @@ public record NodeSecurity(
         events(settings.eventsSecretFile()));
   }
 
-  /** As in an address: {@code http} or {@code https}. */
+  /** Returns the scheme of an address: {@code http} or {@code https}. */
   public String scheme() {
     return tls == null ? "http" : "https";
   }
