@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -142,7 +143,7 @@ class OriginSettingsTest {
               return known != null ? known : super.loadClass(name, resolve);
             }
             try (InputStream in = getResourceAsStream(name.replace('.', '/') + ".class")) {
-              byte[] code = in.readAllBytes();
+              byte[] code = Objects.requireNonNull(in).readAllBytes();
               return defineClass(name, code, 0, code.length);
             } catch (IOException e) {
               throw new ClassNotFoundException(name, e);
