@@ -70,7 +70,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
     }
     this.peers =
         new PeerClient(
-            settings.peers(), settings.credentials(), (peer, fingerprint) -> cluster.isOutdated());
+            settings.peers(), settings.credentials(), (peer, fingerprint) -> cluster.refreshNow());
     this.memory = new MemoryTier(settings.memoryBytes(), settings.segmentBytes());
     int largestBlock =
         volumes().stream()
@@ -230,7 +230,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
   public boolean isReady() {
     boolean isReady = !cluster.candidates(0).isEmpty();
     if (!isReady) {
-      cluster.isOutdated();
+      cluster.refreshNow();
     }
     return isReady;
   }

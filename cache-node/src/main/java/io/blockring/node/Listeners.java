@@ -141,7 +141,7 @@ record Listeners(
             api,
             metrics::scrape);
     closeables.add(admin);
-    EdgeMeters.bindAdmin(metrics, admin::statistics);
+    EdgeMeters.bindAdmin(metrics, admin.limits());
     try {
       health.start();
       return admin.start(health);

@@ -20,11 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as a process outside of it sees it: asks a node for the topology, again every second
- * or two, at once when a reply names another ring, and another node when one does not answer.
+ * The cluster as a process outside of it sees it. It asks a node for the topology every two
+ * seconds, and at once when a reply names another ring. If that node does not answer, it asks the
+ * next.
  */
 public final class ClusterWatch implements Routes, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(2);
@@ -50,9 +52,9 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   /**
    * Asks the seeds in order until one answers.
    *
-   * @param zone this process's; empty: every member is near
-   * @param file keeps the latest topology, and replaces the first answer when it exists
-   * @throws ControlException when none does; the message names each seed and its error
+   * @param zone the zone of this process; if it is empty, every member is near
+   * @param file keeps the latest topology. If it exists, it is used in place of the first answer
+   * @throws ControlException if no seed answers
    */
   public ClusterWatch(
       ControlClient control, List<ControlAddress> seeds, String zone, @Nullable Path file)
@@ -72,7 +74,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     return view.ring();
   }
 
-  /** By name; several may have one id. */
+  /** Returns the volumes in the order of their names. Several may have the same id. */
   public List<VolumeInfo> volumes() {
     return view.volumes();
   }
@@ -95,37 +97,27 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   public List<Member> candidates(long placementHash, int replicas) {
     View now = view;
     int slot = now.ring().slotOf(placementHash);
-    Candidates order = new Candidates(now);
+    Set<Member> alive = new LinkedHashSet<>();
+    Set<Member> away = new LinkedHashSet<>();
+    Consumer<RingMember> add =
+        next -> {
+          io.blockring.wire.v1.Member member = now.byId().get(next.id());
+          if (member != null && !member.getIsolated()) {
+            (member.getAlive() ? alive : away).add(routed(member));
+          }
+        };
     if (replicas > 1) {
-      now.ring().owners(slot, replicas).forEach(order::add);
+      now.ring().owners(slot, replicas).forEach(add);
     }
     for (RingMember next : now.ring().failoverWalk(slot)) {
-      if (order.alive.size() >= MAX_CANDIDATES) {
+      if (alive.size() >= MAX_CANDIDATES) {
         break;
       }
-      order.add(next);
+      add.accept(next);
     }
-    // One that looks away to the node we asked may still be reached by us: better late than not at
-    // all.
-    order.alive.addAll(order.away);
-    return order.alive.stream().limit(MAX_CANDIDATES).toList();
-  }
-
-  private final class Candidates {
-    private final View now;
-    private final Set<Member> alive = new LinkedHashSet<>();
-    private final Set<Member> away = new LinkedHashSet<>();
-
-    Candidates(View now) {
-      this.now = now;
-    }
-
-    void add(RingMember next) {
-      io.blockring.wire.v1.Member member = now.byId().get(next.id());
-      if (member != null && !member.getIsolated()) {
-        (member.getAlive() ? alive : away).add(routed(member));
-      }
-    }
+    // We may still reach a member that looks away to the node that we asked, so it comes last.
+    alive.addAll(away);
+    return alive.stream().limit(MAX_CANDIDATES).toList();
   }
 
   @Override
@@ -146,7 +138,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /** A reply came from another ring than ours: ask again now. Returns at once. */
-  public void isOutdated() {
+  public void refreshNow() {
     watcher.wake();
   }
 
@@ -187,7 +179,9 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     }
   }
 
-  /** Living members first, then the seeds: those remain when every known member has moved. */
+  /**
+   * Returns the living members and then the seeds, which help when every known member has moved.
+   */
   private List<ControlAddress> known() {
     Set<ControlAddress> addresses = new LinkedHashSet<>();
     view.topology().getMembersList().stream()
@@ -199,8 +193,8 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /**
-   * A first call also makes the connection, and on a busy host that alone may take the deadline: a
-   * node that does not refuse is asked once more, over the connection that is there by then.
+   * A first call also makes the connection, which alone may use up the deadline on a busy host. So
+   * after a timeout the nodes are asked once more, over the connections that exist by then.
    */
   private Topology firstAnswer(List<ControlAddress> nodes) throws ControlException {
     long begun = System.nanoTime();
@@ -258,7 +252,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
         Duration.ofMillis(topology.getFreshnessMillisOrDefault(volume.getName(), 0)));
   }
 
-  /** Takes tens of milliseconds. */
+  /** Builds the ring, which takes tens of milliseconds. */
   private static Ring ring(Topology topology) {
     return Ring.of(
         new RingParameters(

@@ -25,7 +25,7 @@ public record ControlAddress(String host, int port) {
     }
   }
 
-  /** Of a member as a router knows it. */
+  /** Returns the address of a member's control port. */
   public static ControlAddress of(Routes.Member member) {
     return new ControlAddress(member.host(), member.controlPort());
   }

@@ -23,7 +23,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One connection to each control port in use; the one unused for longest is closed. */
+/**
+ * Keeps one connection to each control port in use. Beyond a limit, the least recently used one is
+ * closed.
+ */
 final class ControlChannels implements AutoCloseable {
   private static final int MAX_CHANNELS = 4096;
 
@@ -33,7 +36,10 @@ final class ControlChannels implements AutoCloseable {
 
   private final PeerCredentials credentials;
 
-  /** Of this process's own node among others in the same process, as tests have them. */
+  /**
+   * The name of the local node's server. It is unique, because tests run several nodes in one
+   * process.
+   */
   private final String selfName = UUID.randomUUID().toString();
 
   @GuardedBy("this")
@@ -58,8 +64,7 @@ final class ControlChannels implements AutoCloseable {
   }
 
   /**
-   * Lets these services answer for {@link ControlAddress#SELF}. Messages are handed over as they
-   * are.
+   * Lets these services answer for {@link ControlAddress#SELF}, without serialising the messages.
    */
   synchronized void answerSelf(BindableService... services) {
     InProcessServerBuilder builder = InProcessServerBuilder.forName(selfName).executor(executor);
@@ -87,7 +92,7 @@ final class ControlChannels implements AutoCloseable {
           () -> new TokenNegotiator((context, node) -> token.connect(address.host(), node)));
     }
     return channel
-        // Never through a proxy: these are neighbours.
+        // Members are neighbours, so a proxy is never used.
         .proxyDetector(target -> null)
         .executor(executor)
         .maxInboundMessageSize(ControlClient.MAX_MESSAGE_BYTES)

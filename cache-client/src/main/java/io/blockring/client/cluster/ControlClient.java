@@ -74,8 +74,8 @@ public class ControlClient implements AutoCloseable {
   }
 
   /**
-   * Lets these services answer calls to {@link ControlAddress#SELF}; for nodes, once. Until then
-   * such calls fail as those to a node that is not up.
+   * Lets these services answer calls to {@link ControlAddress#SELF}. A node calls this once. Until
+   * then such calls fail as those to a node that is not up.
    */
   public void answerSelf(BindableService... services) {
     isMember = true;
@@ -105,7 +105,7 @@ public class ControlClient implements AutoCloseable {
   }
 
   /**
-   * Asks which version of a key is current; to be sent to the key's resolver.
+   * Asks a key's resolver which version is current.
    *
    * @param isFresh whether the bucket is asked whatever the freshness says
    * @throws OriginException the bucket's answer to the resolver, NOT_FOUND included
@@ -144,7 +144,7 @@ public class ControlClient implements AutoCloseable {
             node,
             remaining(scope),
             stub ->
-                RetriedOpen.ask(
+                WatchedOpen.ask(
                     ControlGrpc.newStub(stub.getChannel())
                         .withDeadline(stub.getCallOptions().getDeadline()),
                     request.build(),

@@ -18,9 +18,9 @@ public final class ControlException extends IOException {
 
   /** What the caller does about it. */
   public enum Kind {
-    /** No connection, or no keep-alive on one: the node may be gone. Ask another. */
+    /** There is no connection, or no keep-alive on it. The node may be gone: ask another. */
     SILENT,
-    /** The caller's time was over, or its thread interrupted: says nothing about the node. */
+    /** The caller's deadline passed, or it was interrupted. That says nothing about the node. */
     GIVEN_UP,
     /** The node could not answer, but it lives: ask another. */
     UNAVAILABLE,

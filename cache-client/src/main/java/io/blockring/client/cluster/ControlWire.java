@@ -24,14 +24,14 @@ import java.util.List;
 import java.util.Objects;
 import org.roaringbitmap.RoaringBitmap;
 
-/** Between the messages of the control port and the values of the product, both ways. */
+/** Converts between the messages of the control port and our own values, in both directions. */
 public final class ControlWire {
   private ControlWire() {}
 
   /**
-   * A version as named on the wire.
+   * Reads a version.
    *
-   * @throws IllegalArgumentException when the message names none
+   * @throws IllegalArgumentException if the message is not a valid version
    */
   public static Version version(io.blockring.wire.v1.Version wire) {
     return new Version(
@@ -51,7 +51,7 @@ public final class ControlWire {
         .build();
   }
 
-  /** An open's reply. */
+  /** Returns the reply to an open. */
   public static OpenReply wire(
       VolumeId volume, String key, int blockBytes, ObjectMetadata metadata) {
     return OpenReply.newBuilder()
@@ -71,9 +71,9 @@ public final class ControlWire {
   }
 
   /**
-   * What an open's reply says.
+   * Reads the reply to an open.
    *
-   * @throws OriginException when it says no
+   * @throws OriginException if the reply is a refusal
    */
   public static ObjectMetadata metadata(String key, OpenReply reply) throws OriginException {
     return switch (reply.getOutcomeCase()) {
@@ -195,7 +195,7 @@ public final class ControlWire {
   }
 
   /**
-   * A volume as it travels.
+   * Returns the message for a volume.
    *
    * @param bypassUntilEpochMillis 0 when it is not bypassed
    */
@@ -209,7 +209,7 @@ public final class ControlWire {
         .build();
   }
 
-  /** A set of block indexes as it travels. */
+  /** Serialises a set of block indexes. */
   public static ByteString wire(RoaringBitmap blocks) {
     blocks.runOptimize();
     ByteBuffer bytes = ByteBuffer.allocate(blocks.serializedSizeInBytes());
@@ -218,9 +218,9 @@ public final class ControlWire {
   }
 
   /**
-   * A set of block indexes that came.
+   * Reads a set of block indexes.
    *
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the bytes are not a valid bitmap
    */
   public static RoaringBitmap blocks(ByteString wire) {
     RoaringBitmap blocks = new RoaringBitmap();

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * its silence to end. So one that has not answered recently is asked after the others.
  */
 public final class Opens {
-  /** Resolving in this process. */
+  /** The resolver in this process. */
   @FunctionalInterface
   public interface Self {
     ObjectMetadata resolve(
@@ -65,8 +65,9 @@ public final class Opens {
       new PeerHealth(SILENCES_BEFORE_PAUSE, FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime);
 
   /**
-   * @param self null in a process that is no member
-   * @param blockPorts gets those of members that do not answer here: a read waits for each once
+   * @param self null in a process that is not a member
+   * @param blockPorts is told of members whose control port is silent, so that a read does not wait
+   *     for the same member twice
    */
   public Opens(Routes routes, ControlClient control, @Nullable Self self, PeerHealth blockPorts) {
     this.blockPorts = blockPorts;
@@ -223,14 +224,7 @@ public final class Opens {
 
   /** What a bucket's refusal means to someone who opens or lists. */
   public static ReadException refusal(VolumeInfo volume, String key, OriginException e) {
-    ReadException.Kind kind =
-        switch (e.kind()) {
-          case NOT_FOUND, CHANGED -> ReadException.Kind.NOT_FOUND;
-          case DENIED -> ReadException.Kind.DENIED;
-          case ARCHIVED -> ReadException.Kind.ARCHIVED;
-          case THROTTLED -> ReadException.Kind.THROTTLED;
-          case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;
-        };
+    ReadException.Kind kind = ReadException.Kind.of(e.kind(), ReadException.Kind.NOT_FOUND);
     return new ReadException(
         kind, "/" + volume.name() + "/" + key + ": " + e.getMessage(), e.retryAfter(), e);
   }

@@ -1,6 +1,7 @@
 /**
- * The control port as a client sees it: who is in the cluster, which version is current, listings,
- * residency, fills. One of the few packages that know gRPC. Block bytes never come this way.
+ * The client of the control port: it asks who is in the cluster, which version is current, and for
+ * listings, residency and fills. It is one of the few packages that know gRPC. The bytes of blocks
+ * never come this way.
  */
 @NullMarked
 package io.blockring.client.cluster;

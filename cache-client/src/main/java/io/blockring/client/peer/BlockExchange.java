@@ -18,7 +18,7 @@ final class BlockExchange {
   private final ReadScope scope;
   private final PeerCounters counters;
   private final PeerLatencies latencies;
-  // Whether the connection stands at the start of the next reply.
+  // True when the reply was read to its end, so the next byte belongs to the next reply.
   private boolean isReplyWhole;
   private long sentNanos;
   // The peer waited for its bucket or its queue, so the wait does not show that it is slow.
@@ -27,23 +27,25 @@ final class BlockExchange {
   private String ring = "";
 
   BlockExchange(
-      PeerAddress peer,
       PeerConnection connection,
       Delivery delivery,
       ReadScope scope,
       PeerCounters counters,
       PeerLatencies latencies) {
     this.latencies = latencies;
-    this.peer = peer;
+    this.peer = connection.peer();
     this.connection = connection;
     this.delivery = delivery;
     this.cells = delivery.missingCells();
     this.scope = scope;
     this.counters = counters;
+    connection.begin(scope);
   }
 
   /**
-   * @param hasCopy called with each member that the peer names; true leaves the peer
+   * Sends the request and delivers the reply.
+   *
+   * @param hasCopy is called with each member that the peer names; true ends the exchange
    * @throws IOException only what the sink throws
    */
   Answer run(
@@ -64,7 +66,7 @@ final class BlockExchange {
     return answer;
   }
 
-  /** Whether the peer has the block now; none of its bytes come. */
+  /** Asks whether the peer has the block now, without fetching any of its bytes. */
   boolean isThere(String memberId) throws PeerFault {
     PeerClient.Question peek = new PeerClient.Question(peer, BlockWire.Kind.PEEK, List.of(), "");
     connection.send(request("HEAD", peek, memberId, false));
@@ -76,7 +78,7 @@ final class BlockExchange {
   /** Skips keep-alives. No hedged request is sent once the peer reports a fill or a queue. */
   private ReplyHead finalHead(Predicate<String> hasCopy) throws PeerFault {
     while (true) {
-      ReplyHead head = ReplyHead.read(connection, peer);
+      ReplyHead head = ReplyHead.read(connection);
       if (!head.isKeepAlive()) {
         connection.settled();
         return head;
@@ -94,17 +96,17 @@ final class BlockExchange {
     }
   }
 
-  /** For how long the request has waited. */
+  /** Returns how long ago the request was sent. */
   long sinceSentNanos() {
     return System.nanoTime() - sentNanos;
   }
 
-  /** Whether another request can be sent on this connection. */
-  boolean mayBeKept() {
-    return mayBeKept;
+  /** Ends the exchange. The connection is kept if another request can be sent on it. */
+  void end() {
+    connection.end(mayBeKept);
   }
 
-  /** The ring the peer believes in, empty when it did not say. */
+  /** Returns the fingerprint of the peer's ring, which is empty if the peer sent none. */
   String ring() {
     return ring;
   }

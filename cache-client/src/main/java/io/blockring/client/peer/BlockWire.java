@@ -8,48 +8,51 @@ import io.blockring.client.names.Blocks;
  * in {@code docs/design/block-port.md}.
  */
 public final class BlockWire {
-  /** Where blocks are: followed by volume id, block index and key, each after a slash. */
+  /**
+   * The path of blocks. The volume id, the block index and the key follow, separated by slashes.
+   */
   public static final String PATH = "/v1/blocks/";
 
   /**
-   * Blocks by their digest alone: followed by it and the block index, each after a slash. With
-   * {@link #SIZE} for the bytes of the block; answered from the store only.
+   * The path of blocks whose name is not known. The digest and the block index follow, separated by
+   * a slash. {@link #SIZE} is then the block's length, and only the store answers.
    */
   public static final String HELD_PATH = "/v1/held/";
 
   /** The version's identity, escaped as {@link WireText#escapeValue}. */
   public static final String IDENTITY = "x-blockring-identity";
 
-  /** Bytes of the whole object. */
+  /** The size of the whole object in bytes. */
   public static final String SIZE = "x-blockring-size";
 
-  /** {@link Kind#label}; absent means read. */
+  /** The request's {@link Kind#label}. The default is read. */
   public static final String KIND = "x-blockring-kind";
 
   /**
-   * In a request {@link #VERIFIED} or absent; in a reply {@link #RESIDENT} or {@link #FILLING}; in
-   * a keep-alive {@link #RESIDENT} when the block is there, and only its bytes are not yet.
+   * The form of the body. A request has {@link #VERIFIED} or no such header. A reply has {@link
+   * #RESIDENT} or {@link #FILLING}. A keep-alive has {@link #RESIDENT} when the block is stored and
+   * the peer waits for its disk.
    */
   public static final String FORM = "x-blockring-form";
 
   public static final String VERIFIED = "verified";
 
-  /** Checksums of the covered cells, then bytes. */
+  /** The body has the checksums of the covered cells, and then the bytes. */
   public static final String RESIDENT = "resident";
 
-  /** Frames of length, checksum, bytes. */
+  /** The body has frames, each with a length, a checksum and bytes. */
   public static final String FILLING = "filling";
 
-  /** In a keep-alive of a queued request: a {@link #MEMBER} that probably has a local copy. */
+  /** A keep-alive of a queued request may name a {@link #MEMBER} that probably has a local copy. */
   public static final String COPY = "x-blockring-copy";
 
-  /** How many empty frames are among a filling reply's frames, in all. */
+  /** The total number of empty frames in a filling reply. */
   public static final String HEARTBEATS = "x-blockring-heartbeats";
 
   public static final String TRACE = "x-blockring-trace";
   public static final String TRAFFIC_CLASS = "x-blockring-class";
 
-  /** Milliseconds the reader will still wait. */
+  /** The number of milliseconds that the reader will still wait. */
   public static final String DEADLINE = "x-blockring-deadline";
 
   /** The fingerprint of the ring the sender believes in. */
@@ -67,40 +70,40 @@ public final class BlockWire {
    */
   public static final String BLOCK = "x-blockring-block";
 
-  /** {@link Refusal#label} of a reply without the bytes. */
+  /** The {@link Refusal#label} of a reply that has no bytes. */
   public static final String REASON = "x-blockring-reason";
 
-  /** With {@link Refusal#ORIGIN_TROUBLE}: the kind of trouble, as its enum constant. */
+  /** The kind of an {@link Refusal#ORIGIN_TROUBLE}, as the name of its enum constant. */
   public static final String ORIGIN = "x-blockring-origin";
 
-  /** Milliseconds, finer than the standard header beside it. */
+  /** The time to wait in milliseconds. The standard header beside it has only seconds. */
   public static final String RETRY_AFTER = "x-blockring-retry-after";
 
   /** The tier the bytes come from. */
   public static final String CACHE = "x-cache";
 
-  /** Request line and headers, or status line and headers, at most. */
+  /** The maximum length of a head: its first line and its headers. */
   public static final int MAX_HEAD_BYTES = 16 * 1024;
 
-  /** A key's UTF-8 bytes at most, as in S3. */
+  /** The maximum length of a key in UTF-8, as in S3. */
   public static final int MAX_KEY_BYTES = 1024;
 
-  /** Characters of a trace id or a ring fingerprint at most. */
+  /** The maximum length of a trace id or a ring fingerprint. */
   public static final int MAX_TOKEN_CHARS = 64;
 
-  /** Bytes of the text that explains a refusal at most. */
+  /** The maximum length of the text that explains a refusal. */
   public static final int MAX_REASON_BYTES = 1024;
 
-  /** A longer remaining deadline is taken for this one. */
+  /** A longer deadline is shortened to this one. */
   public static final int MAX_DEADLINE_MILLIS = 600_000;
 
-  /** Data bytes of a frame at most. */
+  /** The maximum number of data bytes in a frame. */
   public static final int FRAME_BYTES = 64 * 1024;
 
-  /** Before each frame: its length and the CRC32C of its bytes, both big-endian. */
+  /** Each frame begins with its length and the CRC32C of its bytes, both big-endian. */
   public static final int FRAME_HEAD_BYTES = 8;
 
-  /** Set in the length of the frame that says why no more will come; the rest is its length. */
+  /** This bit in a frame's length marks the frame that says why no more bytes will come. */
   public static final int TROUBLE_FLAG = 0x8000_0000;
 
   /**
@@ -113,13 +116,15 @@ public final class BlockWire {
 
   private BlockWire() {}
 
-  /** What a request may cause. Each kind may cause only those below it. */
+  /** What a request may cause. A request of one kind causes only requests of the later kinds. */
   public enum Kind {
-    /** From a client to any owner, who may have another member fill the block. */
+    /** A client sends it to any owner, which may have another member fill the block. */
     READ("read"),
-    /** From a member to the first that should fill the block. It asks nobody else to fill. */
+    /**
+     * A member sends it to the member that should fill the block, which does not pass the fill on.
+     */
     FILL("fill"),
-    /** To any member: it sends what is stored, at once, or says no. */
+    /** Any member answers it at once, with stored bytes or with a refusal. */
     PEEK("peek");
 
     private final String label;
@@ -133,43 +138,46 @@ public final class BlockWire {
     }
   }
 
-  /** Content-Length of a resident reply; the range is of whole cells. */
+  /** Returns the Content-Length of a resident reply for a range of whole cells. */
   public static long residentBytes(int length) {
     return (long) Integer.BYTES * Blocks.cells(length) + length;
   }
 
-  /** Content-Length of a filling reply. */
+  /** Returns the Content-Length of a filling reply. */
   public static long fillingBytes(int length, int heartbeats) {
     return length + (long) FRAME_HEAD_BYTES * (frames(length) + heartbeats);
   }
 
-  /** Frames that carry data, when all but the last are full. */
+  /** Returns the number of data frames if all but the last are full. */
   public static int frames(int length) {
     return (int) (((long) length + FRAME_BYTES - 1) / FRAME_BYTES);
   }
 
   /**
-   * A frame that is not full is one more than {@link #frames} counts, and takes the place of an
-   * empty one, so that the reply's length stays as announced.
+   * Returns 1 if a frame takes the place of an empty one, else 0. A short frame can make more data
+   * frames than {@link #frames} counts. One empty frame is then left out, so that the reply keeps
+   * its announced length.
    *
-   * @param left bytes from the frame's start on
-   * @return 1 when it takes an empty frame's place, else 0
+   * @param left the bytes that remain at the frame's start
    */
   public static int framesOver(int left, int frame) {
     return 1 - (frames(left) - frames(left - frame));
   }
 
-  /** Empty frames that keep a reader patient for this long, so that the reply's length is known. */
+  /**
+   * Returns how many empty frames keep a reader waiting for this long. They are counted in advance,
+   * because a reply announces its length.
+   */
   public static int heartbeats(long remainingMillis) {
     return (int) (Math.min(remainingMillis, MAX_DEADLINE_MILLIS) / KEEP_ALIVE_MILLIS) + 2;
   }
 
-  /** Value of Range for a part of a block. */
+  /** Returns the Range header for a part of a block. */
   public static String rangeHeader(BlockRange range) {
     return "bytes=" + range.offset() + "-" + (range.offset() + range.length() - 1);
   }
 
-  /** Value of Content-Range. */
+  /** Returns the Content-Range header for a part of a block. */
   public static String contentRange(int offset, int length, int blockLength) {
     return "bytes " + offset + "-" + (offset + length - 1) + "/" + blockLength;
   }

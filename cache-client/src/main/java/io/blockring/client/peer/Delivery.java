@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes a reader wants, on their way into its sink. Positions are offsets in the block.
- * Remembers what has been committed, so that a second attempt goes on there.
+ * Carries the bytes that a reader wants into its sink, and remembers how many are committed, so
+ * that a second attempt continues there. Positions are offsets in the block.
  */
 final class Delivery implements ByteSink {
   private final BlockRange wanted;
@@ -22,7 +22,7 @@ final class Delivery implements ByteSink {
     this.counters = counters;
   }
 
-  /** What is still missing, rounded to whole cells; not to be called when nothing is. */
+  /** Returns what is still missing, widened to whole cells. At least one byte must be missing. */
   BlockRange missingCells() {
     return wanted.after(delivered).wholeCells();
   }
@@ -45,7 +45,7 @@ final class Delivery implements ByteSink {
     return wanted.offset() + delivered;
   }
 
-  /** Behind the last wanted byte. */
+  /** Returns the position after the last wanted byte. */
   int end() {
     return wanted.offset() + wanted.length();
   }
@@ -63,9 +63,9 @@ final class Delivery implements ByteSink {
   }
 
   /**
-   * Copies what is wanted of verified bytes.
+   * Copies the wanted part of some verified bytes.
    *
-   * @param verified bytes from {@code position} of the block up to its limit
+   * @param position where in the block the buffer begins
    */
   void copy(ByteBuffer verified, int position, TierName tier) throws IOException {
     int from = next() - position;

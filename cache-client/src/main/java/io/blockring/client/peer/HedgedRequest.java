@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * A look at others while a peer is late with its reply: at most one for each request. Either the
- * reply comes first, or somebody else has the block and the reader leaves; never both.
+ * A search for the block at other peers while one peer is late with its reply. A request has at
+ * most one. Either the reply comes first, or the reader leaves for another peer, but never both.
  */
 final class HedgedRequest {
   private enum State {
@@ -21,15 +21,17 @@ final class HedgedRequest {
   private final Consumer<HedgedRequest> look;
 
   /**
-   * @param look run on a thread of its own when the reply is late; calls {@link #leaves} when
-   *     somebody has the block
+   * Prepares the search.
+   *
+   * @param look runs on its own thread when the reply is late, and calls {@link #leaves} if another
+   *     peer has the block
    */
   HedgedRequest(long lateAtNanos, Consumer<HedgedRequest> look) {
     this.lateAtNanos = lateAtNanos;
     this.look = look;
   }
 
-  /** On the watchdog's thread. */
+  /** Starts the search if the reply is late. The watchdog's thread calls this. */
   void lookIfLate(long now) {
     if (state.get() == State.WAITING
         && now - lateAtNanos >= 0

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A view of the given bytes: take the values out before these change. Not safe for many threads.
  */
 public final class HttpHead {
-  /** Fields of one head at most. */
+  /** The maximum number of fields in a head. */
   public static final int MAX_FIELDS = 256;
 
   private static final int OFFSETS = 5;
@@ -32,7 +32,7 @@ public final class HttpHead {
   private static final long LINE_FEEDS = LOWEST_BITS * '\n';
   private static final long BLANKS = LOWEST_BITS * ' ';
 
-  /** The bytes that names are of, in lower case; 0 for all others. */
+  /** Maps each byte that a name may contain to its lower case, and all others to 0. */
   private static final byte[] NAME_BYTES = nameBytes();
 
   private final byte[] bytes;
@@ -73,7 +73,10 @@ public final class HttpHead {
     return -1;
   }
 
-  /** The first LF, or -1. Eight bytes at a time: heads are looked through on every hit. */
+  /**
+   * Returns the index of the first LF, or -1. It reads eight bytes at a time, because every hit
+   * scans a head.
+   */
   private static int lineFeed(byte[] bytes, int from, int to) {
     int i = from;
     for (; i + Long.BYTES <= to; i += Long.BYTES) {
@@ -257,9 +260,9 @@ public final class HttpHead {
   }
 
   /**
-   * The next field of this name, or -1. Names have been hashed as strings are.
+   * Returns the next field with this name, or -1. Names are hashed as strings are.
    *
-   * @param from 0, or one behind a field of this name
+   * @param from 0, or the index after a field with this name
    */
   private int next(int from, String name) {
     int hash = name.hashCode();

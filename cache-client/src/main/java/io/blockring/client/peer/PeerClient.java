@@ -28,9 +28,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads parts of blocks from other nodes' block ports. Calls block and are made on virtual threads;
- * safe for many. Every byte is verified by its cell's or frame's checksum before the sink keeps it,
- * and every wait has an end: the peer's silence or the reader's deadline, whichever comes first.
+ * Reads parts of blocks from the block ports of other nodes. Calls block, so they belong on virtual
+ * threads. Every byte is verified against the checksum of its cell or frame before the sink keeps
+ * it. Every wait ends at the peer's silence or at the reader's deadline. Safe for many threads.
  */
 public final class PeerClient implements AutoCloseable {
   /** Called on a reading thread when a reply names another ring. Must return soon. */
@@ -39,7 +39,7 @@ public final class PeerClient implements AutoCloseable {
     void seen(PeerAddress peer, String fingerprint);
   }
 
-  /** A try of a peer that is left alone reads this many bytes at most. */
+  /** A probe of a peer that is left alone reads at most this many bytes. */
   private static final int PROBE_BYTES = 64 * 1024;
 
   /** How often a queued read asks a member that the owner names whether it has a copy. */
@@ -58,22 +58,28 @@ public final class PeerClient implements AutoCloseable {
   private final Watchdog watchdog;
   private final ConcurrentMap<PeerAddress, PeerConnections> forReaders = new ConcurrentHashMap<>();
 
-  /** Apart, since the port marks their packets: see docs/operate/limits.md. */
+  /**
+   * Other traffic has its own connections, because the port marks their packets: see
+   * docs/operate/limits.md.
+   */
   private final ConcurrentMap<PeerAddress, PeerConnections> forOthers = new ConcurrentHashMap<>();
 
   private volatile boolean isClosed;
 
-  /** Of an application that keeps the bytes it reads. */
+  /** Creates an application's client for ports that ask for no credentials. */
   public PeerClient(PeerSettings settings, OtherRing otherRing) {
     this(settings, PeerCredentials.none(), otherRing, "");
   }
 
-  /** Of an application that keeps the bytes it reads, from ports that ask who it is. */
+  /** Creates an application's client for ports that ask for credentials. */
   public PeerClient(PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
     this(settings, credentials, otherRing, "");
   }
 
-  /** Of a node: what it reads it delivers to others, so its peers do not count it as delivered. */
+  /**
+   * Creates a node's client. A node passes on what it reads, so its peers do not count those bytes
+   * as delivered.
+   */
   public static PeerClient ofMember(
       String memberId, PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
     return new PeerClient(settings, credentials, otherRing, memberId);
@@ -99,7 +105,7 @@ public final class PeerClient implements AutoCloseable {
     return counters;
   }
 
-  /** Which peers this client leaves alone at the moment. */
+  /** Returns what this client knows about the health of its peers. */
   public PeerHealth health() {
     return health;
   }
@@ -129,8 +135,8 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Whether to peek at a member before the bucket is asked: one that is slow takes longer than
-   * that. It is tried now and then, as candidates are.
+   * Returns whether to peek at a member before the bucket is asked. A slow member takes longer than
+   * the bucket, so it is only probed now and then.
    */
   public boolean isWorthAPeek(Routes.Member member, BlockRange range) {
     PeerAddress peer = addressOf(member);
@@ -141,20 +147,23 @@ public final class PeerClient implements AutoCloseable {
     return false;
   }
 
-  /** The same for a fill. An owner that is only late is still asked: its host may just be busy. */
+  /**
+   * Returns whether to ask a member for a fill. An owner that is only late is still asked, because
+   * its host may just be busy.
+   */
   public boolean isWorthAFill(Routes.Member member, BlockRange range) {
     return !latencies.isTrickling(addressOf(member)) || isWorthAPeek(member, range);
   }
 
-  /** This process is asked before all others: what is on its way to nobody costs nothing. */
+  /** This process ranks before all others, because asking it needs no network. */
   private int inFlight(Routes.Member member) {
     PeerConnections connections = forReaders.get(addressOf(member));
     return member.isSelf() ? -1 : connections == null ? 0 : connections.inUse();
   }
 
   /**
-   * Puts those who are left alone last. Now and then, beside the reader, a part of what they would
-   * have been asked for is asked of them, to learn whether they are well again.
+   * Puts the members that are left alone last. Now and then it probes them in the background with a
+   * part of the range, to learn whether they are well again.
    */
   private List<Routes.Member> wellFirst(List<Routes.Member> candidates, BlockRange range) {
     List<Routes.Member> last = new ArrayList<>(0);
@@ -164,7 +173,7 @@ public final class PeerClient implements AutoCloseable {
       }
     }
     if (last.isEmpty() || last.size() == candidates.size()) {
-      return candidates; // When nobody else is there, the reader itself is the try.
+      return candidates; // When nobody else is there, the reader itself is the probe.
     }
     last.forEach(member -> probeIfDue(addressOf(member), range));
     List<Routes.Member> ordered = new ArrayList<>(candidates);
@@ -173,12 +182,12 @@ public final class PeerClient implements AutoCloseable {
     return ordered;
   }
 
-  /** Takes bytes that nobody reads. */
+  /** Returns a sink for bytes that nobody reads. */
   private static ByteSink unread(int bytes) {
     return new ByteSink.IntoBuffer(ByteBuffer.allocate(bytes));
   }
 
-  /** Where a member's blocks are asked for. */
+  /** Returns the address of a member's block port. */
   public static PeerAddress addressOf(Routes.Member member) {
     return new PeerAddress(member.host(), member.blockPort());
   }
@@ -194,7 +203,7 @@ public final class PeerClient implements AutoCloseable {
     ReadScope scope =
         new ReadScope(
             ReadScope.newTraceId(),
-            TrafficClass.READ, // As its readers are served, or the try would say nothing of that.
+            TrafficClass.READ, // The probe must be served as readers are.
             System.nanoTime() + settings.silence().multipliedBy(2).toNanos());
     Thread.ofVirtual()
         .name("probe-" + peer)
@@ -215,10 +224,10 @@ public final class PeerClient implements AutoCloseable {
   /**
    * Whom to ask for a block, and how.
    *
-   * @param others that may have the block too, in the order to ask; while the peer is late they are
-   *     asked whether they do, and are read from then. Empty: the peer is waited for
-   * @param ringFingerprint of the ring that named this peer, empty when there is none
-   * @param members finds a member that the peer names, as {@link Routes#member}
+   * @param others the peers that may have the block too, in the order to ask. If the peer is late,
+   *     the read moves to one of them that has the block
+   * @param ringFingerprint identifies the ring that named this peer; empty when there is none
+   * @param members finds a member that the peer names, as {@link Routes#member} does
    */
   public record Question(
       PeerAddress peer,
@@ -235,12 +244,12 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Members as tiers, in this order. While one is late, those behind it are asked whether they have
-   * the block.
+   * Returns the members as tiers, in the same order. While one is late, those after it are asked
+   * whether they have the block.
    *
-   * @param members without this process
-   * @param kind what each is asked for
-   * @param routes that named them
+   * @param members must not include this process
+   * @param kind what each member is asked for
+   * @param routes the routes that named the members
    */
   public List<Tier> tiers(List<Routes.Member> members, BlockWire.Kind kind, Routes routes) {
     List<PeerAddress> addresses = members.stream().map(PeerClient::addressOf).toList();
@@ -266,7 +275,8 @@ public final class PeerClient implements AutoCloseable {
     long before = counted.delivered();
     try {
       Answer answer = read(question, range, counted, scope);
-      // All connections may be in use by requests that wait for this very read: the next is asked.
+      // The requests on the busy connections may be waiting for this very read, so ask the next
+      // tier.
       return answer instanceof Answer.Busy busy && question.kind() == BlockWire.Kind.PEEK
           ? new Answer.Failed(busy.reason())
           : answer;
@@ -290,9 +300,9 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Reads a range from one peer. A kept connection that turns out to be closed is replaced once;
-   * bytes that fail their checksum are asked for once more; anything else that goes wrong is {@link
-   * Answer.Failed}, with what was committed before standing.
+   * Reads a range from one peer. A kept connection that turns out to be closed is replaced once,
+   * and bytes that fail their checksum are requested once more. Any other fault gives {@link
+   * Answer.Failed}; the bytes that were committed before it stay valid.
    *
    * @throws IOException only what the sink throws
    */
@@ -311,7 +321,7 @@ public final class PeerClient implements AutoCloseable {
     return answer;
   }
 
-  /** Reads a whole block that is known by its digest only from a peer's store; as {@link #read}. */
+  /** Reads a whole block from a peer's store when only its digest is known, and not its name. */
   public Answer readHeld(PeerAddress peer, BlockKey key, int length, ByteSink sink, ReadScope scope)
       throws IOException {
     Version version = Version.unnamed(key.version(), key.index(), length);
@@ -345,14 +355,13 @@ public final class PeerClient implements AutoCloseable {
       return false;
     }
     try {
-      PeerConnection connection = connections.take(scope);
+      Delivery nothing = new Delivery(range, unread(0), counters);
       BlockExchange exchange =
-          exchange(peer, connection, new Delivery(range, unread(0), counters), scope);
-      connection.begin(scope);
+          new BlockExchange(connections.take(scope), nothing, scope, counters, latencies);
       try {
         return exchange.isThere(memberId);
       } finally {
-        finish(connections, connection, exchange);
+        exchange.end();
       }
     } catch (PeerFault fault) {
       return false;
@@ -361,22 +370,7 @@ public final class PeerClient implements AutoCloseable {
     }
   }
 
-  private BlockExchange exchange(
-      PeerAddress peer, PeerConnection connection, Delivery delivery, ReadScope scope) {
-    return new BlockExchange(peer, connection, delivery, scope, counters, latencies);
-  }
-
-  private static void finish(
-      PeerConnections connections, PeerConnection connection, BlockExchange exchange) {
-    connection.end();
-    if (exchange.mayBeKept()) {
-      connections.keep(connection);
-    } else {
-      connection.close();
-    }
-  }
-
-  /** Null when this peer may be asked now. */
+  /** Returns null if this peer may be asked now. */
   private @Nullable Answer whyNotToAsk(PeerAddress peer, ReadScope scope) {
     if (isClosed) {
       return new Answer.Failed("the peer client is closed");
@@ -392,7 +386,7 @@ public final class PeerClient implements AutoCloseable {
     return null;
   }
 
-  /** Null when a connection may be used, which the caller then leaves. */
+  /** Returns null if a connection may be used. The caller must then call {@code leave}. */
   private @Nullable Answer enter(PeerAddress peer, PeerConnections connections, ReadScope scope) {
     try {
       if (connections.enter(scope)) {
@@ -408,12 +402,6 @@ public final class PeerClient implements AutoCloseable {
     }
   }
 
-  private void reportOtherRing(PeerAddress peer, String theirs, String ours) {
-    if (!theirs.isEmpty() && !theirs.equals(ours)) {
-      otherRing.seen(peer, theirs);
-    }
-  }
-
   private PeerConnections connectionsTo(PeerAddress peer, ReadScope scope) {
     var peers = scope.trafficClass().isForReader() ? forReaders : forOthers;
     PeerConnections known = peers.get(peer);
@@ -423,7 +411,7 @@ public final class PeerClient implements AutoCloseable {
             peer, p -> new PeerConnections(p, settings, credentials, names, watchdog, counters));
   }
 
-  /** Readers that are waiting see their connections fail. */
+  /** Closes all connections. Reads that are waiting fail. */
   @Override
   public void close() {
     isClosed = true;
@@ -484,16 +472,16 @@ public final class PeerClient implements AutoCloseable {
 
     private Answer attempt() throws PeerFault, IOException {
       PeerConnection connection = wasStale ? connections.takeNew(scope) : connections.take(scope);
-      BlockExchange exchange = exchange(peer, connection, delivery, scope);
-      boolean hasOthers = !question.others().isEmpty();
-      connection.begin(scope);
-      if (hasOthers) {
+      BlockExchange exchange = new BlockExchange(connection, delivery, scope, counters, latencies);
+      if (!question.others().isEmpty()) {
         connection.hedgeWith(hedge(connection));
       }
       try {
         Answer answer = exchange.run(question, memberId, isSuspect, this::hasCopy);
         health.answered(peer);
-        reportOtherRing(peer, exchange.ring(), question.ringFingerprint());
+        if (!exchange.ring().isEmpty() && !exchange.ring().equals(question.ringFingerprint())) {
+          otherRing.seen(peer, exchange.ring());
+        }
         return answer;
       } catch (PeerFault fault) {
         if (fault.kind() == PeerFault.Kind.ELSEWHERE) {
@@ -501,7 +489,7 @@ public final class PeerClient implements AutoCloseable {
         }
         throw fault;
       } finally {
-        finish(connections, connection, exchange);
+        exchange.end();
       }
     }
 
@@ -567,7 +555,7 @@ public final class PeerClient implements AutoCloseable {
           : new Answer.Failed(peer + " was late, and " + other + ": " + answer);
     }
 
-    /** Null when another attempt is to be made. */
+    /** Returns null if another attempt should be made. */
     private @Nullable Answer answerTo(PeerFault fault) {
       switch (fault.kind()) {
         case STALE -> {
@@ -576,8 +564,8 @@ public final class PeerClient implements AutoCloseable {
           return null;
         }
         case COPIED -> {
-          return null; // The copy failed. The next candidate would ask the bucket, so the owner is
-          // asked again.
+          // The copy failed. The next candidate would ask the bucket, so the owner is asked again.
+          return null;
         }
         case LAGGED -> {
           health.answered(peer);
@@ -606,7 +594,7 @@ public final class PeerClient implements AutoCloseable {
       return new Answer.Failed(String.valueOf(fault.getMessage()));
     }
 
-    /** Nothing may have been committed when a source says that it is absent. */
+    /** "Absent" promises that nothing was committed, so after some bytes it becomes a failure. */
     private Answer afterPartial(Answer answer) {
       return answer instanceof Answer.Absent(String reason) && delivery.hasBegun()
           ? new Answer.Failed(reason)

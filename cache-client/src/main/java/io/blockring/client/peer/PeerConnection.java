@@ -23,18 +23,16 @@ import org.jspecify.annotations.Nullable;
  * bytes behind them), so it must be drained before reading into anything else.
  */
 final class PeerConnection implements Watchdog.Watched {
-  /** Scratch for what cannot go straight to the sink; a frame or some cells. */
+  /** The size of the buffer for a frame or for cells that cannot go straight to the sink. */
   static final int SCRATCH_BYTES = BlockWire.FRAME_BYTES;
 
   private static final long NOT_WAITING = Long.MAX_VALUE;
   private static final long OVERDUE = Long.MIN_VALUE;
 
   private final PeerAddress peer;
-  private final PeerSettings settings;
   private final SocketChannel socket;
   // The socket itself, or TLS over it.
   private ByteChannel channel;
-  private final Watchdog watchdog;
   private final PeerConnections pool;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BlockWire.MAX_HEAD_BYTES).limit(0);
   private final AtomicLong overdueAt = new AtomicLong(NOT_WAITING);
@@ -48,41 +46,26 @@ final class PeerConnection implements Watchdog.Watched {
   private long waitedNanos;
   private int receivedBytes;
 
-  private PeerConnection(
-      PeerAddress peer,
-      PeerSettings settings,
-      SocketChannel socket,
-      Watchdog watchdog,
-      PeerConnections pool,
-      ReadScope scope) {
+  private PeerConnection(PeerConnections pool, SocketChannel socket, ReadScope scope) {
     this.pool = pool;
-    this.peer = peer;
-    this.settings = settings;
+    this.peer = pool.peer;
     this.socket = socket;
     this.channel = socket;
-    this.watchdog = watchdog;
     this.scope = scope;
   }
 
   static PeerConnection open(
-      PeerAddress peer,
-      InetSocketAddress address,
-      PeerSettings settings,
-      PeerCredentials credentials,
-      Watchdog watchdog,
-      PeerConnections pool,
-      ReadScope scope)
+      PeerConnections pool, InetSocketAddress address, PeerCredentials credentials, ReadScope scope)
       throws PeerFault {
-    SocketChannel socket;
+    PeerConnection connection;
     try {
-      socket = SocketChannel.open();
+      connection = new PeerConnection(pool, SocketChannel.open(), scope);
     } catch (IOException e) {
-      throw new PeerFault(PeerFault.Kind.GIVEN_UP, "no socket for " + peer + ": " + e.getMessage());
+      throw new PeerFault(
+          PeerFault.Kind.GIVEN_UP, "no socket for " + pool.peer + ": " + e.getMessage());
     }
-    PeerConnection connection = new PeerConnection(peer, settings, socket, watchdog, pool, scope);
     pool.opened(connection);
-    watchdog.watch(connection);
-    watchdog.began();
+    pool.watchdog.began();
     try {
       connection.connect(address, credentials);
       return connection;
@@ -90,41 +73,40 @@ final class PeerConnection implements Watchdog.Watched {
       connection.close();
       throw e;
     } finally {
-      watchdog.ended();
+      pool.watchdog.ended();
     }
   }
 
   private void connect(InetSocketAddress address, PeerCredentials credentials) throws PeerFault {
-    long timeout = settings.connectTimeout().toNanos();
-    long waitsSince = arm(timeout);
-    try {
-      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      socket.connect(address);
-    } catch (IOException e) {
-      throw fault("connecting to", timeout, waitsSince, e);
-    }
-    disarm("connecting to", timeout, waitsSince);
+    long timeout = pool.settings.connectTimeout().toNanos();
+    await(
+        "connecting to",
+        timeout,
+        () -> socket.setOption(StandardSocketOptions.TCP_NODELAY, true).connect(address));
+    // A handshake gets more time: both sides compute, perhaps for many connections at once.
     if (credentials instanceof PeerCredentials.Mtls(PeerTls tls)) {
-      handshake(tls);
+      await("the TLS handshake with", 3 * timeout, () -> handshake(tls));
     } else if (credentials instanceof PeerCredentials.Token token) {
-      handshake(token.connect(peer.host(), address));
+      await(
+          "the token handshake with",
+          3 * timeout,
+          () -> handshake(token.connect(peer.host(), address)));
     }
   }
 
-  private void handshake(TokenHandshake handshake) throws PeerFault {
-    long timeout = handshakeNanos();
-    long waitsSince = arm(timeout);
-    try {
-      for (String line = handshake.greeting(); line != null; line = handshake.answer(readLine())) {
-        socket.write(StandardCharsets.US_ASCII.encode(line + "\n"));
-      }
-    } catch (IOException e) {
-      throw fault("the token handshake with", timeout, waitsSince, e);
-    }
-    disarm("the token handshake with", timeout, waitsSince);
+  private void handshake(PeerTls tls) throws IOException {
+    TlsChannel encrypted = new TlsChannel(socket, tls.clientEngine(peer.host(), peer.port()));
+    encrypted.handshake();
+    channel = encrypted;
   }
 
-  /** A node sends nothing behind a line of the handshake. */
+  private void handshake(TokenHandshake handshake) throws IOException {
+    for (String line = handshake.greeting(); line != null; line = handshake.answer(readLine())) {
+      socket.write(StandardCharsets.US_ASCII.encode(line + "\n"));
+    }
+  }
+
+  /** A node sends nothing after a line of the handshake, so this cannot read too far. */
   private String readLine() throws IOException {
     ByteBuffer line = ByteBuffer.allocate(TokenHandshake.MAX_LINE_BYTES);
     do {
@@ -135,42 +117,26 @@ final class PeerConnection implements Watchdog.Watched {
     return new String(line.array(), 0, line.position() - 1, StandardCharsets.US_ASCII);
   }
 
-  /** Longer than a connection's own time: both sides calculate, and so may many others just now. */
-  private long handshakeNanos() {
-    return 3 * settings.connectTimeout().toNanos();
-  }
-
-  private void handshake(PeerTls tls) throws PeerFault {
-    long timeout = handshakeNanos();
-    long waitsSince = arm(timeout);
-    try {
-      TlsChannel encrypted = new TlsChannel(socket, tls.clientEngine(peer.host(), peer.port()));
-      encrypted.handshake();
-      channel = encrypted;
-    } catch (IOException e) {
-      throw fault("the TLS handshake with", timeout, waitsSince, e);
-    }
-    disarm("the TLS handshake with", timeout, waitsSince);
+  PeerAddress peer() {
+    return peer;
   }
 
   /** Begins an exchange on a new or kept connection. */
   void begin(ReadScope newScope) {
     scope = newScope;
     hasReplyBegun = false;
-    watchdog.began();
+    pool.watchdog.began();
   }
 
-  /**
-   * Until the reply is {@link #settled}, the watchdog has it send a hedged request when it is late.
-   */
+  /** Has the watchdog start this hedged request if the reply is late and not {@link #settled}. */
   void hedgeWith(HedgedRequest request) {
     hedge = request;
   }
 
   /**
-   * The reply is here, or its peer has reported a fill.
+   * Notes that the reply has come, or that the peer has reported a fill.
    *
-   * @throws PeerFault when the reader is on its way to somebody else
+   * @throws PeerFault if the reader has already left for another peer
    */
   void settled() throws PeerFault {
     HedgedRequest looking = hedge;
@@ -191,7 +157,10 @@ final class PeerConnection implements Watchdog.Watched {
     receivedBytes = 0;
   }
 
-  /** What the reader waited for bytes since {@link #expect}; not for its own sink. */
+  /**
+   * Returns how long the reader has waited for the peer since {@link #expect}, without the time in
+   * its sink.
+   */
   long waitedNanos() {
     return waitedNanos;
   }
@@ -201,16 +170,21 @@ final class PeerConnection implements Watchdog.Watched {
     return receivedBytes;
   }
 
-  /** Ends an exchange. The caller then keeps or closes the connection. */
-  void end() {
+  /** Ends an exchange, and gives the connection back to the pool or closes it. */
+  void end(boolean mayBeKept) {
     isReused = true;
     hedge = null;
     usual = PeerLatencies.Usual.UNKNOWN;
     idleSinceNanos = System.nanoTime();
-    watchdog.ended();
+    pool.watchdog.ended();
+    if (mayBeKept && isReusable()) {
+      pool.keep(this);
+    } else {
+      close();
+    }
   }
 
-  /** Whether it may be kept: open, and nothing has come that nobody asked for. */
+  /** Returns whether the connection is open and holds no unexpected bytes. */
   boolean isReusable() {
     return channel.isOpen() && !buffer.hasRemaining();
   }
@@ -219,28 +193,22 @@ final class PeerConnection implements Watchdog.Watched {
     return now - idleSinceNanos > nanos;
   }
 
-  /** Sends all of it. */
+  /** Sends a whole request. */
   void send(byte[] request) throws PeerFault {
     ByteBuffer out = request.length <= buffer.capacity() ? buffer.clear() : scratch(request.length);
     out.put(request).flip();
-    long timeout = settings.silence().toNanos();
-    long waitsSince = arm(timeout);
-    try {
-      while (out.hasRemaining()) {
-        channel.write(out);
-      }
-    } catch (IOException e) {
-      throw fault("writing to", timeout, waitsSince, e);
-    }
+    await(
+        "writing to",
+        pool.settings.silence().toNanos(),
+        () -> {
+          while (out.hasRemaining()) {
+            channel.write(out);
+          }
+        });
     buffer.clear().limit(0);
-    disarm("writing to", timeout, waitsSince);
   }
 
-  /**
-   * Appends at least one byte of what comes next.
-   *
-   * @return how many
-   */
+  /** Reads at least one byte, and returns how many. */
   int readSome(byte[] target, int offset, int length) throws PeerFault {
     if (!buffer.hasRemaining()) {
       buffer.clear();
@@ -268,9 +236,7 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  /**
-   * Like {@link #readFully}, and lets one call of the kernel bring the next frame's head as well.
-   */
+  /** Fills the target, and lets the same system call fetch the head of the next frame. */
   void readFullyAndNextHead(ByteBuffer target) throws PeerFault {
     takeBuffered(target);
     if (!target.hasRemaining()) {
@@ -286,7 +252,7 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  /** The next 4 bytes, big-endian. */
+  /** Reads the next 4 bytes as a big-endian number. */
   int readInt() throws PeerFault {
     if (buffer.remaining() < Integer.BYTES) {
       buffer.compact();
@@ -301,7 +267,7 @@ final class PeerConnection implements Watchdog.Watched {
     return buffer.getInt();
   }
 
-  /** An empty direct buffer of at least this capacity, the same one each time. */
+  /** Returns an empty direct buffer for this many bytes. The next call reuses it. */
   ByteBuffer scratch(int bytes) {
     if (scratch.capacity() < bytes) {
       scratch = ByteBuffer.allocateDirect(Math.max(bytes, SCRATCH_BYTES));
@@ -320,7 +286,7 @@ final class PeerConnection implements Watchdog.Watched {
 
   @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.
   private void receive(ByteBuffer target, @Nullable ByteBuffer overflow) throws PeerFault {
-    long timeout = settings.silence().toNanos();
+    long timeout = pool.settings.silence().toNanos();
     long waitsSince = arm(timeout);
     long received;
     try {
@@ -351,7 +317,22 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  /** From now on the watchdog closes this connection when timeout or the reader's deadline ends. */
+  private interface Io {
+    void run() throws IOException;
+  }
+
+  /** Runs blocking calls, which the watchdog breaks off at the timeout or the reader's deadline. */
+  private void await(String doing, long timeout, Io io) throws PeerFault {
+    long waitsSince = arm(timeout);
+    try {
+      io.run();
+    } catch (IOException e) {
+      throw fault(doing, timeout, waitsSince, e);
+    }
+    disarm(doing, timeout, waitsSince);
+  }
+
+  /** From now on the watchdog closes this connection at the timeout or at the reader's deadline. */
   private long arm(long timeoutNanos) {
     long now = System.nanoTime();
     long until = Math.min(timeoutNanos, Math.max(0, scope.deadlineNanos() - now));
@@ -366,10 +347,7 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  /**
-   * Its peer is silent on every connection: a thread that waits here need not wait for as long
-   * again. On any thread.
-   */
+  /** Ends a wait early because the peer is silent on every connection. Any thread may call this. */
   void closeIfWaiting() {
     long at = overdueAt.get();
     if (at != NOT_WAITING && at != OVERDUE && overdueAt.compareAndSet(at, OVERDUE)) {
@@ -425,12 +403,11 @@ final class PeerConnection implements Watchdog.Watched {
 
   @Override
   public void close() {
-    watchdog.forget(this);
     pool.closed(this);
     try {
       socket.close();
     } catch (IOException e) {
-      // Closed as far as we are concerned; the kernel has nothing more to say about it.
+      // The socket is not used again, so a failure to close it changes nothing.
     }
   }
 }

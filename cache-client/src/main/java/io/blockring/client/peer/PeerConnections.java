@@ -1,25 +1,24 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadScope;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
- * The connections to one peer. The number in use is limited; a new one is made by a thread that may
- * use one and found none idle.
+ * The pool of connections to one peer. The number in use is limited. A thread that has a permit and
+ * finds no idle connection opens a new one.
  */
 final class PeerConnections {
-  private final PeerAddress peer;
-  private final PeerSettings settings;
+  final PeerAddress peer;
+  final PeerSettings settings;
   private final PeerCredentials credentials;
   private final PeerNames names;
-  private final Watchdog watchdog;
+  final Watchdog watchdog;
   private final PeerCounters counters;
-  private final Semaphore permits;
+  private final Permits permits;
   private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
   private final ConcurrentLinkedDeque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
   private volatile long heardNanos = System.nanoTime();
@@ -37,26 +36,26 @@ final class PeerConnections {
     this.names = names;
     this.watchdog = watchdog;
     this.counters = counters;
-    this.permits = new Semaphore(settings.connectionsPerPeer());
+    this.permits = new Permits(settings.connectionsPerPeer());
   }
 
   /** Waits for the right to use a connection; false when all were in use for too long. */
   boolean enter(ReadScope scope) throws InterruptedException {
     long timeout =
         Math.min(settings.queueing().toNanos(), scope.deadlineNanos() - System.nanoTime());
-    return permits.tryAcquire() || permits.tryAcquire(timeout, TimeUnit.NANOSECONDS);
+    return permits.tryAcquire(timeout);
   }
 
-  /** Reads that use a connection now. */
+  /** Returns the number of reads that use a connection now. */
   int inUse() {
-    return settings.connectionsPerPeer() - permits.availablePermits();
+    return permits.inUse();
   }
 
   void leave() {
     permits.release();
   }
 
-  /** The most recently used idle connection, else a new one. */
+  /** Returns the most recently used idle connection, or else a new one. */
   PeerConnection take(ReadScope scope) throws PeerFault {
     long now = System.nanoTime();
     for (PeerConnection kept = idle.pollFirst(); kept != null; kept = idle.pollFirst()) {
@@ -68,7 +67,10 @@ final class PeerConnections {
     return connect(scope);
   }
 
-  /** A new one. A kept one was dead, so the others, of the same age and past, are dropped. */
+  /**
+   * Returns a new connection after a kept one was dead. The other idle ones are probably dead too,
+   * so they are closed.
+   */
   PeerConnection takeNew(ReadScope scope) throws PeerFault {
     for (PeerConnection kept = idle.pollFirst(); kept != null; kept = idle.pollFirst()) {
       kept.close();
@@ -81,8 +83,7 @@ final class PeerConnections {
       long timeout =
           Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
       PeerConnection connection =
-          PeerConnection.open(
-              peer, names.resolve(peer, timeout), settings, credentials, watchdog, this, scope);
+          PeerConnection.open(this, names.resolve(peer, timeout), credentials, scope);
       counters.connections.increment();
       return connection;
     } catch (PeerFault e) {
@@ -92,14 +93,13 @@ final class PeerConnections {
   }
 
   void keep(PeerConnection connection) {
-    if (connection.isReusable()) {
-      idle.addFirst(connection);
-    } else {
-      connection.close();
-    }
+    idle.addFirst(connection);
   }
 
-  /** One connection was silent for too long: when all are, nobody waits for as long again. */
+  /**
+   * Notes that one connection was silent for too long. If all of them are, their waiting readers
+   * fail at once.
+   */
   void silent() {
     if (System.nanoTime() - heardNanos >= settings.silence().toNanos()) {
       open.forEach(PeerConnection::closeIfWaiting);
@@ -120,9 +120,11 @@ final class PeerConnections {
 
   void opened(PeerConnection connection) {
     open.add(connection);
+    watchdog.watch(connection);
   }
 
   void closed(PeerConnection connection) {
+    watchdog.forget(connection);
     open.remove(connection);
   }
 

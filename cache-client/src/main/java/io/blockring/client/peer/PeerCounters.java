@@ -2,9 +2,9 @@ package io.blockring.client.peer;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What a {@link PeerClient} has done since it was made. Only grows. */
+/** The counts of what a {@link PeerClient} has done since it was created. They only grow. */
 public final class PeerCounters {
-  /** Reads by how they ended. */
+  /** This counter and the next five count reads by their answer. */
   public final LongAdder complete = new LongAdder();
 
   public final LongAdder absent = new LongAdder();

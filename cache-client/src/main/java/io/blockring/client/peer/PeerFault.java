@@ -4,25 +4,25 @@ package io.blockring.client.peer;
 final class PeerFault extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** What it says about the peer, and what may be done. */
+  /** What the fault says about the peer, and what the client does next. */
   enum Kind {
     /** A kept connection turned out to be closed before any byte of a reply: try a new one. */
     STALE,
     /** The peer gives the rest from its extent: ask again for what is missing. */
     LAGGED,
-    /** Bytes did not match their checksum: ask once more, with suspicion. */
+    /** Bytes did not match their checksum: ask once more, and have the peer check its copy. */
     CHECKSUM,
-    /** Refused, reset, or not speaking as a block port does. */
+    /** The connection was refused or reset, or the peer broke the protocol. */
     BROKEN,
-    /** No keep-alive for too long. */
+    /** The peer sent no keep-alive for too long. */
     SILENT,
-    /** It was late, and another peer has the block. */
+    /** The peer was late, and another one has the block. */
     ELSEWHERE,
     /** The request was queued, and a member that the peer named has a copy. */
     COPIED,
-    /** Bytes that it has came much slower than from others. */
+    /** The peer sent stored bytes much more slowly than others do. */
     SLOW,
-    /** The reader's own deadline, or an interrupt: says nothing about the peer. */
+    /** The reader's deadline passed, or it was interrupted. That says nothing about the peer. */
     GIVEN_UP
   }
 

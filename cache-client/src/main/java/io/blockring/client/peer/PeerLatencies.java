@@ -8,27 +8,27 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.LongSupplier;
 
 /**
- * How long each peer lets readers wait for bytes that it has, and who stands out among them. Only
- * resident replies count: what a bucket takes says nothing about a peer. Nobody is slow by itself,
- * only beside others, so a cluster that is busy all over stays in use. Safe for many threads.
+ * Measures how long each peer takes to send stored bytes, and finds the peers that are slow. Only
+ * resident replies count, because the time of a bucket says nothing about a peer. A peer is slow
+ * only in comparison with others, so a cluster that is busy everywhere stays in use. Safe for many
+ * threads.
  */
 final class PeerLatencies {
   /**
-   * A first byte that comes sooner is never late, nor within this part of the silence after which a
-   * peer counts as dead. To leave an owner costs the bucket a request for what only that one has,
-   * so it must be worse than a bucket, not than a busy host.
+   * A first byte is never late within this time, or within a tenth of the allowed silence. Leaving
+   * an owner costs requests to the bucket, so the owner must be slower than a bucket, and not just
+   * a busy host.
    */
   static final Duration ALWAYS_IN_TIME = Duration.ofMillis(150);
 
   private static final int IN_TIME_OF_SILENCE = 10;
 
   /**
-   * Nobody hedges its request sooner: by then the owner of a block that is being filled has sent a
-   * keep-alive.
+   * No request is hedged sooner. By then an owner that is filling the block has sent a keep-alive.
    */
   static final Duration MIN_TIMEOUT = Duration.ofMillis(BlockWire.FIRST_KEEP_ALIVE_MILLIS + 10);
 
-  /** Bytes behind the first may take this long, whatever others take. */
+  /** The bytes after the first may always take this long. */
   private static final Duration ALWAYS_QUICK = Duration.ofMillis(400);
 
   /** Bytes that come faster are never too slow, whatever others do: 1 MB/s for one reader. */
@@ -37,7 +37,7 @@ final class PeerLatencies {
   /** A slow peer takes this many times as long to the first byte as others do. */
   private static final double LATE = 4;
 
-  /** A slow peer takes this many times as long for each byte behind the first. */
+  /** A slow peer takes this many times as long for each byte after the first. */
   private static final double SLUGGISH = 10;
 
   /** The smallest reply that gives a time per byte. */
@@ -45,7 +45,7 @@ final class PeerLatencies {
 
   private static final int MIN_SAMPLES = 4;
 
-  /** A reader that breaks off has waited for long: it counts for several. */
+  /** A read that broke off has waited for a long time, so it counts as several samples. */
   private static final int SAMPLES_OF_BREAKING_OFF = MIN_SAMPLES / 2;
 
   private static final int MAX_OTHERS = 16;
@@ -54,11 +54,11 @@ final class PeerLatencies {
   private static final long FORGOTTEN_NANOS = Duration.ofSeconds(30).toNanos();
   private static final double NEWEST = 1.0 / 8;
 
-  /** What is usual, in nanoseconds; 0 where it is not known. */
+  /** The usual times in nanoseconds, each 0 if it is not known. */
   record Usual(double firstByte, double perByte) {
     static final Usual UNKNOWN = new Usual(0, 0);
 
-    /** What is below this is slower than any bucket. */
+    /** A peer that is slow in comparison with this is slower than any bucket. */
     static final Usual BUCKET = new Usual(0, ALWAYS_FAST_NANOS_PER_BYTE / SLUGGISH);
 
     boolean isLate(double firstNanos, long inTimeNanos) {
@@ -69,7 +69,7 @@ final class PeerLatencies {
       return perByte > 0 && nanosPerByte > Math.max(ALWAYS_FAST_NANOS_PER_BYTE, SLUGGISH * perByte);
     }
 
-    /** Whether the bytes behind the first took too long. */
+    /** Returns whether the bytes after the first took too long. */
     boolean isTooSlow(long nanos, int bytes) {
       return perByte > 0
           && nanos
@@ -88,7 +88,10 @@ final class PeerLatencies {
   /** What one reader saw. */
   private record Sample(long firstNanos, long restNanos, int bytes, boolean isBrokenOff) {}
 
-  /** One peer's. Changed under its lock; what others read of it may be a moment old. */
+  /**
+   * The measurements of one peer. They change under its lock; other threads may read slightly old
+   * values.
+   */
   private static final class Latency {
     private volatile Usual own = Usual.UNKNOWN;
     private volatile Usual others = Usual.UNKNOWN;
@@ -99,7 +102,9 @@ final class PeerLatencies {
     private int slowSamples;
     private long slowSinceNanos;
 
-    /** Whether it has looked slow beside the others for long enough to be believed. */
+    /**
+     * Adds a sample, and returns whether the peer has been slower than the others for long enough.
+     */
     synchronized boolean isSlowAfter(Sample sample, Usual others, long inTimeNanos, long now) {
       Usual before = own;
       double first = before.firstByte();
@@ -122,7 +127,7 @@ final class PeerLatencies {
       return slowSamples >= MIN_SAMPLES && now - slowSinceNanos >= MUST_LAST_NANOS;
     }
 
-    /** Behind every peer is a bucket, even where no other peer is known. */
+    /** If no other peer is known, the bucket is the alternative to compare with. */
     Usual othersOrBuckets() {
       Usual known = others;
       return known.perByte() > 0 ? known : Usual.BUCKET;
@@ -151,7 +156,7 @@ final class PeerLatencies {
   private final LongSupplier nanoTime;
 
   /**
-   * @param silence after which a peer counts as dead
+   * @param silence the time after which a silent peer counts as dead
    */
   PeerLatencies(PeerHealth health, Duration silence, LongSupplier nanoTime) {
     this.health = health;
@@ -161,17 +166,17 @@ final class PeerLatencies {
   }
 
   /**
-   * A reader got bytes that the peer had, or no longer waits for them.
+   * Notes that a reader got stored bytes, or has stopped waiting for them.
    *
-   * @param firstNanos it waited for the first byte
-   * @param restNanos it waited for those behind it
-   * @param bytes behind the first
+   * @param firstNanos its wait for the first byte
+   * @param restNanos its wait for the others
+   * @param bytes the number of those others
    */
   void waited(PeerAddress peer, long firstNanos, long restNanos, int bytes) {
     judge(peer, new Sample(firstNanos, restNanos, bytes, false));
   }
 
-  /** A reader broke off because the bytes behind the first came too slowly. */
+  /** Notes that a reader broke off because the bytes after the first came too slowly. */
   void brokeOff(PeerAddress peer, long firstNanos, long restNanos, int bytes) {
     judge(peer, new Sample(firstNanos, restNanos, Math.max(bytes, MIN_BYTES), true));
   }
@@ -184,7 +189,7 @@ final class PeerLatencies {
     }
     Usual others = sample.isBrokenOff ? latency.othersOrBuckets() : latency.others;
     if (health.isLeftAlone(peer)) {
-      judgeTry(peer, sample, latency.othersOrBuckets());
+      judgeProbe(peer, sample, latency.othersOrBuckets());
     } else if (latency.isSlowAfter(sample, others, inTimeNanos, now)) {
       latency.wasBrokenOff = sample.isBrokenOff;
       health.slow(peer, "slow: " + latency.own + "; others " + others);
@@ -192,8 +197,8 @@ final class PeerLatencies {
     }
   }
 
-  /** Each by itself: what was usual while it was slow says nothing about now. */
-  private void judgeTry(PeerAddress peer, Sample sample, Usual others) {
+  /** Judges a probe on its own, because the averages date from when the peer was slow. */
+  private void judgeProbe(PeerAddress peer, Sample sample, Usual others) {
     if (others.isLate((double) sample.firstNanos, inTimeNanos)
         || others.isTooSlow(sample.restNanos, sample.bytes)) {
       long millis = (sample.firstNanos + sample.restNanos) / 1_000_000;
@@ -216,22 +221,22 @@ final class PeerLatencies {
     return latency != null && latency.wasBrokenOff && health.isSlow(peer);
   }
 
-  /** What is usual beside this peer. */
+  /** Returns the usual times of the other peers. */
   Usual others(PeerAddress peer) {
     Latency latency = latencies.get(peer);
     return latency == null ? Usual.UNKNOWN : latency.others;
   }
 
   /**
-   * The same for a peek or a fill: a member has a bucket behind the peer, so that even where no
-   * other peer is known the reader need not wait for what trickles.
+   * Returns the usual times of the other peers, or else of a bucket. A member that peeks or asks
+   * for a fill can turn to the bucket, so it need not wait for a trickle.
    */
   Usual othersOrBuckets(PeerAddress peer) {
     Latency latency = latencies.get(peer);
     return latency == null ? Usual.BUCKET : latency.othersOrBuckets();
   }
 
-  /** The median of some who were read from lately. */
+  /** Returns the median of some peers that were read from recently. */
   private Usual usualOfOthers(PeerAddress peer, long now) {
     List<Double> firstBytes = new ArrayList<>();
     List<Double> perBytes = new ArrayList<>();
@@ -252,7 +257,7 @@ final class PeerLatencies {
     return new Usual(upperMedian(firstBytes), upperMedian(perBytes));
   }
 
-  /** Of an even number the larger one: nobody is slow who is like half of the others. */
+  /** Takes the larger middle value, so that a peer that is like half of the others is not slow. */
   private static double upperMedian(List<Double> values) {
     values.sort(null);
     return values.isEmpty() ? 0 : values.get(values.size() / 2);

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Looks up hosts within a deadline, which the platform's own look-up does not know: it runs on a
- * few threads of ours, and a name that cannot be looked up now keeps its last known address.
+ * Looks up host names within a deadline. The platform's look-up has none, so it runs on a few
+ * threads of ours. A name that cannot be looked up now keeps its last known address.
  */
 final class PeerNames implements AutoCloseable {
   private static final int THREADS = 2;

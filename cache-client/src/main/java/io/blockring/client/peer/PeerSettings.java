@@ -3,18 +3,17 @@ package io.blockring.client.peer;
 import java.time.Duration;
 
 /**
- * Limits of a {@link PeerClient}.
+ * The limits of a {@link PeerClient}.
  *
- * @param connectTimeout for looking up a name and connecting
- * @param silence how long a peer may show no keep-alive (a byte of a reply, or a 102) before it is
- *     taken for dead. A healthy node sends a keep-alive after 50 ms and then every 200 ms, whatever
- *     its bucket does
- * @param connectionsPerPeer open at the same time, used and idle
- * @param queueing how long a read waits for a connection when all are in use; then it is Busy
- * @param idleTimeout an unused connection is closed after this; shorter than the node's own
- * @param failuresBeforePause consecutive failures after which a peer is left alone for a while
- * @param firstPause the first such while; each further failure doubles it
- * @param longestPause the longest
+ * @param connectTimeout the time for looking up a name and connecting
+ * @param silence how long a peer may send nothing before it counts as dead. A healthy node sends a
+ *     keep-alive after 50 ms and then every 200 ms, whatever its bucket does
+ * @param connectionsPerPeer how many connections may be open, in use or idle
+ * @param queueing how long a read waits when all connections are in use; then its answer is Busy
+ * @param idleTimeout when an unused connection is closed; it is shorter than the node's own
+ * @param failuresBeforePause how many failures in a row make a peer be left alone
+ * @param firstPause how long it is left alone at first; each further failure doubles the pause
+ * @param longestPause the limit of that doubling
  */
 public record PeerSettings(
     Duration connectTimeout,
@@ -48,9 +47,7 @@ public record PeerSettings(
     return of(Duration.ofMillis(1_500));
   }
 
-  /**
-   * The defaults with another silence; a peer that takes no connection for as long is as silent.
-   */
+  /** Returns the defaults with another silence, which is also the timeout for connecting. */
   public static PeerSettings of(Duration silence) {
     return new PeerSettings(
         silence,

@@ -52,17 +52,17 @@ public enum Refusal {
     return status;
   }
 
-  /** As in {@link BlockWire#REASON}. */
+  /** Returns the value of the header {@link BlockWire#REASON}. */
   public String label() {
     return label;
   }
 
-  /** After the status in the status line. */
+  /** Returns the text that follows the status in the status line. */
   public String phrase() {
     return phrase;
   }
 
-  /** Reads a {@link #label}; null when nothing is called that. */
+  /** Returns the refusal with this {@link #label}, or null if there is none. */
   public static @Nullable Refusal of(@Nullable String label) {
     for (Refusal refusal : values()) {
       if (refusal.label.equals(label)) {

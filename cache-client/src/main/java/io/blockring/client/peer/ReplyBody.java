@@ -9,12 +9,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a reply. Whole cells and frames go straight from the socket into the sink's room and
- * are verified there before they are committed. Bytes that are wanted in part, or do not fit the
- * room, go through a scratch buffer.
+ * Reads the body of a reply. Whole cells and frames go straight from the socket into the sink's
+ * buffer, and are verified there before they are committed. Cells and frames that are wanted only
+ * in part, or do not fit, go through a scratch buffer.
  */
 final class ReplyBody {
-  /** Verified and committed at a time, while it is still in the processor's cache. */
+  /** This much is verified and committed at a time, while it is still in the processor's cache. */
   private static final int CHUNK_BYTES = 256 * 1024;
 
   private final PeerConnection connection;
@@ -48,7 +48,7 @@ final class ReplyBody {
     }
   }
 
-  /** Returns where it has come to. */
+  /** Reads some cells, and returns the position after them. */
   private int takeSome(int position, int end) throws PeerFault, IOException {
     if (position == delivery.next()) {
       int wholeCells = wholeCellsFrom(position, end);
@@ -78,7 +78,7 @@ final class ReplyBody {
     return position + scratch.limit();
   }
 
-  /** Bytes of cells from here that are wanted whole, up to a chunk. */
+  /** Returns the length of the cells from here on that are wanted whole, up to one chunk. */
   private int wholeCellsFrom(int position, int end) {
     int wanted = Math.min(delivery.end() - position, CHUNK_BYTES);
     return position + wanted == end ? wanted : wanted / Blocks.CELL_BYTES * Blocks.CELL_BYTES;
@@ -146,7 +146,9 @@ final class ReplyBody {
     return null;
   }
 
-  /** Passes over empty frames; returns the length of the next other one, whose checksum is next. */
+  /**
+   * Skips empty frames, and returns the length of the next other frame. Its checksum is read next.
+   */
   private int nextFrame(int most) throws PeerFault {
     while (true) {
       int length = connection.readInt();

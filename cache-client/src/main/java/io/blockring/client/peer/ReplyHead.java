@@ -10,8 +10,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reply's status and fields, checked against the request: it must name the block and the trace
- * that were asked for, else it is not an answer to it.
+ * The status and the fields of a reply. A reply must name the block and the trace of the request,
+ * or it is not an answer to it.
  */
 final class ReplyHead {
   private static final int PROCESSING = 102;
@@ -35,7 +35,8 @@ final class ReplyHead {
     return BlockWire.RESIDENT.equals(value(BlockWire.FORM));
   }
 
-  static ReplyHead read(PeerConnection connection, PeerAddress peer) throws PeerFault {
+  static ReplyHead read(PeerConnection connection) throws PeerFault {
+    PeerAddress peer = connection.peer();
     byte[] bytes = new byte[512];
     int length = 0;
     try {
@@ -64,7 +65,7 @@ final class ReplyHead {
     return status != 206;
   }
 
-  /** A refusal with its text, which is the rest of the reply. */
+  /** Reads the rest of a refusal, which is its text. */
   Trouble readRefusal(PeerConnection connection) throws PeerFault {
     Refusal refusal = refusal();
     long length = contentLength();
@@ -114,7 +115,7 @@ final class ReplyHead {
     return length;
   }
 
-  /** {@link BlockWire#RESIDENT} or {@link BlockWire#FILLING}. */
+  /** Returns true for {@link BlockWire#RESIDENT} and false for {@link BlockWire#FILLING}. */
   boolean isResident() throws PeerFault {
     String form = value(BlockWire.FORM);
     if (BlockWire.RESIDENT.equals(form)) {
@@ -134,7 +135,7 @@ final class ReplyHead {
     return (int) heartbeats;
   }
 
-  /** Where the bytes come from, as the reader sees it: what a peer has near is simply a peer's. */
+  /** Returns the tier as the reader sees it: the peer's memory and disks all count as "peer". */
   TierName tier() throws PeerFault {
     String label = value(BlockWire.CACHE);
     try {
@@ -171,7 +172,7 @@ final class ReplyHead {
     return "close".equalsIgnoreCase(value("connection"));
   }
 
-  /** The peer's ring, empty when it does not say. */
+  /** Returns the fingerprint of the peer's ring, which is empty if the peer sent none. */
   String ring() throws PeerFault {
     String ring = value(BlockWire.RING);
     return ring == null ? "" : ring;

@@ -11,18 +11,18 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 
 /**
- * TLS over a blocking socket. An end without a farewell is an end: replies say their length, so a
- * short one is noticed above.
+ * TLS over a blocking socket. A close without close_notify counts as a normal end: replies announce
+ * their length, so the caller notices a short one.
  */
 final class TlsChannel implements ByteChannel {
   private final SocketChannel channel;
   private final SSLEngine engine;
   private final ByteBuffer encryptedIn;
   private final ByteBuffer encryptedOut;
-  // What was decrypted and found no room where it was asked for.
+  // Holds decrypted bytes that did not fit into the caller's buffer.
   private final ByteBuffer decrypted;
 
-  /** The channel is connected; {@link #handshake} comes first. */
+  /** Wraps a connected channel. Call {@link #handshake} next. */
   TlsChannel(SocketChannel channel, SSLEngine engine) {
     this.channel = channel;
     this.engine = engine;
@@ -32,7 +32,7 @@ final class TlsChannel implements ByteChannel {
     this.decrypted = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize()).limit(0);
   }
 
-  /** Finds out who the other is, and says who this is. */
+  /** Runs the handshake, in which both sides show their certificates. */
   void handshake() throws IOException {
     engine.beginHandshake();
     ByteBuffer nothing = ByteBuffer.allocate(0);
@@ -89,7 +89,9 @@ final class TlsChannel implements ByteChannel {
     }
   }
 
-  /** One record, or what the handshake needs; -1 at the end. */
+  /**
+   * Decrypts one record, or takes one step of the handshake. Returns -1 at the end of the stream.
+   */
   private int unwrap(ByteBuffer target) throws IOException {
     while (true) {
       SSLEngineResult result = engine.unwrap(encryptedIn, target);

@@ -8,12 +8,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A refusal with what is known about it; the same in a reply's head and in the frame that ends a
- * filling reply early.
+ * A {@link Refusal} with its details, as the block port sends it: in the head of a reply, or in the
+ * frame that ends a filling reply early.
  *
- * @param message for people: what happened, to what, with values and limits
+ * @param message what happened, for people, with values and limits
  * @param retryAfter zero when the peer names no time
- * @param origin with {@link Refusal#ORIGIN_TROUBLE} only
+ * @param origin null unless the refusal is {@link Refusal#ORIGIN_TROUBLE}
  */
 public record Trouble(
     Refusal refusal, String message, Duration retryAfter, OriginException.@Nullable Kind origin) {
@@ -92,7 +92,7 @@ public record Trouble(
   /**
    * Reads what {@link #toFrame} wrote.
    *
-   * @throws IllegalArgumentException when it is nothing of the kind
+   * @throws IllegalArgumentException if the payload has another form
    */
   static Trouble ofFrame(byte[] payload) {
     String text = new String(payload, StandardCharsets.UTF_8);

@@ -6,17 +6,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Closes connections whose deadline has passed, because a blocking read of a channel has none of
- * its own. One daemon thread for all; it looks every few milliseconds while something is waited for
- * and a second longer, and sleeps otherwise.
+ * Closes connections whose deadline has passed, because a blocking read of a channel has no
+ * timeout. One daemon thread serves all connections. It checks them every few milliseconds while
+ * any is in use and for a second longer, and sleeps otherwise.
  *
- * <p>When it wakes up late, this process was held up (no processor, a pause), and so were its
- * readers: a peer's bytes may lie there unread. Then it gives them as long again as it was late.
+ * <p>If it wakes up late, the whole process was held up, and a peer's bytes may be waiting unread.
+ * It then gives the readers as much extra time as it was late.
  */
 final class Watchdog implements AutoCloseable {
-  /** What has a deadline. */
+  /** Something with a deadline. */
   interface Watched {
-    /** Lets a thread that waits for it see it fail, if it is overdue by now. */
+    /** Closes it if it is overdue, so that a thread that waits for it fails. */
     void closeIfOverdue(long nowNanos);
 
     void close();
@@ -32,12 +32,11 @@ final class Watchdog implements AutoCloseable {
   private final AtomicInteger inUse = new AtomicInteger();
   private final Runnable idleSweep;
   private final Thread thread;
-  // Set before the thread looks at inUse a last time and sleeps; a thread that raises inUse looks
-  // at it
-  // afterwards. So one of the two always sees the other.
+  // The thread sets this before it checks inUse a last time and sleeps. A caller that raises
+  // inUse checks this afterwards. So one of the two always sees the other.
   private volatile boolean isAsleep;
   private volatile boolean isClosed;
-  // Of the thread alone.
+  // Only the watchdog's thread uses this.
   private long graceUntilNanos = System.nanoTime();
 
   /**

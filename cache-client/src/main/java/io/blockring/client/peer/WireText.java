@@ -11,22 +11,22 @@ public final class WireText {
   private WireText() {}
 
   /**
-   * A key as the last part of a path: everything but {@code [A-Za-z0-9._~-]} is escaped, slashes
-   * too, so that nothing between the two sides can tidy the path up.
+   * Escapes a key for the last part of a path. Everything but {@code [A-Za-z0-9._~-]} is escaped,
+   * even slashes, so that no proxy can normalise the path.
    *
-   * @throws IllegalArgumentException when it is not Unicode (a lone surrogate)
+   * @throws IllegalArgumentException if the key has a lone surrogate
    */
   public static String escapeKey(String key) {
     return escape(key, false);
   }
 
-  /** A header's value: only what could not stand there, and the percent sign, is escaped. */
+  /** Escapes a header's value: the percent sign, and the characters that a header cannot hold. */
   public static String escapeValue(String value) {
     return escape(value, true);
   }
 
   /**
-   * Undoes both.
+   * Undoes {@link #escapeKey} or {@link #escapeValue}.
    *
    * @throws IllegalArgumentException on a broken escape or bytes that are not UTF-8
    */
@@ -39,7 +39,9 @@ public final class WireText {
       char c = text.charAt(i);
       if (c != '%') {
         bytes.put((byte) c);
-      } else if (i + 2 < text.length() && isHex(text.charAt(i + 1)) && isHex(text.charAt(i + 2))) {
+      } else if (i + 2 < text.length()
+          && HexFormat.isHexDigit(text.charAt(i + 1))
+          && HexFormat.isHexDigit(text.charAt(i + 2))) {
         bytes.put((byte) HexFormat.fromHexDigits(text, i + 1, i + 3));
         i += 2;
       } else {
@@ -88,18 +90,6 @@ public final class WireText {
   }
 
   static boolean isUnreserved(char c) {
-    return isLetter(c) || isDigit(c) || c == '-' || c == '.' || c == '_' || c == '~';
-  }
-
-  private static boolean isHex(char c) {
-    return isDigit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-  }
-
-  private static boolean isLetter(char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-  }
-
-  private static boolean isDigit(char c) {
-    return c >= '0' && c <= '9';
+    return (c < 0x80 && Character.isLetterOrDigit(c)) || "-._~".indexOf(c) >= 0;
   }
 }

@@ -1,7 +1,8 @@
 /**
- * Reading blocks from another node over the block port (7071): the words of the wire, the blocking
- * reader, its connections and what is known of each peer's health. Which peer to ask, and in what
- * order, is decided elsewhere. The server's side of the same wire is the node's block port.
+ * Reads blocks from other nodes over the block port (7071). Here live the words of the wire, the
+ * blocking client with its connections, and what it knows about each peer's health and speed. The
+ * callers find the candidates for a block; this package only sorts them. The server's side of the
+ * wire is in the node.
  */
 @NullMarked
 package io.blockring.client.peer;

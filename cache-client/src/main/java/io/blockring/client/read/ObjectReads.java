@@ -223,13 +223,7 @@ public final class ObjectReads {
               ReadException.Kind.BUSY, range + ": " + busy.reason(), busy.retryAfter(), null);
       case Answer.OriginTrouble trouble ->
           new ReadException(
-              switch (trouble.kind()) {
-                case DENIED -> ReadException.Kind.DENIED;
-                case ARCHIVED -> ReadException.Kind.ARCHIVED;
-                case THROTTLED -> ReadException.Kind.THROTTLED;
-                case NOT_FOUND, CHANGED -> ReadException.Kind.CHANGED;
-                case NO_BUCKET, UNAVAILABLE, BROKEN -> ReadException.Kind.UNAVAILABLE;
-              },
+              ReadException.Kind.of(trouble.kind(), ReadException.Kind.CHANGED),
               range + ": " + trouble.reason(),
               trouble.retryAfter(),
               null);

@@ -28,7 +28,18 @@ public final class ReadException extends Exception {
     /** This cluster has too much in flight. Come back after {@link #retryAfter}. */
     BUSY,
     /** Neither members nor the bucket answered before the deadline. */
-    UNAVAILABLE
+    UNAVAILABLE;
+
+    /** Translates an origin's refusal. The caller says what a missing or changed key means. */
+    public static Kind of(OriginException.Kind origin, Kind whenGone) {
+      return switch (origin) {
+        case NOT_FOUND, CHANGED -> whenGone;
+        case DENIED -> DENIED;
+        case ARCHIVED -> ARCHIVED;
+        case THROTTLED -> THROTTLED;
+        case NO_BUCKET, UNAVAILABLE, BROKEN -> UNAVAILABLE;
+      };
+    }
   }
 
   private final Kind kind;

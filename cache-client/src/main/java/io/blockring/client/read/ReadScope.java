@@ -46,24 +46,6 @@ public record ReadScope(String traceId, Supplier<TrafficClass> forWhom, long dea
     return Math.max(0, (deadlineNanos - System.nanoTime()) / 1_000_000);
   }
 
-  /**
-   * Sleeps before a retry.
-   *
-   * @return false when the deadline would pass first, or the thread is interrupted
-   */
-  public boolean pause(long millis) {
-    if (millis >= remainingMillis()) {
-      return false;
-    }
-    try {
-      Thread.sleep(millis);
-      return true;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
-
   public boolean isExpired() {
     return deadlineNanos - System.nanoTime() <= 0;
   }

@@ -1,6 +1,8 @@
 package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
@@ -42,8 +44,11 @@ public final class LocalCopies implements AutoCloseable {
   private static final int MAX_WAITING = 4_096;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** Pauses between attempts double up to this one: 10 s in all. */
-  private static final long LAST_PAUSE_MILLIS = 5_120;
+  /** The pauses between these attempts take 10 s in all. */
+  private static final int MAX_ATTEMPTS = 10;
+
+  private static final Backoff PAUSES =
+      Backoff.exact(Duration.ofMillis(20), Duration.ofMillis(5_120));
 
   /** An owner that lacks a block this long after the read will not store it. */
   private static final long OWNER_WRITE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -116,19 +121,19 @@ public final class LocalCopies implements AutoCloseable {
    * Tries again while this node is busy, or the owner has not yet stored a block that it filled.
    */
   private void copy(BlockRange block, long readNanos) {
+    Retry retry = new Retry(PAUSES).maxAttempts(MAX_ATTEMPTS);
     try {
-      for (long pause = 20; !store.contains(block.key()); pause *= 2) {
+      while (!store.contains(block.key())) {
         Outcome outcome =
             copier.copyIfQuiet(BlockCopier.Block.of(block), sink -> fetch(block, sink)).outcome();
         if (outcome == Outcome.STORED) {
           break;
         }
         boolean isLate = nanoTime.getAsLong() - readNanos > OWNER_WRITE_NANOS;
-        if (pause > LAST_PAUSE_MILLIS || (outcome == Outcome.MISSING && isLate)) {
+        if ((outcome == Outcome.MISSING && isLate) || !retry.pause(Duration.ZERO)) {
           skipped.increment();
           return;
         }
-        Thread.sleep(pause);
       }
       if (isOwner.test(block)) { // The ring has changed since the read.
         store.setCopy(block.key(), false);

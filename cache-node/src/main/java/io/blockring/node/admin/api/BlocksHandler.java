@@ -16,7 +16,7 @@ import io.blockring.node.admin.http.ListingHandler;
 import io.blockring.node.admin.http.ListingOperations;
 import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Reply;
-import io.blockring.node.admin.http.RequestLimit;
+import io.blockring.node.admin.http.RequestKind;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
@@ -80,7 +80,7 @@ public final class BlocksHandler {
     return List.of(
         Route.of("GET", "stat", this::stat, "path"),
         Route.of("GET", "residency", this::estimate, "path"),
-        new Route("GET", "/api/v1/object", Set.of("path"), RequestLimit.Kind.OBJECTS, this::object),
+        new Route("GET", "/api/v1/object", Set.of("path"), RequestKind.OBJECTS, this::object),
         Route.of("POST", "blocks/pin", call -> keep(Action.PIN, call)),
         Route.of("POST", "blocks/unpin", call -> keep(Action.UNPIN, call)),
         Route.of("POST", "blocks/evict", call -> keep(Action.EVICT, call)),

@@ -2,7 +2,7 @@ package io.blockring.node.admin.api;
 
 import io.blockring.client.read.Namespace;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.RequestLimit;
+import io.blockring.node.admin.http.RequestKind;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
@@ -16,7 +16,7 @@ record GateHandler(Warmups warmups, Namespace namespace) {
   /** Gates have a limit of their own, so that a crowd of pods cannot keep operators out. */
   Route route() {
     Set<String> parameters = Set.of("path", "include", "exclude", "maxAgeMillis");
-    return new Route("GET", "/api/v1/gate", parameters, RequestLimit.Kind.GATES, this::answer);
+    return new Route("GET", "/api/v1/gate", parameters, RequestKind.GATES, this::answer);
   }
 
   private Warmup answer(Call call) throws OperationException {

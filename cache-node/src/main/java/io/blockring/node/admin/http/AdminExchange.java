@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.EnumFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.ApiKey;
@@ -71,7 +72,7 @@ final class AdminExchange {
    */
   void begin(
       List<Route> routes,
-      Map<RequestLimit.Kind, RequestLimit> limits,
+      Map<String, Permits> limits,
       ConnectionLimit connections,
       ReadHealth health) {
     if (HttpServers.isBackedUp(request.connection())) {
@@ -90,13 +91,13 @@ final class AdminExchange {
       Found found = find(routes);
       ApiKey asker = access.admit(request, found.route);
       if (access.needsLogin(request, found.route)
-          && found.route.kind() != RequestLimit.Kind.PROBES
+          && found.route.kind() != RequestKind.PROBES
           && !HttpServers.admit(request.connection(), connections)) {
         throw new OperationException(OperationException.Kind.BUSY, connections.refusal());
       }
       Duration deadline = deadline();
       long deadlineNanos = System.nanoTime() + deadline.toNanos();
-      RequestLimit limit = Objects.requireNonNull(limits.get(found.route.kind()));
+      Permits limit = Objects.requireNonNull(limits.get(found.route.kind().label));
       guard(deadline);
       readBody(() -> run(found, asker, limit, deadlineNanos));
     } catch (OperationException e) {
@@ -218,7 +219,7 @@ final class AdminExchange {
         });
   }
 
-  private void run(Found found, ApiKey asker, RequestLimit limit, long deadlineNanos) {
+  private void run(Found found, ApiKey asker, Permits limit, long deadlineNanos) {
 
     Call call =
         new Call(
@@ -234,9 +235,11 @@ final class AdminExchange {
       send(Objects.requireNonNull(replyOf(found.route, call)));
       return;
     }
-    try {
-      limit.enter();
-    } catch (OperationException e) {
+    if (!limit.tryAcquire()) {
+      String why =
+          "too many requests under way in %s: the limit is %d"
+              .formatted(found.route.kind().label, limit.limit());
+      OperationException e = new OperationException(OperationException.Kind.BUSY, why);
       send(Reply.error(e, traceId));
       return;
     }
@@ -253,20 +256,20 @@ final class AdminExchange {
     }
     // The kernel preempts a platform thread, so operators' work cannot occupy the readers'
     // carriers.
-    boolean isRead = found.route.kind() == RequestLimit.Kind.OBJECTS;
+    boolean isRead = found.route.kind() == RequestKind.OBJECTS;
     Thread.Builder threads = isRead ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
     handlerThread = threads.name("admin-request").start(() -> answer(found.route, limit, call));
   }
 
   /** Runs on the handler's thread, which has a place within the limit. */
-  private void answer(Route route, RequestLimit limit, Call call) {
+  private void answer(Route route, Permits limit, Call call) {
     try {
       Reply reply = replyOf(route, call);
       if (reply != null) {
         eventLoop.runOnContext(now -> send(reply));
       }
     } finally {
-      limit.leave();
+      limit.release();
     }
   }
 

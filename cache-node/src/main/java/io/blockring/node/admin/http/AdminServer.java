@@ -1,6 +1,7 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.ui.ConsoleFiles;
@@ -10,7 +11,8 @@ import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,8 +36,7 @@ public final class AdminServer implements AutoCloseable {
   private final AdminAccess access;
   private final String host;
   private final int port;
-  private final Map<RequestLimit.Kind, RequestLimit> limits =
-      new EnumMap<>(RequestLimit.Kind.class);
+  private final Map<String, Permits> limits = new LinkedHashMap<>();
   private final List<Route> routes;
   private final ConnectionLimit connections =
       new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
@@ -68,8 +69,8 @@ public final class AdminServer implements AutoCloseable {
             () ->
                 new Reply.Text(
                     200, "text/plain; version=0.0.4; charset=utf-8", metrics.get(), List.of())));
-    for (RequestLimit.Kind kind : RequestLimit.Kind.values()) {
-      limits.put(kind, new RequestLimit(kind));
+    for (RequestKind kind : RequestKind.values()) {
+      limits.put(kind.label, new Permits(kind.limit));
     }
   }
 
@@ -81,7 +82,7 @@ public final class AdminServer implements AutoCloseable {
   }
 
   private static Route probe(String path, Supplier<Reply> reply) {
-    return new Route("GET", path, Set.of(), RequestLimit.Kind.PROBES, call -> reply.get());
+    return new Route("GET", path, Set.of(), RequestKind.PROBES, call -> reply.get());
   }
 
   List<Route> routes() {
@@ -110,9 +111,9 @@ public final class AdminServer implements AutoCloseable {
     return starting.actualPort();
   }
 
-  /** For metrics. */
-  public List<RequestLimit.Statistics> statistics() {
-    return limits.values().stream().map(RequestLimit::statistics).toList();
+  /** Returns the limit of each kind of request, by the kind's label. */
+  public Map<String, Permits> limits() {
+    return Collections.unmodifiableMap(limits);
   }
 
   /** Stops listening and breaks what is under way. Closing twice is harmless. */
@@ -173,7 +174,7 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private static Route route(String path, Reply reply) {
-      return new Route("GET", path, Set.of(), RequestLimit.Kind.REQUESTS, call -> reply);
+      return new Route("GET", path, Set.of(), RequestKind.REQUESTS, call -> reply);
     }
   }
 }

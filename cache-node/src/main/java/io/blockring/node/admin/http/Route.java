@@ -15,11 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param parameters of the query, all that may be there
  */
 public record Route(
-    String method,
-    String template,
-    Set<String> parameters,
-    RequestLimit.Kind kind,
-    Handler handler) {
+    String method, String template, Set<String> parameters, RequestKind kind, Handler handler) {
 
   /**
    * Answers one request, on a thread of its own; see {@link AdminAccess#isPublic} for the
@@ -37,8 +33,7 @@ public record Route(
    * @param path below {@code /api/v1/}
    */
   public static Route of(String method, String path, Handler handler, String... parameters) {
-    return new Route(
-        method, "/api/v1/" + path, Set.of(parameters), RequestLimit.Kind.REQUESTS, handler);
+    return new Route(method, "/api/v1/" + path, Set.of(parameters), RequestKind.REQUESTS, handler);
   }
 
   /** The decoded variable parts, or null when the path is another one. */

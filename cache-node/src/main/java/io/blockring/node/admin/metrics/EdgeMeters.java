@@ -1,11 +1,10 @@
 package io.blockring.node.admin.metrics;
 
-import io.blockring.node.admin.http.RequestLimit;
+import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.s3.S3Code;
 import io.blockring.node.serve.s3.S3Counters;
-import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /** Shows the S3 port with its writes, and the admin port. */
 public final class EdgeMeters {
@@ -37,20 +36,13 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }
 
-  /**
-   * Shows the requests of the admin port.
-   *
-   * @param statistics is asked at every scrape, and always returns the same kinds
-   */
-  public static void bindAdmin(
-      Metrics metrics, Supplier<List<RequestLimit.Statistics>> statistics) {
-    List<RequestLimit.Statistics> kinds = statistics.get();
-    for (int i = 0; i < kinds.size(); i++) {
-      int kind = i;
-      String name = kinds.get(i).label();
-      metrics.gauge(NodeMeter.ADMIN_IN_FLIGHT, () -> statistics.get().get(kind).underWay(), name);
-      metrics.gauge(NodeMeter.ADMIN_LIMIT, () -> statistics.get().get(kind).limit(), name);
-      metrics.counter(NodeMeter.ADMIN_SHED, () -> statistics.get().get(kind).refused(), name);
-    }
+  /** Shows the requests of the admin port. */
+  public static void bindAdmin(Metrics metrics, Map<String, Permits> limits) {
+    limits.forEach(
+        (name, permits) -> {
+          metrics.gauge(NodeMeter.ADMIN_IN_FLIGHT, permits::inUse, name);
+          metrics.gauge(NodeMeter.ADMIN_LIMIT, permits::limit, name);
+          metrics.counter(NodeMeter.ADMIN_SHED, permits::refused, name);
+        });
   }
 }

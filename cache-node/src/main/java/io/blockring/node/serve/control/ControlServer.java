@@ -4,6 +4,7 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TokenGate;
+import io.blockring.client.flow.Permits;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.http.ConnectionLimit;
@@ -71,7 +72,7 @@ public final class ControlServer implements AutoCloseable {
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final EventLoops loops = new EventLoops("control", 0, Epoll.isAvailable());
   private final LongAdder shedConnections = new LongAdder();
-  private final CallLimit calls;
+  private final Permits calls;
   private final ConnectionLimit connections;
   private final Server server;
 
@@ -85,7 +86,7 @@ public final class ControlServer implements AutoCloseable {
       String host, int port, PeerAdmission admission, Limits limits, BindableService... services) {
     this.host = host;
     this.port = port;
-    this.calls = new CallLimit(limits.calls());
+    this.calls = new Permits(limits.calls());
     this.connections = new ConnectionLimit("control", limits.connections(), shedConnections);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
@@ -105,7 +106,7 @@ public final class ControlServer implements AutoCloseable {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(connections.guard(loops::newListener))
-            .intercept(calls)
+            .intercept(new CallLimit(calls))
             .intercept(new ConnectionCheck(connections));
     for (BindableService service : services) {
       builder.addService(service);
@@ -160,7 +161,7 @@ public final class ControlServer implements AutoCloseable {
 
   /** Calls running now. */
   public int runningCalls() {
-    return calls.running();
+    return calls.inUse();
   }
 
   /** Connections open now. */
@@ -170,7 +171,7 @@ public final class ControlServer implements AutoCloseable {
 
   /** Calls and connections refused because there were too many. */
   public long shedCalls() {
-    return calls.shed() + shedConnections.sum();
+    return calls.refused() + shedConnections.sum();
   }
 
   /** Stops listening, lets running calls end for up to a second, then breaks them off. */

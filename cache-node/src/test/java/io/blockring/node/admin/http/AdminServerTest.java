@@ -562,8 +562,8 @@ class AdminServerTest {
 
   private void awaitNothingUnderWay() {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (server.statistics().stream().anyMatch(kind -> kind.underWay() > 0)) {
-      assertThat(System.nanoTime()).as("under way: " + server.statistics()).isLessThan(deadline);
+    while (server.limits().values().stream().anyMatch(kind -> kind.inUse() > 0)) {
+      assertThat(System.nanoTime()).as("requests are still under way").isLessThan(deadline);
       Thread.onSpinWait();
     }
   }
@@ -588,14 +588,14 @@ class AdminServerTest {
                         request("/api/v1/stuck").build(), HttpResponse.BodyHandlers.ofString()))
             .toList();
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (server.statistics().getFirst().underWay() < AdminLimits.MAX_REQUESTS) {
+    while (server.limits().get("admin-requests").inUse() < AdminLimits.MAX_REQUESTS) {
       assertThat(System.nanoTime()).isLessThan(deadline);
       Thread.onSpinWait();
     }
     HttpResponse<String> refused = get("/api/v1/nodes");
     error(refused, 503, "busy");
     assertThat(refused.headers().firstValue("retry-after")).contains("1");
-    assertThat(server.statistics().getFirst().refused()).isEqualTo(1);
+    assertThat(server.limits().get("admin-requests").refused()).isEqualTo(1);
     assertThat(get("/metrics").body()).isEqualTo("reads_total 42\n");
     waiting.forEach(future -> future.cancel(true));
     awaitNothingUnderWay();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.VolumeId;
@@ -17,7 +18,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.admin.api.EmptyCluster;
-import io.blockring.node.admin.http.RequestLimit;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.membership.Cluster;
@@ -87,7 +87,7 @@ class MetricsTest {
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
     EdgeMeters.bindWrites(metrics, () -> 0, () -> 0, () -> 0);
-    EdgeMeters.bindAdmin(metrics, MetricsTest::adminRequests);
+    EdgeMeters.bindAdmin(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
         PeerClient peers = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});
         BlockPort port =
@@ -218,7 +218,7 @@ class MetricsTest {
 
   @Test
   void shows_each_kind_of_the_admin_port() {
-    EdgeMeters.bindAdmin(metrics, MetricsTest::adminRequests);
+    EdgeMeters.bindAdmin(metrics, adminRequests());
     assertThat(value("blockring_admin_in_flight{kind=\"admin-probes\"}")).isEqualTo(2);
     assertThat(value("blockring_admin_limit{kind=\"admin-probes\"}")).isEqualTo(8);
     assertThat(value("blockring_admin_shed_total{kind=\"admin-probes\"}")).isEqualTo(3);
@@ -287,8 +287,15 @@ class MetricsTest {
             new StoreStatistics.Disk("/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, false, 4, 5)));
   }
 
-  private static List<RequestLimit.Statistics> adminRequests() {
-    return List.of(new RequestLimit.Statistics("admin-probes", 2, 8, 3));
+  private static Map<String, Permits> adminRequests() {
+    Permits probes = new Permits(8);
+    for (int i = 0; i < 8 + 3; i++) {
+      probes.tryAcquire();
+    }
+    while (probes.inUse() > 2) {
+      probes.release();
+    }
+    return Map.of("admin-probes", probes);
   }
 
   private static Cluster cluster(ClusterState clusterState, MemberClient client) {

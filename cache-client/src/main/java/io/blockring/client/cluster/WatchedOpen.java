@@ -14,28 +14,26 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open that notices a silent node: as long as keep-alives come the bucket may take its time;
- * when none comes the node is given up, long before the reader's own deadline.
+ * One open that notices a silent node. While keep-alives come, the bucket may take its time. When
+ * they stop, the call fails long before the reader's deadline.
  */
-final class RetriedOpen implements ClientResponseObserver<OpenRequest, OpenReply> {
+final class WatchedOpen implements ClientResponseObserver<OpenRequest, OpenReply> {
   private record Event(@Nullable OpenReply reply, @Nullable Throwable failure) {}
 
-  // An answer, or its failure, and keep-alives that nobody has taken yet: more would be a broken
-  // node's.
+  // Holds the answer or the failure, and unread keep-alives. Only a broken node can fill it.
   private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(64);
   private volatile @Nullable ClientCallStreamObserver<OpenRequest> call;
 
-  private RetriedOpen() {}
+  private WatchedOpen() {}
 
   /**
-   * The answer.
+   * Sends the request and waits for the answer.
    *
-   * @param silence how long the node may show no keep-alive
-   * @throws StatusRuntimeException as a blocking stub would throw; UNAVAILABLE when the node is
-   *     silent
+   * @param silence how long the node may send no keep-alive
+   * @throws StatusRuntimeException as a blocking stub would; UNAVAILABLE when the node is silent
    */
   static OpenReply ask(ControlGrpc.ControlStub stub, OpenRequest request, Duration silence) {
-    RetriedOpen open = new RetriedOpen();
+    WatchedOpen open = new WatchedOpen();
     stub.open(request, open);
     try {
       return open.await(silence);
