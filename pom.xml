@@ -73,6 +73,7 @@
 
     <!-- Build: the protoc plugin for gRPC lags its run time; both are tried together. -->
     <errorprone.version>2.50.0</errorprone.version>
+    <errorprone.flags>-XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</errorprone.flags>
     <!-- Spotless 3.11 cannot start google-java-format 1.37, whose Style is no longer an enum. -->
     <google-java-format.version>1.36.1</google-java-format.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -296,13 +297,47 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
                 <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>
+                      -Xplugin:ErrorProne ${errorprone.flags}
+                      <!-- Our records carry arrays of bytes, and nobody compares those records. -->
+                      -Xep:ArrayRecordComponent:OFF
+                      <!-- Counters lie in arrays by ordinal, so that counting needs no look-up. -->
+                      -Xep:EnumOrdinal:OFF
+                      <!-- Each write and close of Netty returns a future, and its pipeline hears of the failures. -->
+                      -Xep:FutureReturnValueIgnored:OFF
+                      <!-- It cannot tell that a lambda or a List.of is immutable. -->
+                      -Xep:ImmutableEnumChecker:OFF
+                      <!-- A long text reads better under a name than inside a method. -->
+                      -Xep:InlineFormatString:OFF
+                      <!-- A comment may explain only a parameter, where a summary would repeat the signature. -->
+                      -Xep:MissingSummary:OFF
+                      <!-- It asks for Guava's Splitter, and our code does not use Guava. -->
+                      -Xep:StringSplitter:OFF
+                    </arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- Tests get only the errors, because the warnings double the time of compiling. A test may read a field without its lock. -->
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne ${errorprone.flags} -XepDisableAllWarnings -Xep:GuardedBy:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
