@@ -15,15 +15,15 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The calls of one run: within the bounds of its set, and again when that may help. Safe for many
- * threads.
+ * Makes the calls of one run within the limits of its set, and retries them when that may help.
+ * Safe for many threads.
  */
 final class BoundedCalls {
-  /** More would not come faster, and what is under way is lost with an owner that dies. */
-  private static final int BYTES_AT_OWNER = 64 << 20;
+  /** The bytes in flight at one owner. More would not be faster, and are lost if the owner dies. */
+  private static final int MAX_BYTES_AT_OWNER = 64 << 20;
 
-  private static final int REQUESTS = 2_048;
-  private static final int ATTEMPTS = 4;
+  private static final int DEFAULT_MAX_REQUESTS = 2_048;
+  private static final int MAX_ATTEMPTS = 4;
   private static final Backoff BACKOFF =
       new Backoff(Duration.ofMillis(200), Duration.ofSeconds(10));
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -39,8 +39,10 @@ final class BoundedCalls {
 
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;
-    this.bytesAtOwner = set.getPriority().equals("low") ? BYTES_AT_OWNER / 4 : BYTES_AT_OWNER;
-    this.maxRequests = set.getMaxOriginRequests() == 0 ? REQUESTS : set.getMaxOriginRequests();
+    this.bytesAtOwner =
+        set.getPriority().equals("low") ? MAX_BYTES_AT_OWNER / 4 : MAX_BYTES_AT_OWNER;
+    this.maxRequests =
+        set.getMaxOriginRequests() == 0 ? DEFAULT_MAX_REQUESTS : set.getMaxOriginRequests();
     this.requests = new Semaphore(maxRequests, true);
     long bytesPerSecond = set.getBytesPerSecond() == 0 ? Long.MAX_VALUE : set.getBytesPerSecond();
     this.rate = new TokenBucket(bytesPerSecond, 0, clock::nanoTime);
@@ -55,15 +57,15 @@ final class BoundedCalls {
     return sent.sum();
   }
 
-  /** The most blocks or objects to ask for in one call. */
-  int most(int useful) {
+  /** Returns how many blocks or objects one call may ask for. */
+  int batchSize(int useful) {
     return Math.min(useful, maxRequests);
   }
 
   /**
    * Asks until there is an answer, or another attempt would not help.
    *
-   * @param wanted requests that the call may cause at the bucket
+   * @param wanted the number of requests that the call may cause at the bucket
    */
   <T> T ask(int wanted, Call<T> call) throws ReadException, InterruptedException {
     return ask(wanted, call, true);
@@ -73,7 +75,7 @@ final class BoundedCalls {
       throws ReadException, InterruptedException {
     Retry retry =
         new Retry(BACKOFF, clock::nanoTime, clock::sleepNanos)
-            .maxAttempts(ATTEMPTS)
+            .maxAttempts(MAX_ATTEMPTS)
             .maxRetryAfter(TIMEOUT);
     requests.acquire(wanted);
     try {
@@ -104,7 +106,7 @@ final class BoundedCalls {
 
   /**
    * {@link #ask}s an owner to fetch bytes, when the owner and the rate have room for them. An owner
-   * that does not answer is not asked again: the next pass asks the owner of then.
+   * that does not answer is not asked again: the next pass asks whoever owns the bytes by then.
    */
   <T> T fetch(String owner, int wanted, long bytes, Call<T> call)
       throws ReadException, InterruptedException {

@@ -2,30 +2,19 @@ package io.blockring.warmup;
 
 import java.util.concurrent.TimeUnit;
 
-/** The time of a warm-up. Tests replace it, so that they need not wait. */
-interface WarmupClock {
+/** The time of a warm-up. Tests override it, so that they need not wait. */
+class WarmupClock {
+  static final WarmupClock SYSTEM = new WarmupClock();
 
-  WarmupClock SYSTEM =
-      new WarmupClock() {
-        @Override
-        public long nanoTime() {
-          return System.nanoTime();
-        }
+  long nanoTime() {
+    return System.nanoTime();
+  }
 
-        @Override
-        public long epochMillis() {
-          return System.currentTimeMillis();
-        }
+  long epochMillis() {
+    return System.currentTimeMillis();
+  }
 
-        @Override
-        public void sleepNanos(long nanos) throws InterruptedException {
-          TimeUnit.NANOSECONDS.sleep(nanos);
-        }
-      };
-
-  long nanoTime();
-
-  long epochMillis();
-
-  void sleepNanos(long nanos) throws InterruptedException;
+  void sleepNanos(long nanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(nanos);
+  }
 }

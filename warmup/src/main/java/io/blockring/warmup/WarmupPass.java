@@ -224,7 +224,7 @@ final class WarmupPass {
       }
     }
     for (Batch<Small> batch :
-        batches(small, one -> cluster.owner(one.version(), 0), calls.most(OBJECTS_IN_CALL))) {
+        batches(small, one -> cluster.owner(one.version(), 0), calls.batchSize(OBJECTS_IN_CALL))) {
       threads.submit(() -> batch(batch));
     }
     return isFound;
@@ -417,7 +417,8 @@ final class WarmupPass {
       Queue<WarmupResult> results = new ConcurrentLinkedQueue<>();
       try (BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT)) {
         for (Batch<Integer> batch :
-            batches(missing, block -> cluster.owner(version, block), calls.most(BLOCKS_IN_CALL))) {
+            batches(
+                missing, block -> cluster.owner(version, block), calls.batchSize(BLOCKS_IN_CALL))) {
           threads.submit(() -> results.add(fill(batch.owner(), version, batch.items())));
         }
         threads.join();

@@ -3,7 +3,7 @@ package io.blockring.warmup;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Time that passes only when somebody sleeps or the test says so. */
-final class FakeClock implements WarmupClock {
+final class FakeClock extends WarmupClock {
   private final AtomicLong nanos = new AtomicLong(1_000_000_000_000L);
 
   @Override

@@ -3,6 +3,7 @@ package io.blockring.client.flow;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -59,7 +60,7 @@ public final class BoundedThreads implements AutoCloseable {
       if (e.getCause() instanceof Error error) {
         throw error;
       }
-      throw (E) e.getCause();
+      throw (E) Objects.requireNonNull(e.getCause());
     }
   }
 

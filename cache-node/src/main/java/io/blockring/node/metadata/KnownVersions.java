@@ -55,7 +55,7 @@ public final class KnownVersions {
   /** A replacement may reach the key's resolver this much later than it reached this node. */
   private static final long REPLACEMENT_TRAVEL_MILLIS = 5_000;
 
-  /** In an {@link Entry}: any key of the volume may have been replaced. */
+  /** An {@link Entry} with this key says that any key of the volume may have been replaced. */
   private static final String EVERY_KEY = "\0";
 
   /**
@@ -70,26 +70,28 @@ public final class KnownVersions {
    *
    * @param metadata null: the bucket has no such key
    * @param isFirstHand whether the bucket gave this answer to this process, at {@code askedNanos}
-   * @param own the answer as readers of this node get it; null before the first reader
+   * @param local the answer as readers of this node get it; null before the first reader
    */
   record Known(
       @Nullable ObjectMetadata metadata,
       long asOfEpochMillis,
       boolean isFirstHand,
       long askedNanos,
-      @Nullable LocalOpen own) {
+      @Nullable LocalOpen local) {
     static Known secondHand(@Nullable ObjectMetadata metadata, long asOfEpochMillis) {
       return new Known(metadata, asOfEpochMillis, false, 0, null);
     }
   }
 
   /**
+   * An answer that readers of this node may get without asking anybody.
+   *
    * @param untilNanos when the answer stops being fresh
-   * @param ring by which the key's resolver was chosen
+   * @param ring the ring that chose the key's resolver
    */
   record LocalOpen(OpenObject object, long untilNanos, Ring ring) {}
 
-  private record Reused(LocalOpen own, int weight) {}
+  private record Reused(LocalOpen local, int weight) {}
 
   private final Cache<ObjectName, Known> known =
       Caffeine.newBuilder()
@@ -99,7 +101,9 @@ public final class KnownVersions {
                   Math.max(weight(name), one.metadata() == null ? 1 : one.metadata().weight()))
           .build();
 
-  /** Answers of other resolvers. They are never saved or sent, and do not serve in an outage. */
+  /**
+   * The answers of other resolvers. They are never saved or sent, and do not serve in an outage.
+   */
   private final Cache<ObjectName, Reused> reused =
       Caffeine.newBuilder()
           .maximumWeight(MAX_REUSED)
@@ -143,28 +147,28 @@ public final class KnownVersions {
   }
 
   /**
-   * The current version for a reader of this node, while the answer of the bucket or of another
-   * resolver is fresh and the ring is unchanged.
+   * Returns the current version for a reader of this node, while the answer of the bucket or of
+   * another resolver is fresh and the ring is unchanged.
    *
    * @return null when the key has to be resolved
    */
   public @Nullable OpenObject current(VolumeInfo volume, ObjectName name) {
     Known entry = known.getIfPresent(name);
-    OpenObject own = entry == null ? null : ifCurrent(entry.own(), volume);
-    if (own != null) {
-      return own;
+    OpenObject current = entry == null ? null : ifCurrent(entry.local(), volume);
+    if (current != null) {
+      return current;
     }
     Reused answer = reused.getIfPresent(name);
-    return answer == null ? null : ifCurrent(answer.own(), volume);
+    return answer == null ? null : ifCurrent(answer.local(), volume);
   }
 
   @SuppressWarnings("ReferenceEquality") // A volume that was opened anew may be equal.
-  private @Nullable OpenObject ifCurrent(@Nullable LocalOpen own, VolumeInfo volume) {
-    return own != null
-            && own.ring() == ring
-            && own.object().volume() == volume
-            && own.untilNanos() - nanoTime.getAsLong() > 0
-        ? own.object()
+  private @Nullable OpenObject ifCurrent(@Nullable LocalOpen local, VolumeInfo volume) {
+    return local != null
+            && local.ring() == ring
+            && local.object().volume() == volume
+            && local.untilNanos() - nanoTime.getAsLong() > 0
+        ? local.object()
         : null;
   }
 
@@ -175,12 +179,12 @@ public final class KnownVersions {
   public synchronized void reuse(VolumeInfo volume, ObjectName name, LastAnswer answer, Ring ring) {
     if (answer.reuse().isPositive()
         && !isReplacedSince(name, System.currentTimeMillis() - REPLACEMENT_TRAVEL_MILLIS)) {
-      LocalOpen own =
+      LocalOpen local =
           new LocalOpen(
               OpenObject.of(volume, name, answer.metadata()),
               answer.askedNanos() + answer.reuse().toNanos(),
               ring);
-      reused.put(name, new Reused(own, Math.max(weight(name), answer.metadata().weight())));
+      reused.put(name, new Reused(local, Math.max(weight(name), answer.metadata().weight())));
     }
   }
 
@@ -199,9 +203,9 @@ public final class KnownVersions {
         && entry.isFirstHand()
         && entry.metadata() != null
         && object.equals(OpenObject.of(object.volume(), object.name(), entry.metadata()))) {
-      LocalOpen own = new LocalOpen(object, entry.askedNanos() + freshness.toNanos(), ring);
+      LocalOpen local = new LocalOpen(object, entry.askedNanos() + freshness.toNanos(), ring);
       Known opened =
-          new Known(entry.metadata(), entry.asOfEpochMillis(), true, entry.askedNanos(), own);
+          new Known(entry.metadata(), entry.asOfEpochMillis(), true, entry.askedNanos(), local);
       known.asMap().replace(object.name(), entry, opened);
     }
   }
@@ -210,7 +214,7 @@ public final class KnownVersions {
     return known.getIfPresent(name);
   }
 
-  /** When the key was last seen replaced; 0 when this node has no record of that. */
+  /** Returns when the key was last seen replaced; 0 when this node has no record of that. */
   synchronized long replacedAt(ObjectName name) {
     return replaced.getOrDefault(name, 0L);
   }
@@ -278,7 +282,7 @@ public final class KnownVersions {
     return marked.current().contains(name);
   }
 
-  /** The number of keys that are marked now. */
+  /** Returns the number of keys that are marked now. */
   public synchronized int markedKeys() {
     return marked.current().size();
   }
@@ -309,12 +313,12 @@ public final class KnownVersions {
   }
 
   /**
-   * {@link #forget}s at most {@code most} keys of one volume, and returns their versions.
+   * {@link #forget}s at most {@code max} keys of one volume, and returns their versions.
    *
    * @param age an answer of the bucket that is younger stays
    */
   public List<Version> forget(
-      Predicate<ObjectName> isMeant, int blockBytes, Duration age, int most) {
+      Predicate<ObjectName> isMeant, int blockBytes, Duration age, int max) {
     long now = nanoTime.getAsLong();
     List<Version> forgotten = new ArrayList<>();
     for (Map.Entry<ObjectName, Known> one : known.asMap().entrySet()) {
@@ -327,7 +331,7 @@ public final class KnownVersions {
           forgotten.add(
               new Version(one.getKey(), metadata.identity(), metadata.size(), blockBytes));
         }
-        if (forgotten.size() == most) {
+        if (forgotten.size() == max) {
           break;
         }
       }
@@ -367,7 +371,7 @@ public final class KnownVersions {
     isSaved = false;
   }
 
-  private synchronized void learn(Entry entry, boolean isOwn) {
+  private synchronized void learn(Entry entry, boolean isSavedHere) {
     ObjectName name = entry.name();
     long asOf = entry.asOfEpochMillis();
     if (entry.metadata() != null) {
@@ -375,7 +379,7 @@ public final class KnownVersions {
       boolean isNews =
           old == null || (old.asOfEpochMillis() < asOf && !entry.metadata().equals(old.metadata()));
       // Another member may have missed a replacement that this node no longer has by key.
-      if (isNews && (isOwn ? asOf >= replacedAt(name) : !isReplacedSince(name, asOf))) {
+      if (isNews && (isSavedHere ? asOf >= replacedAt(name) : !isReplacedSince(name, asOf))) {
         known.put(name, Known.secondHand(entry.metadata(), asOf));
         isSaved = false;
       }
@@ -401,12 +405,12 @@ public final class KnownVersions {
     learn(encoded, false);
   }
 
-  private void learn(byte[] encoded, boolean isOwn) throws IOException {
+  private void learn(byte[] encoded, boolean isSavedHere) throws IOException {
     try (InputStream check = new InflaterInputStream(new ByteArrayInputStream(encoded));
         InputStream in =
             new BufferedInputStream(new InflaterInputStream(new ByteArrayInputStream(encoded)))) {
       // A few bytes can inflate to gigabytes.
-      if (!isOwn && check.skip(MAX_OFFER_BYTES + 1) > MAX_OFFER_BYTES) {
+      if (!isSavedHere && check.skip(MAX_OFFER_BYTES + 1) > MAX_OFFER_BYTES) {
         throw new IOException("they inflate to more than " + MAX_OFFER_BYTES + " bytes");
       }
       check.transferTo(OutputStream.nullOutputStream()); // The checksum stands at the end.
@@ -416,14 +420,14 @@ public final class KnownVersions {
         ObjectMetadata metadata = one.hasVersion() ? ControlWire.metadata(one.getVersion()) : null;
         learn(
             new Entry(new ObjectName(volume, one.getKey()), metadata, one.getAsOfEpochMillis()),
-            isOwn);
+            isSavedHere);
       }
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException("the known versions are damaged: " + e.getMessage(), e);
     }
   }
 
-  /** The entries as compressed bytes with a checksum. */
+  /** Encodes the entries as compressed bytes with a checksum. */
   public static byte[] encode(Iterator<Entry> entries) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (Deflater deflater = new Deflater(Deflater.BEST_SPEED);
@@ -444,7 +448,7 @@ public final class KnownVersions {
     return bytes.toByteArray();
   }
 
-  /** All replacements, then all versions. */
+  /** Returns all replacements, and then all versions. */
   public synchronized Stream<Entry> entries() {
     List<Entry> replacements = new ArrayList<>();
     overflowed.forEach(
@@ -459,7 +463,7 @@ public final class KnownVersions {
     return Stream.concat(replacements.stream(), versions.filter(one -> one.metadata() != null));
   }
 
-  /** The bytes to save; null when nothing has changed since the last call. */
+  /** Returns the bytes to save; null when nothing has changed since the last call. */
   public byte @Nullable [] snapshot() throws IOException {
     if (isSaved) {
       return null;

@@ -50,21 +50,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listing indexes of this node's volumes, and who answers a listing: the index while it is
- * younger than the volume's freshness, else the bucket, and in an outage a complete index of any
- * age. The cluster state names the index file of each volume by its SHA-256; a node that lacks it
- * copies it from another member. Safe for many threads.
+ * Keeps the listing indexes of this node's volumes, and answers listings. An index answers while it
+ * is younger than the volume's freshness; otherwise the bucket does. In an outage a complete index
+ * of any age answers. The cluster state names the index file of each volume by its SHA-256; a node
+ * that lacks it copies it from another member. Safe for many threads.
  */
 public final class ListingIndexes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListingIndexes.class);
   private static final String KIND = "listing-index";
 
   /** Versions of an immutable volume never change, but new names come. */
-  private static final Duration LONGEST_FRESHNESS_OF_IMMUTABLE = Duration.ofMinutes(1);
+  private static final Duration MAX_FRESHNESS_OF_IMMUTABLE = Duration.ofMinutes(1);
 
   private static final Duration PART_DEADLINE = Duration.ofSeconds(10);
 
-  /** Between a file and its name in the cluster state; also of one that is being written. */
+  /**
+   * A file that the cluster state does not name is kept this long: it may still be being written.
+   */
   private static final Duration NOT_NAMED_YET = Duration.ofMinutes(10);
 
   private final Path folder;
@@ -74,8 +76,9 @@ public final class ListingIndexes implements AutoCloseable {
   private final Cluster cluster;
   private final MemberClient client;
   private final Map<VolumeId, Open> open = new ConcurrentHashMap<>();
-  // When events named a key of a volume last, by this node's clock. What came before the start is
-  // forgotten: an index of that time may lack it.
+
+  // When a key of each volume last changed, by this node's clock. Changes before the start of the
+  // process are unknown, so an index from before the start is never fresh.
   private final Map<VolumeId, Long> changedEpochMillis = new ConcurrentHashMap<>();
   private final long startedEpochMillis = System.currentTimeMillis();
   private volatile int missing;
@@ -85,12 +88,12 @@ public final class ListingIndexes implements AutoCloseable {
    */
   private final Set<String> justHashed = ConcurrentHashMap.newKeySet();
 
-  /** An index that is here. */
+  /** An index whose file is open on this node. */
   private record Open(IndexRecord record, ListingIndex index) {}
 
   /**
-   * @param folder of the files; made if it is not there
-   * @param maxBytes that all files together may have
+   * @param folder holds the files; it is created if it does not exist
+   * @param maxBytes the limit for all files together
    * @throws StartException when the folder cannot be used
    */
   public ListingIndexes(
@@ -114,8 +117,8 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   /**
-   * One page of names for a reader, see {@link io.blockring.origin.Origin#list}: as new as the
-   * volume's freshness demands.
+   * Returns one page of names that is as new as the volume's freshness demands. See {@link
+   * io.blockring.origin.Origin#list}.
    */
   public ListPage list(
       Volume volume,
@@ -134,7 +137,7 @@ public final class ListingIndexes implements AutoCloseable {
     return listAnew(volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
   }
 
-  /** The same from the bucket. The index answers only during an outage. */
+  /** Returns one page of names from the bucket. The index answers only during an outage. */
   public ListPage listAnew(
       Volume volume,
       String prefix,
@@ -190,7 +193,7 @@ public final class ListingIndexes implements AutoCloseable {
     }
     Duration freshness =
         volume.info().freshness().equals(Resolver.IMMUTABLE)
-            ? LONGEST_FRESHNESS_OF_IMMUTABLE
+            ? MAX_FRESHNESS_OF_IMMUTABLE
             : volume.info().freshness();
     long asOf = index.record().getAsOfEpochMillis();
     return asOf >= changedEpochMillis.getOrDefault(id, startedEpochMillis)
@@ -198,7 +201,7 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   /**
-   * One page of the last import, however old.
+   * Returns one page of the last import, however old that is.
    *
    * @return null when this node has no index of the volume
    */
@@ -227,7 +230,7 @@ public final class ListingIndexes implements AutoCloseable {
     changedEpochMillis.merge(volume, System.currentTimeMillis(), Math::max);
   }
 
-  /** What the cluster state says of a volume; the default when nothing was imported. */
+  /** Returns a volume's record in the cluster state; the default if nothing was imported. */
   public IndexRecord record(VolumeId volume) {
     return parsed(clusterState.get(new RecordKey(KIND, volume.toString())));
   }
@@ -243,9 +246,9 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   /**
-   * Changes what the cluster state says of a volume.
+   * Changes a volume's record in the cluster state.
    *
-   * @param edit returns what it got to change nothing
+   * @param edit returns its argument if nothing is to change
    */
   public void edit(VolumeId volume, UnaryOperator<IndexRecord> edit) {
     clusterState.edit(
@@ -257,18 +260,18 @@ public final class ListingIndexes implements AutoCloseable {
         });
   }
 
-  /** The file of a volume's index; null when it is not here. */
+  /** Returns the file of a volume's index; null when it is not here. */
   public @Nullable Path file(VolumeId volume) {
     Open index = open.get(volume);
     return index == null ? null : folder.resolve(index.record().getSha256());
   }
 
-  /** Where an import may write; what is left there is deleted. */
+  /** Returns the file that an import may write. It is deleted later unless it is kept. */
   public Path newFile(String importId) {
     return folder.resolve(importId + ".new");
   }
 
-  /** What a new index of a volume may take of the disk. */
+  /** Returns how many bytes a new index of a volume may have. */
   public long bytesFor(VolumeId volume) {
     long others =
         volumes.all().stream()
@@ -293,7 +296,7 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   /**
-   * A part of an index file, for another member.
+   * Reads a part of an index file for another member.
    *
    * @return shorter than asked for at the end of the file; null when the file is not here
    */
@@ -313,17 +316,17 @@ public final class ListingIndexes implements AutoCloseable {
     }
   }
 
-  /** Bytes of the index files here. */
+  /** Returns the size of the index files on this node. */
   public long bytes() {
     return open.values().stream().mapToLong(index -> index.record().getFileBytes()).sum();
   }
 
-  /** Volumes whose index this node lacks. */
+  /** Returns the number of volumes whose index this node lacks. */
   public int missing() {
     return missing;
   }
 
-  /** Copies what the cluster state names and is not here, and deletes what it names no more. */
+  /** Copies the index files that this node lacks, and deletes those that are no longer named. */
   public void copyMissing() throws IOException {
     Set<String> named = new HashSet<>();
     int lacking = 0;
@@ -335,7 +338,7 @@ public final class ListingIndexes implements AutoCloseable {
           use(volume.id(), record);
         } catch (IOException e) {
           lacking++;
-          if (missing == 0) { // Else it was logged, and is tried every few seconds.
+          if (missing == 0) { // The retries, every few seconds, are not logged.
             log.info("the index of /{} is not here yet: {}", volume.name(), e.toString());
           }
         }
@@ -362,7 +365,7 @@ public final class ListingIndexes implements AutoCloseable {
     }
   }
 
-  /** Answers from an index from now on; copies its file first where it is not here. */
+  /** Answers from this index from now on. Its file is copied first if this node lacks it. */
   public void use(VolumeId volume, IndexRecord record) throws IOException {
     if (record.getAsOfEpochMillis() > System.currentTimeMillis()) {
       // The importer's clock is ahead, so the age of this index is unknown: it is never fresh.
@@ -390,15 +393,15 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   private void copy(VolumeId volume, IndexRecord record, Path file) throws IOException {
-    long most = Math.min(bytesFor(volume), Files.getFileStore(folder).getUsableSpace());
-    if (record.getFileBytes() > most) {
+    long room = Math.min(bytesFor(volume), Files.getFileStore(folder).getUsableSpace());
+    if (record.getFileBytes() > room) {
       throw new IOException(
           "the index has %d bytes, the disk and limits.listingIndex leave %d for it"
-              .formatted(record.getFileBytes(), most));
+              .formatted(record.getFileBytes(), room));
     }
     Path part = folder.resolve(record.getSha256() + ".part");
     List<Member> members = new ArrayList<>(cluster.view().members());
-    Collections.shuffle(members); // So that not all ask the one that made the file.
+    Collections.shuffle(members); // Otherwise all nodes would ask the same member.
     for (Member member : members) {
       if (!member.isAlive() || member.isSelf()) {
         continue;

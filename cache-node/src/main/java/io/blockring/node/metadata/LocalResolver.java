@@ -13,16 +13,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which versions are current of the keys that this node resolves, also in place of an absent
- * member. Never asks another node.
+ * Finds the current versions of the keys that this node resolves, also for an absent member. It
+ * never asks another node.
  */
 public record LocalResolver(VolumeTable volumes, Resolver resolver, Supplier<ClusterView> view) {
 
   /**
-   * The current version of a key of one of this node's volumes.
+   * Returns the current version of a key of one of this node's volumes.
    *
    * @param isFresh whether the bucket is asked whatever the freshness says
-   * @throws OriginException what the bucket says, NOT_FOUND included
+   * @throws OriginException with the bucket's error, NOT_FOUND included
    */
   public ObjectMetadata resolve(
       ObjectName name,
@@ -36,8 +36,8 @@ public record LocalResolver(VolumeTable volumes, Resolver resolver, Supplier<Clu
       throw new OriginException(
           OriginException.Kind.NO_BUCKET, "this node has no volume " + name.volume());
     }
-    // Where others keep the bytes too, the next candidate need not fetch them with the key: they
-    // are here or at the next owner.
+    // With replicas, a node that stands in for the owner need not fetch the first block with the
+    // version: that block is here or at another owner.
     boolean isKept =
         volume.info().replicas() > 1 && view.get().belongsToAnother(name.placement().hash(0));
     Namespace.Intent needed = isKept ? Namespace.Intent.STAT : intent;

@@ -44,10 +44,10 @@ public final class Resolver {
   public static final Duration IMMUTABLE = Freshness.FOREVER;
 
   /** "There is no such key" counts for a second at most: people create what they miss. */
-  private static final long LONGEST_ABSENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long MAX_ABSENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** Bounds how long a member that misses a replacement goes on with the old version. */
-  private static final Duration LONGEST_REUSE = Duration.ofSeconds(1);
+  /** This bounds how long a member that misses a replacement goes on with the old version. */
+  private static final Duration MAX_REUSE = Duration.ofSeconds(1);
 
   /** The age of an asker's last answer does not include the time that its request travelled. */
   private static final long TRAVEL_MILLIS = 2_000;
@@ -126,8 +126,8 @@ public final class Resolver {
   }
 
   /**
-   * How long another member may give an answer of {@link #resolve} to its readers: at most a
-   * second, and never beyond the answer's freshness. See ADR 0047.
+   * Returns how long another member may give an answer of {@link #resolve} to its readers: at most
+   * a second, and never beyond the answer's freshness. See ADR 0047.
    */
   public Duration reuseOf(ObjectName name, Volume volume, ObjectMetadata answer) {
     Known known = fresh(name, volume);
@@ -135,7 +135,7 @@ public final class Resolver {
       return Duration.ZERO;
     }
     long left = volume.info().freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
-    return Duration.ofNanos(Math.clamp(left, 0, LONGEST_REUSE.toNanos()));
+    return Duration.ofNanos(Math.clamp(left, 0, MAX_REUSE.toNanos()));
   }
 
   private boolean knowsNewer(ObjectName name, @Nullable LastAnswer replaced) {
@@ -157,7 +157,7 @@ public final class Resolver {
       return null;
     }
     long age = nanoTime.getAsLong() - known.askedNanos();
-    boolean isOldAbsence = known.metadata() == null && age >= LONGEST_ABSENCE_NANOS;
+    boolean isOldAbsence = known.metadata() == null && age >= MAX_ABSENCE_NANOS;
     return age < volume.info().freshness().toNanos() && !isOldAbsence ? known : null;
   }
 
@@ -206,7 +206,7 @@ public final class Resolver {
   private @Nullable ObjectMetadata askBucket(
       ObjectName name, Volume volume, Intent intent, @Nullable LastAnswer last, ReadScope scope)
       throws OriginException {
-    // Counted from before the request: the answer may have been true only then.
+    // The answer dates from before the request, because it may have been true only then.
     long askedNanos = nanoTime.getAsLong();
     long replacedAt = versions.replacedAt(name);
     Known before = versions.get(name);
@@ -233,8 +233,8 @@ public final class Resolver {
   }
 
   /**
-   * The version to serve in an outage: the {@link #latest}, else the version of a mirror's copy.
-   * Only the bucket can say that a key does not exist, so a known absence gives null.
+   * Returns the version to serve in an outage: the {@link #latest}, else the version of a mirror's
+   * copy. Only the bucket can say that a key does not exist, so a known absence gives null.
    */
   private @Nullable LastKnown<ObjectMetadata> lastKnown(
       ObjectName name, Volume volume, @Nullable LastAnswer last, ReadScope scope) {
@@ -248,8 +248,8 @@ public final class Resolver {
   }
 
   /**
-   * What this node knows, else the asker's last answer, else the listing index; but nothing that a
-   * member or a later import saw replaced.
+   * Returns what this node knows, else the asker's last answer, else the listing index; but nothing
+   * that a member or a later import saw replaced.
    */
   private @Nullable Known latest(ObjectName name, @Nullable LastAnswer last) {
     Known known = versions.get(name);
@@ -302,7 +302,7 @@ public final class Resolver {
       body = origin.getFirst(name.key(), volume.info().blockBytes(), deadlineNanos);
     } catch (OriginException e) {
       if (e.kind() == OriginException.Kind.THROTTLED && !e.isOfOrigin()) {
-        // There are no bytes to be had now, but the version is known by its metadata too.
+        // The budget allows no bytes now, but a HEAD names the version too.
         return origin.head(name.key(), deadlineNanos);
       }
       throw e;

@@ -38,7 +38,7 @@ public final class VersionHandover implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(VersionHandover.class);
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
-  /** Between two rounds; changes collect into batches meanwhile. */
+  /** The pause between two rounds, in which changes collect into batches. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private static final int MAX_WAITING = 50_000;
@@ -120,8 +120,8 @@ public final class VersionHandover implements AutoCloseable {
       Member member = view.get().member(id).orElse(null);
       if (member == null || member.isSelf()) {
         behind.remove(id);
-      } else if (offer(member, List.of())) { // Cheaper than a walk over all keys in vain.
-        behind.remove(id); // Before the walk, so that no change falls in between.
+      } else if (offer(member, List.of())) { // An empty offer tests whether it answers.
+        behind.remove(id); // This comes before the walk, so that no change is missed.
         reachable.add(id);
       }
     }
@@ -130,7 +130,7 @@ public final class VersionHandover implements AutoCloseable {
     }
   }
 
-  /** After a change of the ring: blocks until each member has its entries, or has to catch up. */
+  /** Sends each member its entries after the ring has changed, and waits for the calls to end. */
   public void send(ClusterView now) {
     send(now, versions.entries(), _ -> true);
   }
@@ -176,12 +176,12 @@ public final class VersionHandover implements AutoCloseable {
     return false;
   }
 
-  /** The number of changes that wait to be sent. */
+  /** Returns the number of changes that wait to be sent. */
   public int waiting() {
     return waiting.size();
   }
 
-  /** The number of replaced keys that were sent to the reachable members. */
+  /** Returns the number of replaced keys that were sent to the reachable members. */
   public long sent() {
     return sent.sum();
   }

@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -65,12 +64,12 @@ public final class Imports implements AutoCloseable {
     private final ListingImport listing;
     private final Thread thread;
 
-    Job(Volume bound, Import order) {
-      this.volume = bound.id();
+    Job(Volume open, Import order) {
+      this.volume = open.id();
       this.order = order;
       this.file = indexes.newFile(order.getId());
       this.indexHere = indexes.file(volume);
-      this.listing = new ListingImport(bound.origin(), file, indexes.bytesFor(volume), indexHere);
+      this.listing = new ListingImport(open.origin(), file, indexes.bytesFor(volume), indexHere);
       this.thread = Thread.ofVirtual().name(order.getId()).unstarted(this::run);
     }
 
@@ -123,7 +122,7 @@ public final class Imports implements AutoCloseable {
         publish(end, asOf, isNew);
         return end;
       } finally {
-        Files.deleteIfExists(file); // What filled the disk must not keep it full.
+        Files.deleteIfExists(file); // A failed import must not keep the disk full.
       }
     }
 
@@ -179,16 +178,16 @@ public final class Imports implements AutoCloseable {
    * Starts the imports that are due or were broken off, and records the progress of running ones.
    */
   synchronized void look(long nowEpochMillis) {
-    for (Volume bound : volumes.all()) {
-      VolumeId volume = bound.id();
+    for (Volume open : volumes.all()) {
+      VolumeId volume = open.id();
       Job job = running.get(volume);
       Import last = indexes.record(volume).getLastImport();
       if (job != null) {
         job.reportOrStop();
       } else if (isBrokenOff(volume, last)) {
-        begin(bound, last.getId(), last.getStartedEpochMillis());
-      } else if (isDue(bound, last, nowEpochMillis)) {
-        begin(bound, newId(), nowEpochMillis);
+        begin(open, last.getId(), last.getStartedEpochMillis());
+      } else if (isDue(open, last, nowEpochMillis)) {
+        begin(open, newId(), nowEpochMillis);
       }
     }
   }
@@ -227,7 +226,7 @@ public final class Imports implements AutoCloseable {
   }
 
   /** Returns null when too many run already. */
-  private synchronized @Nullable Job begin(Volume bound, String id, long startedEpochMillis) {
+  private synchronized @Nullable Job begin(Volume open, String id, long startedEpochMillis) {
     if (running.size() >= MAX_RUNNING) {
       return null;
     }
@@ -235,11 +234,11 @@ public final class Imports implements AutoCloseable {
         Import.newBuilder()
             .setId(id)
             .setNode(cluster.view().selfId())
-            .setPath("/" + bound.name() + "/")
+            .setPath("/" + open.name() + "/")
             .setStartedEpochMillis(startedEpochMillis)
-            .setExpected(indexes.record(bound.id()).getLastImport().getListed())
+            .setExpected(indexes.record(open.id()).getLastImport().getListed())
             .build();
-    Job job = new Job(bound, order);
+    Job job = new Job(open, order);
     indexes.edit(job.volume, record -> record.toBuilder().setLastImport(order).build());
     running.put(job.volume, job);
     job.thread.start();
@@ -249,15 +248,15 @@ public final class Imports implements AutoCloseable {
   /**
    * Starts to list a volume; returns at once.
    *
-   * @return the import that runs already, where one does
+   * @return the new import, or the one that is running already
    */
   public synchronized Import start(VolumeInfo volume) throws OperationException {
     Import last = now(volume.id());
     if (isRunning(last) && (running.containsKey(volume.id()) || isAlive(last.getNode()))) {
       return last;
     }
-    Volume bound = Objects.requireNonNull(volumes.byId(volume.id()));
-    Job job = begin(bound, newId(), System.currentTimeMillis());
+    Volume open = Objects.requireNonNull(volumes.byId(volume.id()));
+    Job job = begin(open, newId(), System.currentTimeMillis());
     if (job == null) {
       throw new OperationException(
           OperationException.Kind.BUSY,
@@ -273,15 +272,11 @@ public final class Imports implements AutoCloseable {
 
   /** Returns the last import of each volume, the newest first. */
   public List<Import> all() {
-    List<Import> all = new ArrayList<>();
-    for (Volume bound : volumes.all()) {
-      Import last = now(bound.id());
-      if (!last.getId().isEmpty()) {
-        all.add(last);
-      }
-    }
-    all.sort(Comparator.comparingLong(Import::getStartedEpochMillis).reversed());
-    return all;
+    return volumes.all().stream()
+        .map(volume -> now(volume.id()))
+        .filter(last -> !last.getId().isEmpty())
+        .sorted(Comparator.comparingLong(Import::getStartedEpochMillis).reversed())
+        .toList();
   }
 
   /**
@@ -290,10 +285,9 @@ public final class Imports implements AutoCloseable {
    * @throws OperationException of kind NOT_FOUND when it is no volume's last import
    */
   public Import cancel(String id) throws OperationException {
-    for (Volume bound : volumes.all()) {
-      VolumeId volume = bound.id();
-      if (indexes.record(volume).getLastImport().getId().equals(id)) {
-        return cancel(volume, id);
+    for (Volume open : volumes.all()) {
+      if (indexes.record(open.id()).getLastImport().getId().equals(id)) {
+        return cancel(open.id(), id);
       }
     }
     throw new OperationException(

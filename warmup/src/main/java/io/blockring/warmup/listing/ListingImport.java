@@ -2,6 +2,7 @@ package io.blockring.warmup.listing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
@@ -21,8 +22,10 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,7 +34,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * names of its own: a worker without a range divides one that another worker is listing. Runs once.
  */
 public final class ListingImport {
-  /** Listing requests at once. */
+  /** The number of listing requests that run at the same time. */
   public static final int CONCURRENT_REQUESTS = 16;
 
   private static final int MAX_NAME_BYTES = 4096;
@@ -77,11 +79,11 @@ public final class ListingImport {
   @GuardedBy("this")
   private boolean isDivisible = true;
 
-  /** Where ranges can be divided, as far as known. */
+  /** The known names at which ranges can be divided. */
   @GuardedBy("this")
   private final Set<String> places = new TreeSet<>(KeyOrder.UTF_8);
 
-  /** Names behind one, up to another one; that is empty where nothing follows the range. */
+  /** The names after {@code last}, up to and including {@code end}. An empty end means no end. */
   private static final class Range {
     private volatile String last;
     private volatile String end;
@@ -106,10 +108,10 @@ public final class ListingImport {
   }
 
   /**
-   * An import that begins with {@link #run}.
+   * Prepares an import, which {@link #run} begins.
    *
-   * @param file where the index is written; there is none yet
-   * @param maxBytes that the file may have
+   * @param file where the index is written; it must not exist yet
+   * @param maxBytes the largest size that the file may reach
    * @param before the index file of the last import, which says where to divide and what is new;
    *     null for the first import
    */
@@ -121,7 +123,7 @@ public final class ListingImport {
   }
 
   /**
-   * Lists all names; blocks.
+   * Lists all names, and returns when the index is complete.
    *
    * @return whether anything differs from the index before
    * @throws IOException when the bucket refuses a page for good, or the file cannot be written or
@@ -145,7 +147,10 @@ public final class ListingImport {
     }
   }
 
-  /** A copy: a file can be opened once, and the node answers from this one. */
+  /**
+   * Opens a copy of the last index, because the node has the file open and it can be opened only
+   * once.
+   */
   private @Nullable ListingIndex openBefore() throws IOException {
     if (before == null) {
       return null;
@@ -165,7 +170,7 @@ public final class ListingImport {
       try {
         CompletionService<Boolean> workers = new ExecutorCompletionService<>(threads);
         for (int i = 0; i < CONCURRENT_REQUESTS; i++) {
-          workers.submit(() -> work(index, threads));
+          workers.submit(() -> work(index));
         }
         // A worker ends when all names are in the index. Others may still be looking for places.
         workers.take().get();
@@ -179,13 +184,13 @@ public final class ListingImport {
     }
   }
 
-  /** How far it is: sets what was counted. */
+  /** Copies the counts so far into a report. */
   public synchronized void countInto(Import.Builder state) {
     state.mergeFrom(counts.build());
   }
 
-  private boolean work(ListingIndex index, ExecutorService threads) throws Exception {
-    for (Range range; (range = take(threads)) != null; ) {
+  private boolean work(ListingIndex index) throws IOException, InterruptedException {
+    for (Range range; (range = take()) != null; ) {
       while (!range.isOver) {
         ListPage page = page("", "", range.last, PAGE);
         index.add(taken(range, page));
@@ -206,7 +211,7 @@ public final class ListingImport {
   }
 
   /** Waits for a range, or makes one from what another worker would list; null when all is done. */
-  private @Nullable Range take(ExecutorService threads) throws Exception {
+  private @Nullable Range take() throws IOException, InterruptedException {
     while (true) {
       Range other;
       synchronized (this) {
@@ -222,10 +227,10 @@ public final class ListingImport {
           }
           return next;
         }
-        other.pagesAtNextDivision = 2 * other.pages; // Where there is no place, few ask for one.
+        other.pagesAtNextDivision = 2 * other.pages; // This slows a search that finds nothing.
       }
       if (places(other).isEmpty()) {
-        List<String> found = findPlaces(other, threads);
+        List<String> found = findPlaces(other);
         synchronized (this) {
           places.addAll(found);
         }
@@ -301,35 +306,38 @@ public final class ListingImport {
     }
   }
 
-  /** Where the names behind those that were listed can be divided: at the directories. */
-  private List<String> findPlaces(Range range, ExecutorService threads) throws Exception {
+  /** Finds directories at which the rest of a range can be divided. */
+  private List<String> findPlaces(Range range) throws IOException, InterruptedException {
     String last = range.last;
-    List<Future<ListPage>> levels = new ArrayList<>();
+    Map<String, String> childByParent = new HashMap<>();
     for (int from = 0, slash = 0; slash >= 0; from = slash + 1) {
       slash = last.indexOf('/', from);
       String parent = last.substring(0, from);
       if (parent.contains("..")) {
         break; // An origin may refuse such a prefix.
       }
-      String child = slash < 0 ? last : last.substring(0, slash + 1);
-      levels.add(threads.submit(() -> page(parent, "/", child, PAGE)));
+      childByParent.put(parent, slash < 0 ? last : last.substring(0, slash + 1));
     }
-    List<String> found = new ArrayList<>();
-    for (Future<ListPage> level : levels) {
-      for (ListPage.Entry entry : level.get().entries()) {
-        if (entry.isPrefix() && range.hasInside(entry.name())) {
-          found.add(entry.name());
-        }
-      }
-    }
+    List<ListPage> levels =
+        BoundedThreads.map(
+            childByParent.size(),
+            childByParent.entrySet(),
+            level -> page(level.getKey(), "/", level.getValue(), PAGE));
+    List<String> found =
+        levels.stream()
+            .flatMap(level -> level.entries().stream())
+            .filter(entry -> entry.isPrefix() && range.hasInside(entry.name()))
+            .map(ListPage.Entry::name)
+            .toList();
     return found.isEmpty() ? findPlacesInDirectory(range, last) : found;
   }
 
   /**
-   * Where a directory with many names can be divided: names share their beginnings, so it looks for
-   * the first character that still changes, and takes each value that it may have.
+   * Finds places to divide a directory with many names. Its names share their beginnings, so this
+   * searches for the first character that still changes, and returns each value that it may have.
    */
-  private List<String> findPlacesInDirectory(Range range, String last) throws Exception {
+  private List<String> findPlacesInDirectory(Range range, String last)
+      throws IOException, InterruptedException {
     int[] characters = last.codePoints().toArray(); // A bucket knows no halves of surrogate pairs.
     int shared = 0;
     int changing = characters.length + 1;
@@ -367,14 +375,15 @@ public final class ListingImport {
     return c;
   }
 
-  private ListPage page(String prefix, String delimiter, String after, int most)
+  private ListPage page(String prefix, String delimiter, String after, int maxKeys)
       throws IOException, InterruptedException {
     // A budget that is spent for the day asks for hours: it is better to fail and name it.
     Retry retry = new Retry(PAUSES).maxAttempts(ATTEMPTS).maxRetryAfter(PAGE_DEADLINE);
     for (int attempt = 1; ; attempt++) {
       try {
         long deadlineNanos = System.nanoTime() + PAGE_DEADLINE.toNanos();
-        return origin.list(prefix, delimiter, after.isEmpty() ? null : after, most, deadlineNanos);
+        return origin.list(
+            prefix, delimiter, after.isEmpty() ? null : after, maxKeys, deadlineNanos);
       } catch (OriginException e) {
         boolean mayPass = e.kind() == Kind.UNAVAILABLE || e.kind() == Kind.THROTTLED;
         if (mayPass && retry.pause(e.retryAfter())) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * the names. Safe for many threads.
  */
 public final class ListingIndex implements AutoCloseable {
-  /** A page of a directory as origin has more names than one row should. */
+  /** A directory as origin sends larger pages than that, so they are cut into rows. */
   private static final int MAX_NAMES_IN_ROW = 1_000;
 
   private static final int CACHE_MEBIBYTES = 4;
@@ -40,7 +40,10 @@ public final class ListingIndex implements AutoCloseable {
 
   private final MVStore store;
 
-  /** The last name of each row, by its first: enough to pass over directories. */
+  /**
+   * The last name of each row, by its first. A listing skips directories without reading their
+   * rows.
+   */
   private final MVMap<String, String> lastNames;
 
   private final MVMap<String, byte[]> rows;
@@ -80,10 +83,7 @@ public final class ListingIndex implements AutoCloseable {
     }
   }
 
-  /**
-   * Adds names that follow each other in key order; between them there is no name that another call
-   * adds.
-   */
+  /** Adds consecutive names in key order. No other call may add a name between them. */
   void add(List<ListPage.Entry> names) throws IOException {
     for (int from = 0; from < names.size(); from += MAX_NAMES_IN_ROW) {
       List<ListPage.Entry> row =
@@ -186,7 +186,7 @@ public final class ListingIndex implements AutoCloseable {
   }
 
   /**
-   * One page of names, see {@link io.blockring.origin.Origin#list}.
+   * Returns one page of names; see {@link io.blockring.origin.Origin#list}.
    *
    * @throws IOException when the file is damaged or was closed meanwhile
    */
@@ -242,7 +242,7 @@ public final class ListingIndex implements AutoCloseable {
     return isBefore ? lastNames.floorKey(key(from)) : next;
   }
 
-  /** The names of a row with those in one directory folded into it; some may come repeatedly. */
+  /** Returns a row's names, each folded into its directory. A directory may appear many times. */
   private List<ListPage.Entry> folded(String row, String prefix, String delimiter) {
     if (delimiter.isEmpty()) {
       return row(row);
@@ -267,22 +267,22 @@ public final class ListingIndex implements AutoCloseable {
         : new ListPage.Entry(name.substring(0, end + delimiter.length()), true, 0, "", 0);
   }
 
-  /** All names in key order. */
+  /** Returns all names in key order. */
   Iterator<ListPage.Entry> names() {
     return lastNames.keySet().stream().flatMap(row -> row(row).stream()).iterator();
   }
 
-  /** Names that lie about equally far apart, each the first of a row. */
+  /** Returns the first name of each row. These lie about equally far apart. */
   List<String> places() {
     return lastNames.keyList().stream().map(ListingIndex::name).toList();
   }
 
-  /** What the file takes of the disk, about, while it is written. */
+  /** Returns the approximate size of the file while it is written. */
   long fileBytes() {
     return store.getFileStore().size();
   }
 
-  /** Ends what is being read with an {@link IOException}. */
+  /** Closes the file. Reads that are under way end with an {@link IOException}. */
   @Override
   public void close() {
     store.close();
