@@ -73,7 +73,7 @@ final class BlockHeader {
     return bytes.getInt(STORED_AT);
   }
 
-  /** Where the block belongs. */
+  /** Returns where the block belongs in the cluster. */
   BlockHome home() {
     return home(bytes);
   }

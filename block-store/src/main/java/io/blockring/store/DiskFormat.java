@@ -3,7 +3,6 @@ package io.blockring.store;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -100,18 +99,13 @@ record DiskFormat(long diskId, int extentBytes) {
 
   private void write(Directory directory) throws IOException {
     String temporary = FILE + ".new";
-    try (FileChannel file =
-        FileChannel.open(
-            directory.path().resolve(temporary),
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      ByteBuffer bytes = ByteBuffer.wrap(text().getBytes(StandardCharsets.ISO_8859_1));
-      while (bytes.hasRemaining()) {
-        file.write(bytes);
-      }
-      file.force(true);
-    }
+    Files.writeString(
+        directory.path().resolve(temporary),
+        text(),
+        StandardCharsets.ISO_8859_1,
+        StandardOpenOption.CREATE,
+        StandardOpenOption.TRUNCATE_EXISTING,
+        StandardOpenOption.SYNC);
     directory.rename(temporary, FILE);
   }
 

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a disk is worth asking, reads and writes apart. Three failures in a row, or one call that
- * does not return, and that side is left alone until a trial has succeeded. Safe for many threads.
+ * Judges a disk's reads and writes separately. After three failures in a row, or one call that does
+ * not return, that side is left alone until a trial has succeeded. Safe for many threads.
  */
 final class DiskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
@@ -83,7 +83,7 @@ final class DiskHealth {
     private boolean hasRecovered;
     private long recoveredNanos;
 
-    /** Before the first trial, beyond that between two. */
+    /** The extra pause before the first trial, which grows with each relapse. */
     private long pauseNanos;
 
     private Side(String name) {
@@ -95,7 +95,7 @@ final class DiskHealth {
     }
 
     /**
-     * A call failed.
+     * Counts a failed call.
      *
      * @return whether that made this side suspect
      */
@@ -159,7 +159,7 @@ final class DiskHealth {
       return triedFor != null && !triedFor.isNegative();
     }
 
-    /** Since when trials have been due; negative until they are, null while it is up. */
+    /** How long trials have been due: negative until they are, and null while this side is up. */
     synchronized @Nullable Duration triedFor() {
       return isUp ? null : Duration.ofNanos(nanoTime.getAsLong() - suspectSinceNanos - pauseNanos);
     }

@@ -15,7 +15,7 @@ public final class DiskExecutor {
   /**
    * Work for one thread.
    *
-   * @param refused instead of {@code work}, should the disk fail while this waits
+   * @param refused runs instead of {@code work} if the disk fails while the task waits
    */
   private record Task(Runnable work, Runnable refused, DeviceCalls calls) implements Runnable {
     @Override
@@ -36,7 +36,7 @@ public final class DiskExecutor {
   private final LongAdder shed = new LongAdder();
 
   /**
-   * @param name of the disk, in the threads' names
+   * @param name the prefix of the threads' names
    * @param queueBound tasks that may wait, for reads and for writes each
    */
   public DiskExecutor(String name, int readThreads, int writeThreads, int queueBound) {
@@ -80,12 +80,12 @@ public final class DiskExecutor {
     }
   }
 
-  /** Reads that threads are busy with; a long one says how far it is by beginning again. */
+  /** The running reads. A long read shows its progress by beginning again. */
   public DeviceCalls reads() {
     return reads;
   }
 
-  /** Writes that threads are busy with. */
+  /** The running writes. */
   public DeviceCalls writes() {
     return writes;
   }

@@ -78,7 +78,7 @@ final class PolicyChoice {
 
     Shadow(int size, Policy policy, UseCounts counts) {
       this.fingerprints = new long[size];
-      this.order = new SegmentedOrder(size, entry -> fingerprints[entry], counts);
+      this.order = new SegmentedOrder(new Links(size), entry -> fingerprints[entry], counts);
       order.follow(policy);
     }
 

@@ -43,12 +43,7 @@ final class SegmentedOrder {
   private Policy policy = Policy.ALL.getFirst();
   private int random = 0x2545_F491;
 
-  /** {@code fingerprints} names the one an entry now stands for. */
-  SegmentedOrder(int entries, IntToLongFunction fingerprints, UseCounts counts) {
-    this(new Links(entries), fingerprints, counts);
-  }
-
-  /** Creates an order that shares its links with other orders. */
+  /** Creates an order, which may share its links with other orders. */
   SegmentedOrder(Links links, IntToLongFunction fingerprints, UseCounts counts) {
     this.links = links;
     this.fingerprints = fingerprints;

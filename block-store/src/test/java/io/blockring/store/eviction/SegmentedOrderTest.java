@@ -20,7 +20,7 @@ class SegmentedOrderTest {
   private final UseCounts counts = new UseCounts(100);
 
   private SegmentedOrder order(int entries, Policy policy) {
-    SegmentedOrder order = new SegmentedOrder(entries, entry -> entry, counts);
+    SegmentedOrder order = new SegmentedOrder(new Links(entries), entry -> entry, counts);
     order.follow(policy);
     return order;
   }
@@ -99,7 +99,7 @@ class SegmentedOrderTest {
   void newcomer_must_lead_the_resident_by_more_than_the_margin() {
     for (int margin = 0; margin <= 2; margin++) {
       UseCounts fresh = new UseCounts(100);
-      SegmentedOrder order = new SegmentedOrder(3, entry -> entry, fresh);
+      SegmentedOrder order = new SegmentedOrder(new Links(3), entry -> entry, fresh);
       order.follow(new Policy(1, margin));
       order.add(0);
       order.add(1);
@@ -117,7 +117,7 @@ class SegmentedOrderTest {
   void renewed_newcomers_replace_hot_entries_and_not_each_other_under_every_policy() {
     for (SegmentedOrder.Policy policy : SegmentedOrder.Policy.ALL) {
       UseCounts uses = new UseCounts(200);
-      SegmentedOrder full = new SegmentedOrder(200, entry -> entry + 1, uses);
+      SegmentedOrder full = new SegmentedOrder(new Links(200), entry -> entry + 1, uses);
       full.follow(policy);
       for (int hot = 0; hot < 100; hot++) {
         full.add(hot);

@@ -46,12 +46,7 @@ public class ControlClient implements AutoCloseable {
   /** Nodes that have answered an open. */
   private final Set<ControlAddress> known = ConcurrentHashMap.newKeySet();
 
-  /** Creates a client for ports that ask for no credentials. */
-  public ControlClient() {
-    this(PeerCredentials.none());
-  }
-
-  /** Creates a client for ports that ask for credentials. */
+  /** Creates a client that shows these credentials. */
   public ControlClient(PeerCredentials credentials) {
     this(credentials, SILENCE);
   }

@@ -148,14 +148,6 @@ public final class ContextFile {
     return current;
   }
 
-  public List<String> addresses(String name) {
-    return context(name).addresses;
-  }
-
-  public LoginFiles files(String name) {
-    return context(name).files;
-  }
-
   public Context context(String name) {
     Context found = contexts.get(name);
     if (found == null) {
@@ -173,12 +165,12 @@ public final class ContextFile {
   }
 
   public void use(String name) {
-    addresses(name);
+    context(name);
     current = name;
   }
 
   public void remove(String name) {
-    addresses(name);
+    context(name);
     contexts.remove(name);
     current = current.equals(name) ? "" : current;
   }

@@ -1,6 +1,5 @@
 package io.blockring.client.read;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,19 +19,13 @@ final class BulkRead {
   /** Reads one range into its place. */
   @FunctionalInterface
   interface Piece {
-    TierName read(BlockRange range, ByteSink place) throws ReadException, IOException;
+    void read(BlockRange range, ByteSink place) throws ReadException, IOException;
   }
 
   private final Piece piece;
   private final Semaphore permits;
 
-  @GuardedBy("this")
-  private @Nullable ReadException failure;
-
-  @GuardedBy("this")
-  private TierName deepest = TierName.MEMORY;
-
-  private volatile boolean isStopped;
+  private final AtomicReference<@Nullable ReadException> failure = new AtomicReference<>();
 
   BulkRead(Piece piece, int parallel) {
     this.piece = piece;
@@ -41,10 +35,8 @@ final class BulkRead {
   /**
    * Fills the target from its position on with the ranges, which together have its remaining
    * length.
-   *
-   * @return the deepest tier
    */
-  TierName run(List<BlockRange> ranges, ByteBuffer target, String traceId) throws ReadException {
+  void run(List<BlockRange> ranges, ByteBuffer target, String traceId) throws ReadException {
     List<Thread> threads = new ArrayList<>();
     int at = target.position();
     for (BlockRange range : ranges) {
@@ -53,19 +45,17 @@ final class BulkRead {
       threads.add(Thread.ofVirtual().name("bulk-" + traceId).start(() -> one(range, place)));
     }
     threads.forEach(this::join);
-    synchronized (this) {
-      if (failure != null) {
-        throw failure;
-      }
-      return deepest;
+    ReadException first = failure.get();
+    if (first != null) {
+      throw first;
     }
   }
 
   private void one(BlockRange range, ByteBuffer place) {
     permits.acquireUninterruptibly();
     try {
-      if (!isStopped) {
-        succeed(piece.read(range, new Place(place)));
+      if (failure.get() == null) {
+        piece.read(range, new Place(place));
       }
     } catch (ReadException e) {
       fail(e);
@@ -96,15 +86,8 @@ final class BulkRead {
     }
   }
 
-  private synchronized void succeed(TierName tier) {
-    deepest = deepest.deeper(tier);
-  }
-
-  private synchronized void fail(ReadException e) {
-    isStopped = true;
-    if (failure == null) {
-      failure = e;
-    }
+  private void fail(ReadException e) {
+    failure.compareAndSet(null, e);
   }
 
   /** A piece of the caller's buffer: bytes land in their final place. */
@@ -117,7 +100,7 @@ final class BulkRead {
 
     @Override
     public ByteBuffer claim(int maxBytes) throws IOException {
-      if (isStopped) {
+      if (failure.get() != null) {
         throw new IOException("another piece of this read failed");
       }
       return place.slice(place.position(), Math.min(maxBytes, place.remaining()));

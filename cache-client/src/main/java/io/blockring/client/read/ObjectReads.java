@@ -105,23 +105,16 @@ public final class ObjectReads {
    * Fills the rest of a buffer from {@code offset} on, many blocks at once, each straight into its
    * place.
    *
-   * @return the deepest tier that was needed
    * @throws ReadException the first failure; the buffer's contents are then undefined, its position
    *     unchanged
    */
-  public TierName bulk(Version version, long offset, ByteBuffer target, ReadScope scope)
+  public void bulk(Version version, long offset, ByteBuffer target, ReadScope scope)
       throws ReadException {
     BulkRead read =
         new BulkRead(
-            (range, place) -> {
-              CountedSink counted = new CountedSink(place);
-              deliver(range, counted, scope);
-              return counted.deepest();
-            },
-            parallelBlocks);
-    TierName deepest = read.run(cut(version, offset, target.remaining()), target, scope.traceId());
+            (range, place) -> deliver(range, new CountedSink(place), scope), parallelBlocks);
+    read.run(cut(version, offset, target.remaining()), target, scope.traceId());
     target.position(target.limit());
-    return deepest;
   }
 
   /**

@@ -27,8 +27,7 @@ public record ReadScope(String traceId, Supplier<TrafficClass> forWhom, long dea
 
   /** Creates the scope of an application's read, with this timeout and a new trace id. */
   public static ReadScope forReader(long deadlineMillis) {
-    return new ReadScope(
-        newTraceId(), TrafficClass.READ, System.nanoTime() + deadlineMillis * 1_000_000);
+    return of(TrafficClass.READ, Duration.ofMillis(deadlineMillis));
   }
 
   /** Returns a scope with a new trace id, whose deadline is this far from now. */

@@ -24,13 +24,7 @@ public interface Routes {
    * @param isNear whether bytes from it stay in this process's zone; true where zones are unknown
    */
   record Member(
-      String id, String host, int blockPort, int controlPort, boolean isSelf, boolean isNear) {
-
-    /** Creates a member in this process's zone. */
-    public Member(String id, String host, int blockPort, int controlPort, boolean isSelf) {
-      this(id, host, blockPort, controlPort, isSelf, true);
-    }
-  }
+      String id, String host, int blockPort, int controlPort, boolean isSelf, boolean isNear) {}
 
   /**
    * The owner first, then the next candidate, {@link #MAX_CANDIDATES} at most; members that are

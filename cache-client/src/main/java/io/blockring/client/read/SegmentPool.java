@@ -2,6 +2,8 @@ package io.blockring.client.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +16,13 @@ final class SegmentPool {
 
   private final int segmentBytes;
   private final int segments;
-  private final @Nullable ByteBuffer[] slabs;
-
-  // A stack of free segment numbers.
-  @GuardedBy("this")
-  private final int[] free;
 
   @GuardedBy("this")
-  private int freeCount;
+  private final Deque<ByteBuffer> free = new ArrayDeque<>();
+
+  /** The newest slab. The part after its position has not been cut into segments yet. */
+  @GuardedBy("this")
+  private ByteBuffer slab = ByteBuffer.allocate(0);
 
   @GuardedBy("this")
   private int everUsed;
@@ -29,55 +30,40 @@ final class SegmentPool {
   SegmentPool(long totalBytes, int segmentBytes) {
     this.segmentBytes = segmentBytes;
     this.segments = (int) Math.min(Integer.MAX_VALUE / 2, totalBytes / segmentBytes);
-    this.slabs = new ByteBuffer[segments / perSlab() + 1];
-    this.free = new int[segments];
   }
 
   int segments() {
     return segments;
   }
 
-  /** A free segment with one reference, or null when all are in use. */
+  /** Returns a free segment with one reference, or null when all are in use. */
   synchronized @Nullable Segment take() {
-    int number;
-    if (freeCount > 0) {
-      number = free[--freeCount];
-    } else if (everUsed < segments) {
-      number = everUsed++;
-    } else {
+    if (!free.isEmpty()) {
+      return new Segment(free.pop());
+    }
+    if (everUsed == segments) {
       return null;
     }
-    return new Segment(
-        number, slab(number / perSlab()).slice(number % perSlab() * segmentBytes, segmentBytes));
-  }
-
-  private ByteBuffer slab(int index) {
-    ByteBuffer slab = slabs[index];
-    if (slab == null) {
-      slab =
-          ByteBuffer.allocateDirect(
-              Math.min(perSlab(), segments - index * perSlab()) * segmentBytes);
-      slabs[index] = slab;
+    if (!slab.hasRemaining()) {
+      int count = Math.clamp(SLAB_BYTES / segmentBytes, 1, segments - everUsed);
+      slab = ByteBuffer.allocateDirect(count * segmentBytes);
     }
-    return slab;
+    everUsed++;
+    ByteBuffer bytes = slab.slice(slab.position(), segmentBytes);
+    slab.position(slab.position() + segmentBytes);
+    return new Segment(bytes);
   }
 
-  private synchronized void giveBack(int number) {
-    free[freeCount++] = number;
-  }
-
-  private int perSlab() {
-    return Math.max(1, SLAB_BYTES / segmentBytes);
+  private synchronized void giveBack(ByteBuffer bytes) {
+    free.push(bytes);
   }
 
   /** Bytes that go back to the pool when their last reference is released. */
   final class Segment {
-    private final int number;
     private final ByteBuffer bytes;
     private final AtomicInteger references = new AtomicInteger(1);
 
-    private Segment(int number, ByteBuffer bytes) {
-      this.number = number;
+    private Segment(ByteBuffer bytes) {
       this.bytes = bytes;
     }
 
@@ -88,11 +74,11 @@ final class SegmentPool {
 
     void release() {
       if (references.decrementAndGet() == 0) {
-        giveBack(number);
+        giveBack(bytes);
       }
     }
 
-    /** Only while held. */
+    /** Returns a view of the segment, which is valid only while a reference is held. */
     ByteBuffer bytes(int offset, int count) {
       return bytes.slice(offset, count);
     }

@@ -11,13 +11,13 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface StoredBytes {
 
-  /** Whether the block's bytes lie in its file as they are. If not, sendfile cannot send them. */
+  /** Whether the block is stored uncompressed. Sendfile cannot send a compressed block. */
   boolean isPlain();
 
   /**
-   * For sendfile, of a plain block: the block's bytes are contiguous in this file from {@link
-   * #position}. Belongs to the store: never close it, nor use it on a thread that may be
-   * interrupted, which would close it. Ask again for each use.
+   * Returns the file in which a plain block lies contiguously from {@link #position} on, for
+   * sendfile. The channel belongs to the store: never close it, and never use it on a thread that
+   * may be interrupted, which would close it. Ask again for each use.
    */
   FileChannel channel();
 
@@ -33,8 +33,8 @@ public interface StoredBytes {
   }
 
   /**
-   * Brings bytes into the page cache on one of the disk's own threads. Fails when the disk does or
-   * its queue is full.
+   * Brings bytes into the page cache on one of the disk's own threads. The future fails when the
+   * disk fails or its queue is full.
    */
   CompletableFuture<Void> load(int offset, int length);
 
@@ -43,7 +43,7 @@ public interface StoredBytes {
    * loop.
    *
    * @param isVerified whether to compare the checksums of their cells
-   * @return false when a disk is needed: load first. The target's bytes mean nothing then
+   * @return false when a disk is needed: load first. The target's content is then undefined
    * @throws IOException when a checksum differs; the store has dropped the block
    */
   boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified) throws IOException;

@@ -43,8 +43,9 @@ class OpensTest {
 
   @Test
   void a_member_that_hangs_is_asked_after_the_others_from_then_on() throws Exception {
-    Routes.Member hangs = new Routes.Member("hangs", "127.0.0.1", 1, silent.getLocalPort(), false);
-    Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true);
+    Routes.Member hangs =
+        new Routes.Member("hangs", "127.0.0.1", 1, silent.getLocalPort(), false, true);
+    Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true, true);
     try (silent;
         ControlClient control = new ControlClient(PeerCredentials.none(), SILENCE, SILENCE)) {
       Opens opens =
@@ -64,8 +65,9 @@ class OpensTest {
 
   @Test
   void a_reader_that_leaves_says_nothing_about_the_member_and_asks_no_other() throws Exception {
-    Routes.Member slow = new Routes.Member("slow", "127.0.0.1", 1, silent.getLocalPort(), false);
-    Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true);
+    Routes.Member slow =
+        new Routes.Member("slow", "127.0.0.1", 1, silent.getLocalPort(), false, true);
+    Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true, true);
     Duration timeout = Duration.ofSeconds(60);
     AtomicBoolean isSelfAsked = new AtomicBoolean();
     AtomicReference<Throwable> end = new AtomicReference<>();
@@ -105,10 +107,10 @@ class OpensTest {
     silent.close(); // Its port refuses from now on.
     List<Routes.Member> line = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
-      line.add(new Routes.Member("dead-" + i, "127.0.0.1", 1, silent.getLocalPort(), false));
+      line.add(new Routes.Member("dead-" + i, "127.0.0.1", 1, silent.getLocalPort(), false, true));
     }
-    line.add(new Routes.Member("self", "127.0.0.1", 1, 1, true));
-    try (ControlClient control = new ControlClient()) {
+    line.add(new Routes.Member("self", "127.0.0.1", 1, 1, true, true));
+    try (ControlClient control = new ControlClient(PeerCredentials.none())) {
       Opens opens =
           new Opens(
               routes(line), control, (name, intent, isFresh, last, scope) -> METADATA, blockPorts);
@@ -127,8 +129,8 @@ class OpensTest {
           return METADATA;
         };
     try (silent;
-        ControlClient control = new ControlClient()) {
-      Routes self = routes(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true)));
+        ControlClient control = new ControlClient(PeerCredentials.none())) {
+      Routes self = routes(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true, true)));
       new Opens(self, control, resolver, blockPorts)
           .readFailed(
               OpenObject.of(VOLUME, new ObjectName(VOLUME.id(), "key"), METADATA),

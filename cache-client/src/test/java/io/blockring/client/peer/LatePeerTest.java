@@ -213,7 +213,7 @@ class LatePeerTest {
   }
 
   private static Routes.Member member(String id, ScriptedPeer peer) {
-    return new Routes.Member(id, peer.address().host(), peer.address().port(), 1, false);
+    return new Routes.Member(id, peer.address().host(), peer.address().port(), 1, false, true);
   }
 
   private static void send(OutputStream out, String text) throws IOException {

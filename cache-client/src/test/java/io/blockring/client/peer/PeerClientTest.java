@@ -191,7 +191,7 @@ class PeerClientTest {
     byte[] busy = WireReplies.refusal(WHOLE, 503, "busy", "x-blockring-retry-after: 1500\r\n");
     try (ScriptedPeer peer = ScriptedPeer.sending(busy)) {
       Routes.Member member =
-          new Routes.Member("b", peer.address().host(), peer.address().port(), 1, false);
+          new Routes.Member("b", peer.address().host(), peer.address().port(), 1, false, true);
       assertThat(readAsTier(member, Kind.FILL)).isInstanceOf(Answer.Busy.class);
       assertThat(readAsTier(member, Kind.PEEK)).isInstanceOf(Answer.Failed.class);
     }

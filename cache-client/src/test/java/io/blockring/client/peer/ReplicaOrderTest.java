@@ -49,7 +49,7 @@ class ReplicaOrderTest {
 
   @Test
   void this_process_comes_first() {
-    Routes.Member self = new Routes.Member("self", "10.0.0.9", 7071, 7072, true);
+    Routes.Member self = new Routes.Member("self", "10.0.0.9", 7071, 7072, true, true);
     for (int i = 0; i < 50; i++) {
       assertThat(client.inOrder(List.of(NEAR, self), 2, BLOCK)).containsExactly(self, NEAR);
     }

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 
 class BlockTiersTest {
   private static final int BLOCK = 1 << 20;
-  private static final Routes.Member SELF = new Routes.Member("self", "10.0.0.1", 1, 2, true);
-  private static final Routes.Member B = new Routes.Member("b", "10.0.0.2", 1, 2, false);
-  private static final Routes.Member C = new Routes.Member("c", "10.0.0.3", 1, 2, false);
-  private static final Routes.Member D = new Routes.Member("d", "10.0.0.4", 1, 2, false);
-  private static final Routes.Member E = new Routes.Member("e", "10.0.0.5", 1, 2, false);
+  private static final Routes.Member SELF = new Routes.Member("self", "10.0.0.1", 1, 2, true, true);
+  private static final Routes.Member B = new Routes.Member("b", "10.0.0.2", 1, 2, false, true);
+  private static final Routes.Member C = new Routes.Member("c", "10.0.0.3", 1, 2, false, true);
+  private static final Routes.Member D = new Routes.Member("d", "10.0.0.4", 1, 2, false, true);
+  private static final Routes.Member E = new Routes.Member("e", "10.0.0.5", 1, 2, false, true);
 
   private final FakeStore store = new FakeStore();
   private final PeerClient peers = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});

@@ -57,7 +57,8 @@ class LocalCopiesTest {
   private static final int PART = 10_000;
   private static final VolumeInfo VOLUME =
       new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK);
-  private static final Routes.Member SELF = new Routes.Member("self", "127.0.0.1", 1, 1, true);
+  private static final Routes.Member SELF =
+      new Routes.Member("self", "127.0.0.1", 1, 1, true, true);
   private static final byte[] CONTENT = FakeOrigin.content(1, BLOCK);
 
   @TempDir Path folder;
@@ -104,7 +105,7 @@ class LocalCopiesTest {
     parts.push(port);
     parts.push(peers);
     Routes.Member owner =
-        new Routes.Member("owner", "127.0.0.1", port.bind("127.0.0.1", 0), 1, false);
+        new Routes.Member("owner", "127.0.0.1", port.bind("127.0.0.1", 0), 1, false, true);
     store = store("reader");
     tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, volumes, store);
     fills = fills(budget, store, tiers);

@@ -34,9 +34,9 @@ class ReplicaCopiesTest {
           new Identity(Identity.Kind.ETAG, "1"),
           (long) BLOCKS * BLOCK,
           BLOCK);
-  private static final Routes.Member SELF = new Routes.Member("self", "h", 1, 1, true);
-  private static final Routes.Member WELL = new Routes.Member("well", "h", 1, 2, false);
-  private static final Routes.Member HUNG = new Routes.Member("hung", "h", 1, 3, false);
+  private static final Routes.Member SELF = new Routes.Member("self", "h", 1, 1, true, true);
+  private static final Routes.Member WELL = new Routes.Member("well", "h", 1, 2, false, true);
+  private static final Routes.Member HUNG = new Routes.Member("hung", "h", 1, 3, false, true);
 
   private final VolumeTable volumes =
       new VolumeTable(List.of(TestVolumes.of(VOLUME, new FakeOrigin(), Resolver.IMMUTABLE)));

@@ -30,10 +30,11 @@ record ContextCommand(Invocation invocation) {
       boolean isCurrent = name.equals(file.current());
       if (invocation.isJson()) {
         String line =
-            Json.object("name", name, "isCurrent", isCurrent, "addresses", file.addresses(name));
+            Json.object(
+                "name", name, "isCurrent", isCurrent, "addresses", file.context(name).addresses());
         invocation.out().println(line);
       } else {
-        table.add(isCurrent ? "*" : "", name, String.join(" ", file.addresses(name)));
+        table.add(isCurrent ? "*" : "", name, String.join(" ", file.context(name).addresses()));
       }
     }
     if (!invocation.isJson()) {

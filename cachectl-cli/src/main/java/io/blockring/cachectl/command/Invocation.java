@@ -186,7 +186,7 @@ public final class Invocation {
     if (named.isEmpty()) {
       return new Login("", ca);
     }
-    ContextFile.LoginFiles files = contexts().files(named);
+    ContextFile.LoginFiles files = contexts().context(named).files();
     return Login.ofFiles(files.tokenFile(), ca.isEmpty() ? files.caFile() : ca);
   }
 
@@ -211,7 +211,7 @@ public final class Invocation {
   private List<String> addressesAsWritten() throws CommandFailure {
     String name = chosenContext();
     if (!name.isEmpty()) {
-      return contexts().addresses(name);
+      return contexts().context(name).addresses();
     }
     String variable = environment.variable("CACHECTL_ADDRESS");
     String otherwise = variable.isEmpty() ? "127.0.0.1" : variable;

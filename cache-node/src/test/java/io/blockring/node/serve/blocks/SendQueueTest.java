@@ -156,7 +156,8 @@ class SendQueueTest {
     enqueue(owner, 1);
     readers.getFirst().bytes(FakeBlocks.BLOCK_BYTES + 1024);
     awaitQueued(owner, 0);
-    var copier = Optional.of(new Routes.Member("gpu-07", "127.0.0.1", other.number, 1, false));
+    var copier =
+        Optional.of(new Routes.Member("gpu-07", "127.0.0.1", other.number, 1, false, true));
     var question =
         new PeerClient.Question(
             owner.address(),
