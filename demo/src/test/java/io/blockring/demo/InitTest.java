@@ -82,8 +82,12 @@ class InitTest {
     assertThat(node.security().keysFile()).isNotEmpty();
     assertThat(node.volumes().values())
         .singleElement()
-        .extracting("origin.url", "origin.region", "origin.pathStyle", "origin.credentials.file")
-        .containsExactly("s3://acme/it's", "eu-1", true, "/etc/blockring/bucket.key");
+        .extracting(
+            "origin.url",
+            "origin.options.region",
+            "origin.options.pathStyle",
+            "origin.credentials.options.file")
+        .containsExactly("s3://acme/it's", "eu-1", "true", "/etc/blockring/bucket.key");
     assertThat(SecretFile.read(file("localhost", "bucket.key"))).isEqualTo("id\nsecret\n");
   }
 
