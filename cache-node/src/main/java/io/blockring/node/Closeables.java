@@ -5,7 +5,7 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What has to be closed when a node stops, in the opposite order of its making. One thread. */
+/** Closes the parts of a node in the reverse order of their making. Not safe for many threads. */
 final class Closeables implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Closeables.class);
 
@@ -17,7 +17,7 @@ final class Closeables implements AutoCloseable {
     return part;
   }
 
-  /** Closes all, whatever fails. */
+  /** Closes all parts, also when one of them fails. */
   @Override
   public void close() {
     while (!parts.isEmpty()) {

@@ -42,7 +42,7 @@ final class LocalStore {
     }
   }
 
-  /** Volumes with one id have equal settings: checked with the settings. */
+  /** Volumes with the same id share an entry. The settings ensure that they agree. */
   static Map<VolumeId, VolumeKeeping> keepings(NodeSettings settings) {
     long budget = settings.store().budgetBytes(settings.node());
     Map<VolumeId, VolumeKeeping> keepings = new HashMap<>();

@@ -11,11 +11,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The share of the ring that this node asks for: what its settings say, less the shares of disks
- * that stay down. A disk is left out, and taken in again, when it has been down, or back, for as
- * long as a member is waited for: one that comes and goes moves no block. Without any disk the
- * least share is left, so that a cluster of such nodes has owners and serves from its buckets. To
- * be asked every few seconds, by one thread at a time.
+ * The weight that this node asks for: that of its settings, less the shares of disks that stay
+ * down. A disk counts as down, or as back, only after {@code cluster.grace}, so a disk that comes
+ * and goes moves no block. A node without any disk keeps the least weight, so that a cluster of
+ * such nodes still has owners. One thread asks it every few seconds.
  */
 final class LocalWeight implements IntSupplier {
   private static final long WELL = Long.MIN_VALUE;
@@ -27,13 +26,13 @@ final class LocalWeight implements IntSupplier {
   private final LongSupplier nanoTime;
   private final boolean[] isOut;
 
-  /** Since when a disk is not as it counts, or {@link #WELL}. */
+  /** For each disk, the time since which its state differs from how it counts, or {@link #WELL}. */
   private final long[] otherSince;
 
   /**
-   * @param whole with all disks
-   * @param budgets of the disks, in bytes
-   * @param states of the same disks in the same order
+   * @param whole the weight with all disks
+   * @param budgets the disks' budgets in bytes
+   * @param states gives the disks' states, in the same order
    * @param nanoTime a monotonic clock
    */
   LocalWeight(

@@ -8,6 +8,7 @@ import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
 import io.blockring.wire.v1.Topology;
+import io.blockring.wire.v1.VolumeStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -243,7 +244,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     return new View(topology, ring, byId, volumes);
   }
 
-  private static VolumeInfo volume(io.blockring.wire.v1.Volume volume, Topology topology) {
+  private static VolumeInfo volume(VolumeStatus volume, Topology topology) {
     return new VolumeInfo(
         volume.getName(),
         VolumeId.parse(volume.getId()),

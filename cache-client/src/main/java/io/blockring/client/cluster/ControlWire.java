@@ -17,6 +17,7 @@ import io.blockring.wire.v1.ObjectList;
 import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OriginTrouble;
+import io.blockring.wire.v1.VolumeStatus;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -199,8 +200,8 @@ public final class ControlWire {
    *
    * @param bypassUntilEpochMillis 0 when it is not bypassed
    */
-  public static io.blockring.wire.v1.Volume wire(VolumeInfo volume, long bypassUntilEpochMillis) {
-    return io.blockring.wire.v1.Volume.newBuilder()
+  public static VolumeStatus wire(VolumeInfo volume, long bypassUntilEpochMillis) {
+    return VolumeStatus.newBuilder()
         .setName(volume.name())
         .setId(volume.id().toString())
         .setBlockBytes(volume.blockBytes())

@@ -221,7 +221,7 @@ public final class BucketHealth {
     }
   }
 
-  /** Null when the failure is an answer of a working bucket. */
+  /** Returns null when the failure is an answer of a working bucket. */
   private static @Nullable Cause causeOf(OriginException e, boolean isStalled) {
     if (!e.isOfOrigin()) {
       // The probe got no connection. The requests that hold all connections either work or hang.
@@ -341,7 +341,8 @@ public final class BucketHealth {
   }
 
   /**
-   * The error for a request that has no chance, else null. A bucket that throttles answers some.
+   * Returns the error for a request that has no chance, else null. A bucket that throttles still
+   * answers some requests.
    */
   public @Nullable OriginException totalOutage() {
     Outage now = outage;
@@ -368,7 +369,7 @@ public final class BucketHealth {
     return recovered != null && recovered - nanos >= 0;
   }
 
-  /** Null while the bucket answers. */
+  /** Returns null while the bucket answers. */
   public @Nullable Outage outage() {
     return outage;
   }

@@ -20,9 +20,8 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The budgets of all volumes: this node's share of the cluster's, and the days' counts over
- * restarts. Counts are written every few seconds while they change; a node that is killed forgets
- * what it took since.
+ * Keeps each volume's budget and request counters. A node has a share of the cluster's budget. The
+ * day's count is saved every few seconds, so a node that is killed forgets only those seconds.
  */
 public final class Budgets implements AutoCloseable {
   record Budgeted(VolumeId id, int blockBytes, OriginBudget budget) {}
@@ -43,7 +42,7 @@ public final class Budgets implements AutoCloseable {
   /**
    * Goes on with the counts in this file, and keeps them there.
    *
-   * @param share this node's weight among all members', 0 to 1; asked again and again
+   * @param share this node's weight among all members', 0 to 1; it is asked repeatedly
    */
   public Budgets(Path file, DoubleSupplier share) {
     this.share = share;
@@ -52,8 +51,8 @@ public final class Budgets implements AutoCloseable {
   }
 
   /**
-   * The budget of one volume, with these limits from now on. One that was opened before goes on,
-   * whatever is behind the name now.
+   * Returns the budget of a volume, and gives it these limits. A name keeps its budget when its
+   * origin changes.
    */
   synchronized OriginBudget open(
       String volume,
@@ -97,7 +96,7 @@ public final class Budgets implements AutoCloseable {
     return List.copyOf(byVolume.values());
   }
 
-  /** Budgets without room for another block today, one line each. */
+  /** Describes each budget that has no room for another block today. */
   public List<String> spent() {
     return all().stream()
         .filter(one -> one.budget().isSpentFor(one.blockBytes()))

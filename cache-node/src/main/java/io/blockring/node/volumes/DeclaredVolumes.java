@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The volumes of the cluster state: each node opens them when it learns of them. Safe for many
  * threads.
  *
- * @param own settings of this node, whose volumes the declared ones must get on with
+ * @param own this node's settings; a declared volume must not conflict with them
  */
 public record DeclaredVolumes(ClusterState clusterState, NodeSettings own) implements Declarable {
   /** The kind of their records. Version 0.2 wrote this word, and its state must stay valid. */
@@ -79,8 +79,8 @@ public record DeclaredVolumes(ClusterState clusterState, NodeSettings own) imple
   }
 
   /**
-   * The node's settings with those volumes of the cluster state that fit them: what its start must
-   * know.
+   * Returns the node's settings, together with the declared volumes that fit them. A start sizes
+   * the node for all of these.
    */
   public NodeSettings withDeclared() {
     NodeSettings all = own;
@@ -92,7 +92,7 @@ public record DeclaredVolumes(ClusterState clusterState, NodeSettings own) imple
           all = all.withVolumes(volumes);
         }
       } catch (SettingsException | IllegalArgumentException e) {
-        // Reported among the problems of this node when it is to be opened.
+        // The attempt to open this volume reports the problem.
       }
     }
     return all;
@@ -113,7 +113,7 @@ public record DeclaredVolumes(ClusterState clusterState, NodeSettings own) imple
     return new RecordKey(KIND, name);
   }
 
-  /** A damaged body says nothing, and a volume without a place has a problem of its own. */
+  /** A damaged record gives no settings, and the missing origin is then reported as a problem. */
   private static Map<String, String> settings(StateRecord record) {
     try {
       return VolumeRecord.parseFrom(record.body()).getSettingsMap();

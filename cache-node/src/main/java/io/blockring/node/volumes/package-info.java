@@ -1,4 +1,8 @@
-/** The volumes of this node: each binds a name to an origin, with its budget and its health. */
+/**
+ * The volumes of this node. A {@link io.blockring.node.volumes.Volume} binds a name to an origin,
+ * with its budget, its health and its mirror. This room opens volumes and finds them by path. It
+ * knows neither versions nor blocks.
+ */
 @NullMarked
 package io.blockring.node.volumes;
 

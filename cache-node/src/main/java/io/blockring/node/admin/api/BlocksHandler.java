@@ -12,9 +12,6 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.ListingHandler;
-import io.blockring.node.admin.http.ListingOperations;
-import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.RequestKind;
 import io.blockring.node.admin.http.Route;
@@ -45,36 +42,22 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * What the nodes have of objects: shows it, reads it, and pins, unpins, evicts or purges it, a page
- * of objects at a time. Pins are for the blocks' owners, the others for every node.
+ * Shows and reads objects, and pins, unpins, evicts or purges their blocks, one page of objects at
+ * a time. Pins go to the owners of the blocks; the other actions go to every node.
  */
-public final class BlocksHandler {
-  /** Objects of one page: each may cost a request to the bucket. */
+public record BlocksHandler(
+    Cluster cluster,
+    Namespace namespace,
+    MemberClient control,
+    OwnerClient owners,
+    ListingOperations listings) {
+  /** The number of objects in a page. Each of them may cost a request to the bucket. */
   private static final int PAGE = 100;
 
   private static final int MAX_CONCURRENT = 16;
 
   /** An estimate lists one page of the bucket. */
   private static final int ESTIMATED_NAMES = 1_000;
-
-  private final Cluster cluster;
-  private final Namespace namespace;
-  private final MemberClient control;
-  private final OwnerClient owners;
-  private final ListingOperations listings;
-
-  public BlocksHandler(
-      Cluster cluster,
-      Namespace namespace,
-      MemberClient control,
-      OwnerClient owners,
-      ListingOperations listings) {
-    this.cluster = cluster;
-    this.namespace = namespace;
-    this.control = control;
-    this.owners = owners;
-    this.listings = listings;
-  }
 
   public List<Route> routes() {
     return List.of(
@@ -134,7 +117,7 @@ public final class BlocksHandler {
     return status.build();
   }
 
-  /** The object as the last import listed it; its name comes first of all that begin with it. */
+  /** Adds what the last import listed. A key comes first among the names that begin with it. */
   private void addListed(OpenObject object, ObjectStatus.Builder status) {
     String key = object.name().key();
     ListPage page = listings.list(object.volume(), key, "", "", 1);
@@ -215,7 +198,7 @@ public final class BlocksHandler {
     return new ListPage(namespace.list(path.volume(), key, "", "", 1, scope).entries(), "");
   }
 
-  /** How many of the sampled bytes are with their owners. */
+  /** Counts the sampled bytes that their owners have. */
   private long held(VolumeInfo volume, ByteSample sample, Tally tally, ReadScope scope)
       throws ReadException {
     Version version =
@@ -261,7 +244,7 @@ public final class BlocksHandler {
     String path = fields.text("path");
     Tally tally = new Tally();
     if (action == Action.UNPIN && path.equals("/")) {
-      // Also the pins of versions that are not listed any more.
+      // This also reaches the pins of versions that are not listed any more.
       call.requireMayRead(path);
       for (Member member : cluster.view().members()) {
         tally.keep(member, node -> control.unpinAll(node, left(call.scope())));
@@ -328,7 +311,7 @@ public final class BlocksHandler {
     tally.absent(missing.getCardinality());
   }
 
-  /** Null when the object is gone, or never stored. */
+  /** Returns null when the object is gone, or cannot be cached. */
   private @Nullable Version current(VolumeInfo volume, String key, ReadScope scope)
       throws ReadException {
     try {
@@ -342,8 +325,8 @@ public final class BlocksHandler {
   }
 
   /**
-   * Every node forgets the blocks, pinned or not, and which versions are current. After the last
-   * page also what nodes know below the path and the bucket does not list any more.
+   * Makes every node forget the blocks, pinned or not, and the current versions. The last page also
+   * purges the objects that nodes know but the bucket lists no more.
    */
   private KeptPage purge(Call call) throws OperationException, ReadException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("path", "startAfter"));
@@ -375,7 +358,7 @@ public final class BlocksHandler {
         member -> tally.keep(member, node -> control.purge(node, versions, scope)));
   }
 
-  /** Returns how many objects that were. */
+  /** Purges the versions that members know below a path, and returns their number. */
   private long purgeKnown(VolumePath path, Tally tally, ReadScope scope)
       throws ReadException, InterruptedException {
     long begunNanos = System.nanoTime();
@@ -383,7 +366,7 @@ public final class BlocksHandler {
     for (Member member : cluster.view().members()) {
       List<Version> known;
       do {
-        // What readers ask for meanwhile is as the bucket has it.
+        // Versions that readers opened since the purge began are current, so they stay.
         Duration age = Duration.ofNanos(System.nanoTime() - begunNanos);
         known =
             tally.ask(
@@ -409,7 +392,7 @@ public final class BlocksHandler {
     private final Map<String, KeepBlocksReply> byNode = new TreeMap<>();
     private final Map<String, String> silent = new TreeMap<>();
 
-    /** Null when the member does not answer; the first reason is kept. */
+    /** Returns null when the member does not answer, and keeps the first reason. */
     <T> @Nullable T ask(Member member, Question<T> question) {
       String reason = member.absence();
       if (reason.isEmpty()) {

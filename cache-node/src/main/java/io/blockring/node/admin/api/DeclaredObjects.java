@@ -50,8 +50,8 @@ public final class DeclaredObjects {
   }
 
   /**
-   * For operators. A request that names an owner speaks for that owner's document, and what it says
-   * is remembered as applied; one that names none changes things by hand, which shows as drift.
+   * A request that names an owner speaks for that owner's document, and what it says is remembered
+   * as applied; one that names none changes things by hand, which shows as drift.
    */
   public List<Route> routes() {
     return List.of(
@@ -109,7 +109,7 @@ public final class DeclaredObjects {
     };
   }
 
-  /** By kind and name; also what is missing. */
+  /** Returns all objects by kind and name, those that were removed by hand included. */
   public List<DeclaredObject> all() {
     List<DeclaredObject> all = new ArrayList<>();
     kinds.forEach(
@@ -166,7 +166,7 @@ public final class DeclaredObjects {
   }
 
   /**
-   * Makes it so.
+   * Declares an object, or changes it.
    *
    * @param owner empty for a change by hand
    * @param settings all of them: a missing key has its default
@@ -230,7 +230,7 @@ public final class DeclaredObjects {
     return change(kind, name, applied == null ? "" : applied.getOwner(), Change.REMOVED, List.of());
   }
 
-  /** By hand everything may be changed; documents keep to their own. */
+  /** A change by hand may touch anything. A document may touch only its owner's objects. */
   private @Nullable DeclaredRecord requireOwned(Kind kind, String name, String owner)
       throws OperationException {
     DeclaredRecord applied = applied(kind, name);

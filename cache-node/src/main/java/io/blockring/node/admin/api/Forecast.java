@@ -1,14 +1,13 @@
 package io.blockring.node.admin.api;
 
 import io.blockring.client.units.ByteSize;
-import io.blockring.node.admin.http.Percent;
 import io.blockring.ring.MemberLoad;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.store.BlockStore;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.PlannedShare;
 import io.blockring.wire.v1.RingPlan;
+import io.blockring.wire.v1.StatsSample;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,9 +18,9 @@ import org.roaringbitmap.RoaringBitmap;
 /**
  * What it costs to go from one ring to another, from what the members have now. Pure arithmetic.
  *
- * <p>What a member has is taken to be spread evenly over the slots that it owns or holds; the slots
- * of one that does not answer have the mean of the others. Local copies never count. Full disks are
- * normal for a cache, so only pins without room make a change impossible.
+ * <p>It assumes that a member's bytes are spread evenly over the slots that it owns or holds. A
+ * silent member's slots get the mean of the others. Local copies never count. Full disks are normal
+ * for a cache, so only pins without room make a change impossible.
  */
 final class Forecast {
 
@@ -37,11 +36,11 @@ final class Forecast {
 
   private final Ring before;
   private final Ring after;
-  private final Map<String, FigureSample> stores;
+  private final Map<String, StatsSample> stores;
   private final Map<String, Integer> slotsBefore;
   private final Map<String, Integer> slotsAfter;
 
-  /** By member, those that do not occur have none. */
+  /** These three hold bytes by member. A member that is missing has none. */
   private final Map<String, Double> out = new HashMap<>();
 
   private final Map<String, Double> in = new HashMap<>();
@@ -51,7 +50,7 @@ final class Forecast {
   private int movedSlots;
 
   private Forecast(
-      Ring before, Ring after, Map<String, FigureSample> stores, Map<String, RoaringBitmap> held) {
+      Ring before, Ring after, Map<String, StatsSample> stores, Map<String, RoaringBitmap> held) {
     this.before = before;
     this.after = after;
     this.stores = stores;
@@ -61,14 +60,14 @@ final class Forecast {
   }
 
   /**
-   * @param stores of the members that answer, and of those that are new
+   * @param stores the stats of the members that answer, and of new members
    * @param held slots that members have blocks of without owning them, by member
-   * @param rateBytes at which each member gives away, a second
+   * @param rateBytes the bytes per second that each member hands off
    */
   static RingPlan of(
       Ring before,
       Ring after,
-      Map<String, FigureSample> stores,
+      Map<String, StatsSample> stores,
       Map<String, RoaringBitmap> held,
       long rateBytes) {
     return new Forecast(before, after, stores, held).plan(rateBytes);
@@ -82,7 +81,7 @@ final class Forecast {
     return slots;
   }
 
-  /** Bytes of a slot, by the index of its owner before. */
+  /** Returns the bytes in one slot of each owner of the old ring, by the owner's index. */
   private double[] densities(Map<String, RoaringBitmap> held) {
     List<RingMember> owners = before.owningMembers();
     double[] densities = new double[owners.size()];
@@ -90,7 +89,7 @@ final class Forecast {
     long allSlots = 0;
     for (int i = 0; i < densities.length; i++) {
       String id = owners.get(i).id();
-      FigureSample store = stores.get(id);
+      StatsSample store = stores.get(id);
       if (store != null) {
         int heldSlots = held.getOrDefault(id, new RoaringBitmap()).getCardinality();
         int slots = slotsBefore.getOrDefault(id, 0) + heldSlots;
@@ -119,7 +118,7 @@ final class Forecast {
       if (stores.containsKey(from)) {
         toMove += densities[owner];
         out.merge(from, densities[owner], Double::sum);
-        FigureSample store = stores.get(from);
+        StatsSample store = stores.get(from);
         double pins =
             densities[owner] * store.getStorePinnedBytes() / Math.max(1, ownedBytes(store));
         pinsIn.merge(from, -pins, Double::sum);
@@ -151,7 +150,7 @@ final class Forecast {
 
   private PlannedShare share(String id) {
     int slots = before.parameters().slotCount();
-    FigureSample store = stores.get(id);
+    StatsSample store = stores.get(id);
     PlannedShare.Builder share =
         PlannedShare.newBuilder()
             .setId(id)
@@ -178,16 +177,16 @@ final class Forecast {
         .orElse(0);
   }
 
-  private long bytesAfter(String id, FigureSample store) {
+  private long bytesAfter(String id, StatsSample store) {
     return ownedBytes(store) - bytes(out, id) + bytes(in, id);
   }
 
-  static long ownedBytes(FigureSample store) {
+  static long ownedBytes(StatsSample store) {
     return store.getStoreUsedBytes() - store.getStoreCopyBytes();
   }
 
   private long evictedBytes(PlannedShare member) {
-    FigureSample store = member.getStats();
+    StatsSample store = member.getStats();
     return member.hasStats()
         ? Math.max(0, bytesAfter(member.getId(), store) - store.getStoreCapacityBytes())
         : 0;
@@ -197,7 +196,7 @@ final class Forecast {
     return Math.round(moved.getOrDefault(id, 0.0));
   }
 
-  /** Empty when the pins have room, or their new owners do not answer. */
+  /** Returns an empty text when the pins have room, or their new owners do not answer. */
   private String refusal(List<PlannedShare> members) {
     if (after.isEmpty() && !before.isEmpty()) {
       return NO_OWNER;

@@ -2,7 +2,6 @@ package io.blockring.node.admin.api;
 
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
@@ -31,7 +30,7 @@ public final class NodesHandler {
   private final RingHandler ring;
 
   /**
-   * @param ring says whether what moves has room
+   * @param ring says whether the pinned blocks have room after a change
    */
   public NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring) {
     this.cluster = cluster;
@@ -96,7 +95,9 @@ public final class NodesHandler {
     return member;
   }
 
-  /** Synchronized with drain and remove: two changes must not each count on the other's node. */
+  /**
+   * It shares a lock with drain and remove, so that two changes cannot count on each other's node.
+   */
   private synchronized NodeStatus setWeight(Call call)
       throws OperationException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("weight", "force"));
@@ -158,7 +159,7 @@ public final class NodesHandler {
     return handoff(member(cluster.view(), node), gathered);
   }
 
-  /** How far a member is with giving blocks away; of one that does not answer nothing is known. */
+  /** Returns how far a member is with its handoff. A silent member has an empty progress. */
   static HandoffProgress handoff(Member member, Gatherer.Gathered gathered) {
     Stats stats = gathered.byNode().get(member.id());
     HandoffProgress.Builder progress =
@@ -266,7 +267,7 @@ public final class NodesHandler {
     return node.build();
   }
 
-  /** Why members ask all others before this one. */
+  /** Says why members ask this one last. */
   private static String askedLast(Member member, Gatherer.Gathered gathered) {
 
     List<String> reasons = new ArrayList<>();

@@ -65,7 +65,7 @@ public final class OriginProbe {
     return probe(url, settings, new OriginCounters(), deadlineNanos);
   }
 
-  /** The same, and counts the requests and their outcomes. */
+  /** Probes as the other method does, and counts the requests and their outcomes. */
   public static OriginFindings probe(
       String url, OriginSettings settings, OriginCounters counters, long deadlineNanos) {
     OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
@@ -123,7 +123,7 @@ public final class OriginProbe {
     try (Origin.Body body =
         origin.getRange(entry.name(), identity, object.size(), 0, length, deadlineNanos)) {
       while (bytes.hasRemaining() && body.read(bytes) >= 0) {
-        // until it is full
+        // The reads fill the buffer.
       }
     }
     return "%d of %d bytes of '%s'".formatted(bytes.position(), object.size(), entry.name());

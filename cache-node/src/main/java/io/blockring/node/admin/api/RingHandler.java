@@ -2,7 +2,6 @@ package io.blockring.node.admin.api;
 
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.Percent;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
@@ -13,11 +12,11 @@ import io.blockring.node.volumes.OperationException;
 import io.blockring.ring.MemberLoad;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.RingPlan;
 import io.blockring.wire.v1.RingShare;
 import io.blockring.wire.v1.RingStatus;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsSample;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -26,20 +25,12 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.roaringbitmap.RoaringBitmap;
 
-/** The ring as it is, and as it would be after a change of its members. */
-public final class RingHandler {
-  private final Cluster cluster;
-  private final Gatherer gatherer;
-  private final long rateBytes;
-
-  /**
-   * @param rateBytes at which a member is taken to give blocks away, a second
-   */
-  public RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
-    this.cluster = cluster;
-    this.gatherer = gatherer;
-    this.rateBytes = rateBytes;
-  }
+/**
+ * Shows the ring as it is, and as it would be after a change of its members.
+ *
+ * @param rateBytes the bytes per second that a forecast assumes for each member's handoff
+ */
+public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
 
   public List<Route> routes() {
     return List.of(
@@ -81,7 +72,7 @@ public final class RingHandler {
     view.member(id).ifPresent(known -> share.setHandoff(NodesHandler.handoff(known, gathered)));
     Stats stats = gathered.byNode().get(id);
     if (stats != null) {
-      FigureSample latest = ClusterSeries.latest(stats);
+      StatsSample latest = ClusterSeries.latest(stats);
       long expected = Math.round(bytesOfSlot * load.slots());
       share
           .setStats(latest)
@@ -91,7 +82,7 @@ public final class RingHandler {
     return share.build();
   }
 
-  /** Of parameters that are lists with commas: neither ids nor numbers have any. */
+  /** Each parameter is a list with commas, which neither ids nor numbers contain. */
   private RingPlan plan(Call call) throws OperationException, InterruptedException {
     ClusterView view = cluster.view();
     Map<String, RingMember> members = members(view);
@@ -124,14 +115,14 @@ public final class RingHandler {
     return plan(view, members);
   }
 
-  /** By their records: the ring in use may be half a second behind them. */
+  /** Reads the members' records, because the ring in use may be half a second behind them. */
   private static Map<String, RingMember> members(ClusterView view) {
     Map<String, RingMember> members = new TreeMap<>();
     view.members().forEach(member -> members.put(member.id(), weighing(member, member.weight())));
     return members;
   }
 
-  /** A member as it is in the ring when it has this weight. */
+  /** Returns the member as the ring would have it with this weight. */
   static RingMember weighing(Member member, int weight) {
     return new RingMember(member.id(), member.isDraining() ? 0 : weight, member.zone());
   }
@@ -159,14 +150,14 @@ public final class RingHandler {
 
   private RingPlan plan(ClusterView view, Map<String, RingMember> members)
       throws OperationException, InterruptedException {
-    Map<String, FigureSample> stores = new HashMap<>();
+    Map<String, StatsSample> stores = new HashMap<>();
     gatherer.recent().byNode().forEach((id, all) -> stores.put(id, ClusterSeries.latest(all)));
     Map<String, RingMember> before = members(view);
     for (RingMember member : members.values()) {
       if (!before.containsKey(member.id())) {
         // Weights are GiB of SSD unless somebody pinned them.
         long budget = (long) member.weight() << 30;
-        stores.put(member.id(), FigureSample.newBuilder().setStoreCapacityBytes(budget).build());
+        stores.put(member.id(), StatsSample.newBuilder().setStoreCapacityBytes(budget).build());
       }
     }
     try {

@@ -14,10 +14,10 @@ import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.ClusterStatus;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.History;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,24 +26,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** How the cluster is, as this node sees it: the stats, and what is not as it should be. */
+/** Shows the cluster as this node sees it: its stats and its problems. */
 public final class StatusHandler {
   private final String clusterName;
   private final Cluster cluster;
   private final Gatherer gatherer;
-  private final Supplier<FigureSample> own;
+  private final Supplier<StatsSample> own;
   private final List<Supplier<List<Problem>>> more;
   private final long startedNanos = System.nanoTime();
 
   /**
-   * @param own stats of this node, as of now
-   * @param more problems that the whole cluster knows of
+   * @param own gives the current stats of this node
+   * @param more gives the problems that every member knows, such as those of warm sets
    */
   public StatusHandler(
       String clusterName,
       Cluster cluster,
       Gatherer gatherer,
-      Supplier<FigureSample> own,
+      Supplier<StatsSample> own,
       List<Supplier<List<Problem>>> more) {
     this.clusterName = clusterName;
     this.cluster = cluster;
@@ -84,7 +84,7 @@ public final class StatusHandler {
         .build();
   }
 
-  /** Messages name objects of all volumes, subjects volumes: a key with paths sees only its own. */
+  /** A message may name any object, so a key with paths gets none, and only its own subjects. */
   private static Problem shownTo(ApiKey asker, Problem problem) {
     return asker.isLimited()
         ? problem.toBuilder()
@@ -266,7 +266,7 @@ public final class StatusHandler {
     return millis / 1_000 + " s";
   }
 
-  /** Of the jar this runs from. */
+  /** Returns the version of the jar that this node runs from. */
   public static String version() {
     String version = StatusHandler.class.getPackage().getImplementationVersion();
     return version == null ? "development" : version;

@@ -10,6 +10,7 @@ import io.blockring.node.volumes.Mirrors;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.VolumeStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,7 @@ public record VolumesHandler(
         Route.of("POST", "origin-probe", call -> OriginProbe.answer(call, allowed)));
   }
 
-  private Map<String, List<io.blockring.wire.v1.Volume>> volumes(Call call) {
+  private Map<String, List<VolumeStatus>> volumes(Call call) {
     return Map.of(
         "volumes",
         volumes.all().stream()
@@ -36,7 +37,7 @@ public record VolumesHandler(
             .toList());
   }
 
-  private io.blockring.wire.v1.Volume message(Volume volume) {
+  private VolumeStatus message(Volume volume) {
     long bypassUntil = cluster.view().bypasses().getOrDefault(volume.name(), 0L);
     VolumeSettings settings = volume.settings();
     return ControlWire.wire(volume.info(), bypassUntil).toBuilder()
@@ -48,7 +49,7 @@ public record VolumesHandler(
         .build();
   }
 
-  private io.blockring.wire.v1.Volume setBypass(Call call) throws OperationException {
+  private VolumeStatus setBypass(Call call) throws OperationException {
     Call.Fields fields = call.fields(Set.of("on", "forSeconds"));
     Duration length = fields.flag("on") ? fields.seconds("forSeconds", 1) : Duration.ZERO;
     String name = call.variable("volume");

@@ -50,7 +50,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace) {
       VolumePath.of(namespace, call.asker(), "paths", path);
     }
     if (sent.getDryRun() || sent.getVerify()) {
-      // It looks once, and must not take the place of a set that is kept under this name.
+      // A dry run looks only once, and must not replace a stored set of this name.
       sent.clearName().clearKeep().clearSchedule().clearTtlSeconds();
     }
     boolean isNamed = !sent.getName().isEmpty();

@@ -1,6 +1,7 @@
 /**
- * What operators ask of a running node, answered: the state of the cluster, changes to it,
- * warm-ups. Knows nothing of HTTP; {@code node.http.admin} speaks it.
+ * The handlers of {@code docs/reference/admin-api.md}, one for each subject. A handler checks its
+ * input, calls the rooms below and shapes the answer. Sockets and threads belong to {@code
+ * admin.http}.
  */
 @NullMarked
 package io.blockring.node.admin.api;

@@ -17,10 +17,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may ask what at the admin port. A web page that somebody has open may send requests here too:
- * what it can do without a key is stopped by the names in Host and Origin. Safe for many threads.
+ * Decides who may ask what at the admin port. A web page in somebody's browser can send requests
+ * here too, so a node without keys checks the headers Host and Origin. Safe for many threads.
  */
 public final class AdminAccess {
+  /**
+   * A sender of events may show this header in place of a key: {@code sha256=} and an HMAC of the
+   * body in hex.
+   */
+  public static final String SIGNATURE_HEADER = "x-blockring-signature";
+
+  static final String EVENTS = "/api/v1/events";
+
   private static final String BEARER = "bearer ";
   private static final String BASIC = "basic ";
 
@@ -43,7 +51,7 @@ public final class AdminAccess {
   private final FailedLogins failedLogins = new FailedLogins("admin", System::nanoTime);
 
   /**
-   * @param keys as they are now; without any, everybody may do everything
+   * @param keys gives the current keys; without any, everybody may do everything
    * @param areMetricsOpen whether metrics need no token
    * @param hostNames checked while there are no keys
    */
@@ -76,7 +84,7 @@ public final class AdminAccess {
    * @return as {@link EventSecret#isSigned} takes it; null when there is none
    */
   static @Nullable String eventProof(HttpServerRequest request, Route route) {
-    if (!route.template().equals(ListingHandler.EVENTS)) {
+    if (!route.template().equals(EVENTS)) {
       return null;
     }
     String secret = request.getParam("token");
@@ -84,7 +92,7 @@ public final class AdminAccess {
     if (secret == null && authorization.toLowerCase(Locale.ROOT).startsWith(BASIC)) {
       secret = password(authorization.substring(BASIC.length()).strip());
     }
-    String signature = request.getHeader(AdminExchange.SIGNATURE_HEADER);
+    String signature = request.getHeader(SIGNATURE_HEADER);
     return signature != null || secret == null ? signature : EventSecret.PLAIN + secret;
   }
 
@@ -128,7 +136,7 @@ public final class AdminAccess {
             ? now.ofToken(authorization.substring(BEARER.length()).strip())
             : null;
     if (found == null) {
-      // Only now: wrong guesses must not lock out other callers at the same address.
+      // The limit comes after the check, so wrong guesses lock out no other caller at that address.
       throw failedLogin(
           request,
           new OperationException(

@@ -29,14 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One request and its answer. The response is touched on the connection's event loop only; {@link
- * #isAnswered} too, so the first of the handler's thread and the deadline's timer answers, once.
+ * One request and its answer. Only the connection's event loop touches the response and {@link
+ * #isAnswered}. So either the handler or the deadline's timer answers, never both.
  */
 final class AdminExchange {
   static final String DEADLINE_HEADER = "x-blockring-deadline-millis";
-
-  /** HMAC-SHA256 of the body, {@code sha256=} and hex digits: in place of a key. */
-  static final String SIGNATURE_HEADER = "x-blockring-signature";
 
   static final String TRACE_HEADER = "x-blockring-trace-id";
 
@@ -142,7 +139,7 @@ final class AdminExchange {
 
   /** SNS sends its JSON as text/plain. A page of another site cannot set this header either. */
   private boolean isFromSns() {
-    return ListingHandler.EVENTS.equals(request.path())
+    return AdminAccess.EVENTS.equals(request.path())
         && request.getHeader("x-amz-sns-message-type") != null;
   }
 
@@ -244,8 +241,7 @@ final class AdminExchange {
       return;
     }
     // The signature of an event is not checked yet, so a stranger could fill the log here.
-    if (!found.route.method().equals("GET")
-        && !found.route.template().equals(ListingHandler.EVENTS)) {
+    if (!found.route.method().equals("GET") && !found.route.template().equals(AdminAccess.EVENTS)) {
       LOG.info(
           "{} {} by {} from {}, trace {}",
           request.method(),
@@ -273,7 +269,7 @@ final class AdminExchange {
     }
   }
 
-  /** Null when nothing is left to be sent. */
+  /** Returns null when nothing is left to be sent. */
   private @Nullable Reply replyOf(Route route, Call call) {
     try {
       Object answer = route.handler().answer(call);
@@ -301,7 +297,7 @@ final class AdminExchange {
     }
   }
 
-  /** On the event loop. What comes after the first answer is dropped. */
+  /** Runs on the event loop. It drops every answer but the first. */
   private boolean send(Reply reply) {
     if (!claimAnswer()) {
       return false;
@@ -343,7 +339,7 @@ final class AdminExchange {
   }
 
   /**
-   * On the event loop.
+   * Runs on the event loop.
    *
    * @return whether the caller is the one who answers
    */

@@ -4,31 +4,30 @@ import io.blockring.node.config.LimitSettings;
 import io.blockring.node.volumes.VolumePath;
 import java.time.Duration;
 
-/** What the admin API takes at most. In {@code docs/reference/admin-api.md}, checked by a test. */
+/** The limits of the admin API. A test holds {@code docs/reference/admin-api.md} against them. */
 public final class AdminLimits {
   public static final int MAX_BODY_BYTES = 256 * 1024;
 
-  /** Request line and headers, each. */
+  /** The limit for the request line, and again for the headers. */
   public static final int MAX_HEADER_BYTES = 16 * 1024;
 
   public static final int MAX_CONNECTIONS = LimitSettings.ADMIN_CONNECTIONS;
 
-  /** Requests of the API under way at once. */
+  /** The number of concurrent requests to the API. */
   public static final int MAX_REQUESTS = 64;
 
-  /** Objects being read at once. */
+  /** The number of concurrent downloads. */
   public static final int MAX_STREAMS = 16;
 
-  /** Requests of gates under way at once. */
+  /** The number of concurrent requests from gates. */
   public static final int MAX_GATES = 32;
 
-  /** Requests for metrics and readiness under way at once. */
+  /** The number of concurrent requests for metrics and readiness. */
   public static final int MAX_PROBES = 8;
 
   /** How far back the history goes. */
   public static final Duration MAX_HISTORY = Duration.ofHours(1);
 
-  /** Bytes of a path's UTF-8. */
   public static final int MAX_PATH_BYTES = VolumePath.MAX_BYTES;
 
   public static final int MAX_LIST_ENTRIES = 10_000;
@@ -40,7 +39,7 @@ public final class AdminLimits {
   public static final int MAX_WARMUPS_SHOWN = 1000;
   public static final int MAX_WEIGHT = 1_000_000;
 
-  /** Of a maintenance or a bypass. */
+  /** The longest maintenance or bypass. */
   public static final Duration MAX_FOR = Duration.ofDays(7);
 
   public static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(30);

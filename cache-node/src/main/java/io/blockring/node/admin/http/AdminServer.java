@@ -138,10 +138,10 @@ public final class AdminServer implements AutoCloseable {
 
   /**
    * The console's files below {@code /ui/}: some hundred KiB in memory, the same for everyone. They
-   * hold no stats, so they need no token; what they show they ask the API for.
+   * contain no data of the cluster, so they need no token.
    */
   private static final class ConsolePages {
-    /** Only files of this node are loaded and asked, none may frame the page. */
+    /** The page may load from this node only, and no other page may frame it. */
     private static final List<Reply.Header> HEADERS =
         List.of(
             new Reply.Header(

@@ -119,7 +119,7 @@ public record Call(
   }
 
   /** Parses an input that must be a JSON object. */
-  static JsonNode object(String input, byte[] json) throws OperationException {
+  public static JsonNode object(String input, byte[] json) throws OperationException {
     JsonNode tree;
     try {
       tree = JSON.readTree(json);

@@ -1,8 +1,8 @@
 package io.blockring.node.admin.stats;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,39 +20,39 @@ public final class ClusterSeries {
   private ClusterSeries() {}
 
   /** Returns a node's newest sample; all counters are 0 if it did not answer. */
-  public static FigureSample latest(@Nullable Stats stats) {
+  public static StatsSample latest(@Nullable Stats stats) {
     return stats == null || stats.getSamplesCount() == 0
-        ? FigureSample.getDefaultInstance()
+        ? StatsSample.getDefaultInstance()
         : stats.getSamples(stats.getSamplesCount() - 1);
   }
 
   /** Returns the sum of the newest samples. Each node counts from its own start. */
-  public static FigureSample sum(Gatherer.Gathered gathered) {
+  public static StatsSample sum(Gatherer.Gathered gathered) {
     return gathered.byNode().values().stream()
         .map(ClusterSeries::latest)
         .reduce((one, other) -> combined(one, other, Long::sum))
-        .orElse(FigureSample.getDefaultInstance());
+        .orElse(StatsSample.getDefaultInstance());
   }
 
   /**
    * Returns one point for each finished step of the window in which any node lived. A point has the
    * time of its step's end, what was counted during the step, and the stores' stats at the end.
    */
-  public static List<FigureSample> points(Gatherer.Gathered gathered, Duration window) {
+  public static List<StatsSample> points(Gatherer.Gathered gathered, Duration window) {
     long step = SampleHistory.STEP.toMillis();
-    List<NavigableMap<Long, FigureSample>> nodes =
+    List<NavigableMap<Long, StatsSample>> nodes =
         gathered.byNode().values().stream()
             .map(stats -> samples(stats, gathered.epochMillis()))
             .filter(samples -> !samples.isEmpty())
             .toList();
     long end = gathered.epochMillis() / step * step;
     long begin = end - window.toMillis() / step * step;
-    List<FigureSample> points = new ArrayList<>();
+    List<StatsSample> points = new ArrayList<>();
     for (long at = begin + step; at <= end; at += step) {
-      FigureSample sum = null;
-      for (NavigableMap<Long, FigureSample> node : nodes) {
+      StatsSample sum = null;
+      for (NavigableMap<Long, StatsSample> node : nodes) {
         if (at > node.firstKey()) {
-          FigureSample part = since(counters(node, at - step), counters(node, at));
+          StatsSample part = since(counters(node, at - step), counters(node, at));
           sum = sum == null ? part : combined(sum, part, Long::sum);
         }
       }
@@ -64,15 +64,15 @@ public final class ClusterSeries {
   }
 
   /** Returns a node's samples by their time, shifted so that the newest one has the given time. */
-  private static NavigableMap<Long, FigureSample> samples(Stats stats, long epochMillis) {
+  private static NavigableMap<Long, StatsSample> samples(Stats stats, long epochMillis) {
     long shift = epochMillis - latest(stats).getEpochMillis();
-    NavigableMap<Long, FigureSample> samples = new TreeMap<>();
+    NavigableMap<Long, StatsSample> samples = new TreeMap<>();
     stats.getSamplesList().forEach(sample -> samples.put(sample.getEpochMillis() + shift, sample));
     return samples;
   }
 
   /** Interpolates the counters at a moment. Outside the samples, the nearest one counts. */
-  private static FigureSample counters(NavigableMap<Long, FigureSample> samples, long millis) {
+  private static StatsSample counters(NavigableMap<Long, StatsSample> samples, long millis) {
     var before = Objects.requireNonNullElse(samples.floorEntry(millis), samples.firstEntry());
     var after = samples.higherEntry(millis);
     if (after == null || millis <= before.getKey()) {
@@ -84,7 +84,7 @@ public final class ClusterSeries {
   }
 
   /** Returns what was counted between two samples; the store's stats are those of the later one. */
-  private static FigureSample since(FigureSample earlier, FigureSample later) {
+  private static StatsSample since(StatsSample earlier, StatsSample later) {
     return combined(later, earlier, (now, then) -> now - then).toBuilder()
         .setStoreBlocks(later.getStoreBlocks())
         .setStoreBytes(later.getStoreBytes())
@@ -95,15 +95,14 @@ public final class ClusterSeries {
         .build();
   }
 
-  private static FigureSample at(FigureSample sample, long epochMillis) {
+  private static StatsSample at(StatsSample sample, long epochMillis) {
     return sample.toBuilder().setEpochMillis(epochMillis).build();
   }
 
   /** Combines two samples field by field. The result has the time of the first. */
-  private static FigureSample combined(
-      FigureSample one, FigureSample other, LongBinaryOperator by) {
-    FigureSample.Builder result = FigureSample.newBuilder();
-    for (FieldDescriptor field : FigureSample.getDescriptor().getFields()) {
+  private static StatsSample combined(StatsSample one, StatsSample other, LongBinaryOperator by) {
+    StatsSample.Builder result = StatsSample.newBuilder();
+    for (FieldDescriptor field : StatsSample.getDescriptor().getFields()) {
       result.setField(
           field, by.applyAsLong((long) one.getField(field), (long) other.getField(field)));
     }

@@ -8,12 +8,12 @@ import io.blockring.node.read.fill.TierCounts;
 import io.blockring.store.BlockStore;
 import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.DiskStatus;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.StatsSample;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
 import java.util.List;
@@ -70,11 +70,11 @@ public record LocalStats(
   }
 
   /** Takes a sample of what readers got from this node and of what its store holds. */
-  public static FigureSample counted(
+  public static StatsSample counted(
       long epochMillis, BlockStore store, ReadCounters reads, FillCounters fills) {
     StoreStatistics stored = store.statistics();
     TierCounts bytes = reads.bytes();
-    return FigureSample.newBuilder()
+    return StatsSample.newBuilder()
         .setEpochMillis(epochMillis)
         .setDeliveredBytes(bytes.forReaders(TierName.values()))
         .setMemoryBytes(bytes.forReaders(TierName.MEMORY))

@@ -2,7 +2,7 @@ package io.blockring.node.admin.stats;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,12 +24,12 @@ public final class SampleHistory implements AutoCloseable {
 
   private static final int CAPACITY = (int) KEPT.dividedBy(STEP) + 1;
 
-  private final LongFunction<FigureSample> counters;
+  private final LongFunction<StatsSample> counters;
   private final LongSupplier clockMillis;
 
   // The oldest sample is first.
   @GuardedBy("this")
-  private final Deque<FigureSample> samples = new ArrayDeque<>(CAPACITY);
+  private final Deque<StatsSample> samples = new ArrayDeque<>(CAPACITY);
 
   private final PeriodicTask task =
       PeriodicTask.onVirtualThread("stats-history", STEP, this::sample);
@@ -38,10 +38,10 @@ public final class SampleHistory implements AutoCloseable {
    * @param counters takes a sample and stamps it with its argument; must not block
    * @param clockMillis the time of day, but never set back
    */
-  public SampleHistory(LongFunction<FigureSample> counters, LongSupplier clockMillis) {
+  public SampleHistory(LongFunction<StatsSample> counters, LongSupplier clockMillis) {
     this.counters = counters;
     this.clockMillis = clockMillis;
-    keep(FigureSample.newBuilder().setEpochMillis(clockMillis.getAsLong()).build());
+    keep(StatsSample.newBuilder().setEpochMillis(clockMillis.getAsLong()).build());
   }
 
   /** Begins to take samples by itself. */
@@ -50,7 +50,7 @@ public final class SampleHistory implements AutoCloseable {
   }
 
   /** Takes a sample without keeping it. */
-  public FigureSample now() {
+  public StatsSample now() {
     return counters.apply(clockMillis.getAsLong());
   }
 
@@ -59,7 +59,7 @@ public final class SampleHistory implements AutoCloseable {
     keep(now());
   }
 
-  private synchronized void keep(FigureSample sample) {
+  private synchronized void keep(StatsSample sample) {
     if (samples.size() == CAPACITY) {
       samples.removeFirst();
     }
@@ -70,12 +70,12 @@ public final class SampleHistory implements AutoCloseable {
    * Returns the samples of a window, the oldest first. The list begins just before the window and
    * ends with a new sample, so each moment of the window lies between two samples.
    */
-  public List<FigureSample> last(Duration window) {
-    FigureSample now = now();
+  public List<StatsSample> last(Duration window) {
+    StatsSample now = now();
     long oldest = now.getEpochMillis() - window.toMillis();
-    List<FigureSample> last = new ArrayList<>();
+    List<StatsSample> last = new ArrayList<>();
     synchronized (this) {
-      for (FigureSample sample : samples.reversed()) {
+      for (StatsSample sample : samples.reversed()) {
         last.addFirst(sample);
         if (sample.getEpochMillis() <= oldest) {
           break;

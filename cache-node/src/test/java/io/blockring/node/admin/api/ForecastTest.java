@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.PlannedShare;
 import io.blockring.wire.v1.RingPlan;
+import io.blockring.wire.v1.StatsSample;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +29,7 @@ class ForecastTest {
     for (int round = 0; round < 50; round++) {
       Ring before = Ring.of(PARAMETERS, members(random, 8));
       Ring after = Ring.of(PARAMETERS, members(random, 8));
-      Map<String, FigureSample> stores = new HashMap<>();
+      Map<String, StatsSample> stores = new HashMap<>();
       Map<String, RoaringBitmap> held = new HashMap<>();
       // Each owner of slots has 1 MiB times its number in every slot that it owns or holds.
       for (RingMember member : before.members()) {
@@ -72,7 +72,7 @@ class ForecastTest {
   }
 
   private static RingPlan drainOfFullNodes(long copyGib, long pinnedGib) {
-    FigureSample full =
+    StatsSample full =
         store(100 * GIB, 100 * GIB).toBuilder()
             .setStoreCopyBytes(copyGib * GIB)
             .setStorePinnedBytes(pinnedGib * GIB)
@@ -156,16 +156,16 @@ class ForecastTest {
     return Ring.of(PARAMETERS, members);
   }
 
-  private static FigureSample store(long bytes, long budgetBytes) {
-    return FigureSample.newBuilder()
+  private static StatsSample store(long bytes, long budgetBytes) {
+    return StatsSample.newBuilder()
         .setStoreUsedBytes(bytes)
         .setStoreCapacityBytes(budgetBytes)
         .build();
   }
 
   /** Each of a budget of 100 GiB. */
-  private static Map<String, FigureSample> stores(Object... idsAndGib) {
-    Map<String, FigureSample> stores = new HashMap<>();
+  private static Map<String, StatsSample> stores(Object... idsAndGib) {
+    Map<String, StatsSample> stores = new HashMap<>();
     for (int i = 0; i < idsAndGib.length; i += 2) {
       stores.put((String) idsAndGib[i], store((Integer) idsAndGib[i + 1] * GIB, 100 * GIB));
     }

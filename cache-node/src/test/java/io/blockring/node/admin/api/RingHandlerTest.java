@@ -13,11 +13,11 @@ import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.security.ApiKey;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.RingPlan;
 import io.blockring.wire.v1.RingShare;
 import io.blockring.wire.v1.RingStatus;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsSample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,8 +53,8 @@ class RingHandlerTest {
             System::nanoTime,
             System::currentTimeMillis);
     cluster.start(() -> 8, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
-    FigureSample half =
-        FigureSample.newBuilder().setStoreUsedBytes(4 * GIB).setStoreCapacityBytes(8 * GIB).build();
+    StatsSample half =
+        StatsSample.newBuilder().setStoreUsedBytes(4 * GIB).setStoreCapacityBytes(8 * GIB).build();
     Stats stats = Stats.newBuilder().addSamples(half).build();
     Gatherer gatherer =
         new Gatherer(

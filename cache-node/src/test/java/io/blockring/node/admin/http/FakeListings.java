@@ -2,7 +2,8 @@ package io.blockring.node.admin.http;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.node.admin.http.BucketEvents.ChangedObject;
+import io.blockring.node.admin.api.BucketEvents.ChangedObject;
+import io.blockring.node.admin.api.ListingOperations;
 import io.blockring.node.config.security.EventSecret;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.RefusedKey;

@@ -4,6 +4,7 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.admin.api.EmptyCluster;
+import io.blockring.node.admin.api.ListingHandler;
 import io.blockring.node.admin.api.NodesHandler;
 import io.blockring.node.admin.api.RingHandler;
 import io.blockring.node.admin.api.StatusHandler;
@@ -39,10 +40,10 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Examination;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.Problem;
+import io.blockring.wire.v1.StatsSample;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,7 +126,7 @@ final class LoneNode implements AutoCloseable {
                         "models",
                         cluster,
                         gatherer,
-                        FigureSample::getDefaultInstance,
+                        StatsSample::getDefaultInstance,
                         List.of(() -> problems))
                     .routes(),
                 new NodesHandler(cluster, gatherer, ring).routes(),

@@ -2,8 +2,8 @@ package io.blockring.node.admin.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ class ClusterSeriesTest {
     for (int i = 0; i < agesAndSsdBytes.length; i += 2) {
       long bytes = agesAndSsdBytes[i + 1];
       stats.addSamples(
-          FigureSample.newBuilder()
+          StatsSample.newBuilder()
               .setEpochMillis(1_000_000 - agesAndSsdBytes[i]) // by a clock of its own
               .setDeliveredBytes(bytes)
               .setSsdBytes(bytes)
@@ -30,7 +30,7 @@ class ClusterSeriesTest {
     return stats.build();
   }
 
-  private static List<FigureSample> points(int seconds, Stats... nodes) {
+  private static List<StatsSample> points(int seconds, Stats... nodes) {
     Map<String, Stats> byNode = new java.util.TreeMap<>();
     for (Stats node : nodes) {
       byNode.put("node-" + byNode.size(), node);
@@ -42,24 +42,24 @@ class ClusterSeriesTest {
   @Test
   void sums_nodes_that_took_their_samples_at_different_times() {
     // Both deliver 100 bytes a second all the time.
-    List<FigureSample> points =
+    List<StatsSample> points =
         points(15, node(25_000, 0, 0, 2500), node(23_000, 0, 11_000, 1200, 1000, 2200, 0, 2300));
     assertThat(points)
-        .extracting(FigureSample::getEpochMillis)
+        .extracting(StatsSample::getEpochMillis)
         .containsExactly(NOW - 12_000, NOW - 7_000, NOW - 2_000);
-    assertThat(points).extracting(FigureSample::getDeliveredBytes).containsOnly(1000L);
-    assertThat(points).extracting(FigureSample::getOriginBytesForReaders).containsOnly(100L);
+    assertThat(points).extracting(StatsSample::getDeliveredBytes).containsOnly(1000L);
+    assertThat(points).extracting(StatsSample::getOriginBytesForReaders).containsOnly(100L);
     assertThat(points.getLast().getStoreCapacityBytes()).isEqualTo(2000);
     assertThat(points.getLast().getStoreBytes()).isEqualTo(2300 + 2100);
   }
 
   @Test
   void a_node_counts_from_its_start_on_and_steps_in_which_none_lived_are_left_out() {
-    List<FigureSample> points = points(30, node(9_000, 0, 0, 900));
+    List<StatsSample> points = points(30, node(9_000, 0, 0, 900));
     assertThat(points)
-        .extracting(FigureSample::getEpochMillis)
+        .extracting(StatsSample::getEpochMillis)
         .containsExactly(NOW - 7_000, NOW - 2_000);
-    assertThat(points).extracting(FigureSample::getDeliveredBytes).containsExactly(200L, 500L);
+    assertThat(points).extracting(StatsSample::getDeliveredBytes).containsExactly(200L, 500L);
     assertThat(points(30)).isEmpty();
     assertThat(points(30, Stats.getDefaultInstance())).isEmpty();
   }
@@ -80,9 +80,9 @@ class ClusterSeriesTest {
       samples.add(0L);
       samples.add(bytes);
       long[] flat = samples.stream().mapToLong(Long::longValue).toArray();
-      List<FigureSample> points = points(60, node(flat));
+      List<StatsSample> points = points(60, node(flat));
       long last = points.getLast().getStoreBytes();
-      assertThat(points.stream().mapToLong(FigureSample::getDeliveredBytes).sum()).isEqualTo(last);
+      assertThat(points.stream().mapToLong(StatsSample::getDeliveredBytes).sum()).isEqualTo(last);
       assertThat(last).isBetween(0L, bytes);
       assertThat(points).allSatisfy(point -> assertThat(point.getDeliveredBytes()).isNotNegative());
     }

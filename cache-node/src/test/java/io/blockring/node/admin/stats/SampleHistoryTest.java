@@ -2,7 +2,7 @@ package io.blockring.node.admin.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.wire.v1.FigureSample;
+import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,7 +12,7 @@ class SampleHistoryTest {
   private long delivered;
   private final SampleHistory history =
       new SampleHistory(
-          at -> FigureSample.newBuilder().setEpochMillis(at).setDeliveredBytes(delivered).build(),
+          at -> StatsSample.newBuilder().setEpochMillis(at).setDeliveredBytes(delivered).build(),
           () -> now);
 
   private void step(long bytes) {
@@ -26,7 +26,7 @@ class SampleHistoryTest {
     delivered = 7;
     now += 2000;
     assertThat(history.last(Duration.ofHours(1)))
-        .extracting(FigureSample::getEpochMillis, FigureSample::getDeliveredBytes)
+        .extracting(StatsSample::getEpochMillis, StatsSample::getDeliveredBytes)
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple(1_000_000L, 0L),
             org.assertj.core.groups.Tuple.tuple(1_002_000L, 7L));
@@ -38,8 +38,8 @@ class SampleHistoryTest {
       step(1);
     }
     now += 1000;
-    List<FigureSample> last = history.last(Duration.ofSeconds(10));
-    assertThat(last).extracting(FigureSample::getDeliveredBytes).containsExactly(8L, 9L, 10L, 10L);
+    List<StatsSample> last = history.last(Duration.ofSeconds(10));
+    assertThat(last).extracting(StatsSample::getDeliveredBytes).containsExactly(8L, 9L, 10L, 10L);
     assertThat(now - last.getFirst().getEpochMillis()).isEqualTo(11_000);
   }
 
@@ -48,11 +48,11 @@ class SampleHistoryTest {
     for (int i = 1; i <= 2000; i++) {
       step(1);
     }
-    List<FigureSample> all = history.last(Duration.ofDays(1));
+    List<StatsSample> all = history.last(Duration.ofDays(1));
     assertThat(all).hasSize(722);
     assertThat(all.getFirst().getDeliveredBytes()).isEqualTo(1280);
     assertThat(now - all.getFirst().getEpochMillis()).isEqualTo(SampleHistory.KEPT.toMillis());
     assertThat(all)
-        .isSortedAccordingTo(java.util.Comparator.comparingLong(FigureSample::getEpochMillis));
+        .isSortedAccordingTo(java.util.Comparator.comparingLong(StatsSample::getEpochMillis));
   }
 }

@@ -53,7 +53,6 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginSource;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
@@ -62,6 +61,7 @@ import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.StatsSample;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.Warmup;
 import java.io.IOException;
@@ -198,7 +198,7 @@ class ControlPortTest {
       throw new IllegalStateException("broken");
     }
     return Stats.newBuilder()
-        .addSamples(FigureSample.newBuilder().setEpochMillis(window.toMillis()))
+        .addSamples(StatsSample.newBuilder().setEpochMillis(window.toMillis()))
         .build();
   }
 
@@ -335,8 +335,13 @@ class ControlPortTest {
         .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(VOLUME, Long.MAX_VALUE));
     try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null)) {
       assertThat(watch.ring().fingerprint()).isEqualTo(topology.getRingFingerprint());
-      assertThat(watch.volumes()).containsExactly(ALIAS, VOLUME);
+      assertThat(watch.volumes()).containsExactly(immutable(ALIAS), immutable(VOLUME));
     }
+  }
+
+  private static VolumeInfo immutable(VolumeInfo volume) {
+    return new VolumeInfo(
+        volume.name(), volume.id(), volume.blockBytes(), volume.replicas(), Resolver.IMMUTABLE);
   }
 
   @Test
@@ -602,10 +607,10 @@ class ControlPortTest {
   }
 
   @Test
-  void figures_carry_the_window_there_and_the_samples_back() throws Exception {
+  void stats_carry_the_window_there_and_the_samples_back() throws Exception {
     StatsRequest request = StatsRequest.newBuilder().setWindowMillis(30_000).build();
     assertThat(client.stats(address, request, DEADLINE).getSamplesList())
-        .containsExactly(FigureSample.newBuilder().setEpochMillis(30_000).build());
+        .containsExactly(StatsSample.newBuilder().setEpochMillis(30_000).build());
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.blockring.wire.v1.BlockOffer;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
-import io.blockring.wire.v1.FigureSample;
 import io.blockring.wire.v1.ForgetKnownRequest;
 import io.blockring.wire.v1.HeldObjects;
 import io.blockring.wire.v1.KeepBlocksReply;
@@ -24,6 +23,7 @@ import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.StatsSample;
 import io.blockring.wire.v1.VersionOffer;
 import io.blockring.wire.v1.VersionOfferReply;
 import io.grpc.BindableService;
@@ -95,7 +95,7 @@ public class FakeMember {
       @Override
       public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
         ControlService.answer(
-            reply, () -> Stats.newBuilder().addSamples(FigureSample.getDefaultInstance()).build());
+            reply, () -> Stats.newBuilder().addSamples(StatsSample.getDefaultInstance()).build());
       }
 
       @Override

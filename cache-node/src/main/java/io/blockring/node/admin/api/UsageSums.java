@@ -1,4 +1,4 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.node.volumes.VolumePath;
@@ -38,7 +38,7 @@ final class UsageSums {
     }
   }
 
-  /** What was added. */
+  /** Returns the sums so far. */
   Usage status(String nextStartAfter, long asOfEpochMillis) {
     List<Usage.Directory> sums = new ArrayList<>();
     directories.forEach(
@@ -56,9 +56,9 @@ final class UsageSums {
   /**
    * Objects and bytes below a path.
    *
-   * @param directories each with what is in it and below
-   * @param nextStartAfter of the part that follows, whose stats are to be added; empty after the
-   *     last
+   * @param directories each sum includes the directories below
+   * @param nextStartAfter where the next part begins, whose sums the caller adds; empty after the
+   *     last part
    * @param asOfEpochMillis when the bucket was listed; 0 for now
    */
   record Usage(

@@ -1,9 +1,9 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.ListPage;
-import io.blockring.node.admin.http.ListingHandler.NameFilter;
+import io.blockring.node.admin.api.ListingHandler.NameFilter;
 import io.blockring.node.volumes.OperationException;
 import org.junit.jupiter.api.Test;
 

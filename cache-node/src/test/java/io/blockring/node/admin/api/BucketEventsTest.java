@@ -1,4 +1,4 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

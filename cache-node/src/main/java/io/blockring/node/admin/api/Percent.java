@@ -1,10 +1,10 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
-/** Parts of 100 with two digits after the point. */
+/** Computes percentages with two digits after the point. */
 public final class Percent {
   private Percent() {}
 
-  /** Rounded down, so that only the whole is 100; 100 of nothing. */
+  /** Rounds down, so that only the whole gives 100. An empty whole gives 100 too. */
   public static double of(long part, long whole) {
     return whole == 0 ? 100 : Math.floor(part * 10_000.0 / whole) / 100;
   }

@@ -1,8 +1,8 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.node.admin.http.BucketEvents.ChangedObject;
+import io.blockring.node.admin.api.BucketEvents.ChangedObject;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.Import;
 import java.util.List;

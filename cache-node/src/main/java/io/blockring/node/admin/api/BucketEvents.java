@@ -1,8 +1,9 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.blockring.node.admin.http.Call;
 import io.blockring.node.volumes.OperationException;
 import java.io.IOException;
 import java.net.URI;

@@ -1,8 +1,13 @@
-package io.blockring.node.admin.http;
+package io.blockring.node.admin.api;
 
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
+import io.blockring.node.admin.http.AdminAccess;
+import io.blockring.node.admin.http.AdminLimits;
+import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.Reply;
+import io.blockring.node.admin.http.Route;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
@@ -18,12 +23,10 @@ import java.util.Set;
 
 /** The endpoints that list names, imports, and events of buckets. */
 public record ListingHandler(ListingOperations listings, Namespace namespace) {
-  static final String EVENTS = "/api/v1/events";
-
-  /** Names of an index that one request looks at; the next request goes on from there. */
+  /** One request looks at this many names of an index. The next one goes on from there. */
   private static final int MAX_INDEXED = 200_000;
 
-  /** Those that take a request to the bucket for every thousand. */
+  /** The same limit without an index, where each thousand names cost a request to the bucket. */
   private static final int MAX_LISTED = 10_000;
 
   private static final int PAGE = 1_000;
@@ -75,7 +78,7 @@ public record ListingHandler(ListingOperations listings, Namespace namespace) {
     return page.build();
   }
 
-  /** A page of names, each as a path, so that it can be asked for. */
+  /** Turns a page of keys into a page of paths, which the caller can send back. */
   public static NamePage message(String path, VolumePath found, ListPage page) {
     NamePage.Builder message =
         NamePage.newBuilder()
@@ -104,7 +107,7 @@ public record ListingHandler(ListingOperations listings, Namespace namespace) {
     return VolumePath.of(namespace, call.asker(), "path", path);
   }
 
-  /** From the index if the caller asks for it and there is one. */
+  /** Lists from the index if the caller asks for that and there is one, else from the bucket. */
   private ListPage page(Call call, VolumePath in, String delimiter, String startAfter, int limit)
       throws OperationException, ReadException {
     String from = call.parameter("from", "bucket");
@@ -201,7 +204,7 @@ public record ListingHandler(ListingOperations listings, Namespace namespace) {
       throw new OperationException(
           OperationException.Kind.UNAUTHORIZED,
           "send "
-              + AdminExchange.SIGNATURE_HEADER
+              + AdminAccess.SIGNATURE_HEADER
               + ": sha256=HMAC of the body in hex, or the secret as the password or as ?token=");
     }
     BucketEvents events = BucketEvents.parse(call.body());
@@ -216,9 +219,9 @@ public record ListingHandler(ListingOperations listings, Namespace namespace) {
   /**
    * What a search looks for.
    *
-   * @param glob of the key
-   * @param leastBytes of the object
-   * @param newerEpochMillis modified after that moment
+   * @param glob the key must match it
+   * @param leastBytes the smallest size that matches
+   * @param newerEpochMillis the object must be newer; 0 for any time
    */
   record NameFilter(Glob glob, long leastBytes, long newerEpochMillis) {
 
