@@ -35,10 +35,12 @@ labels: {{- include "blockring.labels" . | nindent 2 }}
 {{- range splitList "." . }}{{ $given = get ($given | default dict) . }}{{ end }}
 {{- if $given }}{{ fail (printf "settings.%s is set, but the chart sets this key: remove it, and see values.yaml" .) }}{{ end }}
 {{- end }}
-{{- if and (hasKey .Values.settings "mounts") (hasKey .Values.settings "volumes") }}
+{{- if and .Values.settings.mounts .Values.settings.volumes }}
 {{- fail "settings.mounts is the old name of settings.volumes, and both are set: move the entries to settings.volumes" }}
 {{- end }}
 {{- $settings := mergeOverwrite (include "blockring.ownSettings" . | fromYaml) (deepCopy .Values.settings) }}
+{{- /* A key that was set to null would still count as given twice. */}}
+{{- range list "mounts" "volumes" }}{{ if not (get $settings .) }}{{ $_ := unset $settings . }}{{ end }}{{ end }}
 {{- $_ := set $settings.security "hostNames" (append ($settings.security.hostNames | default list) (include "blockring.host" .)) }}
 {{- toYaml $settings }}
 {{- end }}

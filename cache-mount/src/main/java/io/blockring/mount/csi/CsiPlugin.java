@@ -32,7 +32,7 @@ public final class CsiPlugin implements AutoCloseable {
   /** The driver's name in CSI volumes and in the CSIDriver object. */
   public static final String NAME = "csi.blockring.io";
 
-  private static final Logger LOG = LoggerFactory.getLogger(CsiPlugin.class);
+  private static final Logger log = LoggerFactory.getLogger(CsiPlugin.class);
 
   private final BlockingQueue<String> refusal = new ArrayBlockingQueue<>(1);
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -62,7 +62,7 @@ public final class CsiPlugin implements AutoCloseable {
             .build()
             .start();
     Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
-    LOG.info("serving folders of {} at {}", host.target(), socket);
+    log.info("serving folders of {} at {}", host.target(), socket);
   }
 
   /**
@@ -102,7 +102,7 @@ public final class CsiPlugin implements AutoCloseable {
     public void notifyRegistrationStatus(RegistrationStatus status, StreamObserver<Empty> reply) {
       send(reply, Empty.getDefaultInstance());
       if (status.getPluginRegistered()) {
-        LOG.info("the kubelet has registered {}", NAME);
+        log.info("the kubelet has registered {}", NAME);
       } else {
         refusal.offer(status.getError());
       }
