@@ -32,10 +32,10 @@ class MountOptionsTest {
 
   @ParameterizedTest
   @CsvSource({"/,'',''", "/models,models,''", "/models/,models,''", "/models/sd/v1,models,sd/v1/"})
-  void a_path_is_a_mount_and_a_prefix(String path, String mount, String prefix) throws Exception {
+  void a_path_is_a_volume_and_a_prefix(String path, String volume, String prefix) throws Exception {
     MountOptions options = parse(path, "/mnt");
     options.check();
-    assertThat(options.volume()).isEqualTo(mount);
+    assertThat(options.volume()).isEqualTo(volume);
     assertThat(options.prefix()).isEqualTo(prefix);
   }
 

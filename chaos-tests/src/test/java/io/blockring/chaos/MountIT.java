@@ -509,7 +509,7 @@ class MountIT {
     String node = "127.0.0.1:" + stage.node(2).ports().control();
     Ended unknown =
         MountedDirectory.cachectl("mount", "/nowhere", directory.toString(), "--node", node);
-    errors.assertTells("mounting what is no mount", unknown.output(), "exit " + unknown.status());
+    errors.assertTells("mounting what is no volume", unknown.output(), "exit " + unknown.status());
     Ended missing =
         MountedDirectory.cachectl("mount", "/models", directory + "/no", "--node", node);
     errors.assertTells("no directory to mount on", missing.output(), "exit " + missing.status());

@@ -96,7 +96,7 @@ final class Lookups {
   VolumeInfo volume(String name) throws ErrnoException {
     VolumeInfo volume = cluster.volume(name);
     if (volume == null) {
-      throw new ErrnoException(Errno.ESTALE, "/" + name + " is no mount any more");
+      throw new ErrnoException(Errno.ESTALE, "/" + name + " is no volume any more");
     }
     return volume;
   }

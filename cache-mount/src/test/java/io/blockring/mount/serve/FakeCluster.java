@@ -31,7 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** One mount, {@code models}, whose objects have computed bytes; with a script of faults. */
+/** One volume, {@code models}, whose objects have computed bytes; with a script of faults. */
 final class FakeCluster implements Namespace {
   static final int BLOCK = 1 << 20;
   static final VolumeInfo MODELS =
