@@ -81,10 +81,10 @@ public final class Node {
       // Netty would follow every 128th buffer, and compile each hit for two kinds of buffers.
       System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
       settings.checkOpenFiles();
-      try (NodeParts parts = NodeParts.start(settings)) {
+      try (RunningNode node = RunningNode.start(settings)) {
         Runtime.getRuntime()
             .addShutdownHook(new Thread(() -> stopAndWait(stop, stopped), "shutdown"));
-        log.info("{}", parts.greeting());
+        log.info("{}", node.greeting());
         notifySystemd(log);
         stop.await();
         log.info("stopping; slots and blocks stay this node's");
@@ -111,7 +111,7 @@ public final class Node {
     }
   }
 
-  /** Read by the JVM and by Netty when they first need them, which is later than this. */
+  /** Sets properties that the JVM and Netty read at their first use, which comes later. */
   private static void boundSharedPools(LimitSettings limits) {
     setIfUnset("jdk.virtualThreadScheduler.parallelism", limits.threads(Pool.REQUESTS));
     setIfUnset("java.util.concurrent.ForkJoinPool.common.parallelism", limits.threads(Pool.COMMON));

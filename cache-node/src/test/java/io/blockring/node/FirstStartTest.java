@@ -13,12 +13,12 @@ import org.slf4j.LoggerFactory;
 class FirstStartTest {
   @Test
   void a_node_without_a_volume_says_how_to_add_one(@TempDir Path folder) throws Exception {
-    Logger log = (Logger) LoggerFactory.getLogger(NodeParts.class);
+    Logger log = (Logger) LoggerFactory.getLogger(RunningNode.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     log.addAppender(lines);
     try {
-      new RunningNode(folder).close();
+      new TestedNode(folder).close();
     } finally {
       log.detachAppender(lines);
     }

@@ -47,7 +47,7 @@ class HostilePeersTest {
 
   @Test
   void bad_records_and_a_flood_harm_nobody_before_or_after_a_restart() throws Exception {
-    try (RunningNode node = new RunningNode(folder)) {
+    try (TestedNode node = new TestedNode(folder)) {
       List<Record> bad =
           List.of(
               record("member", "empty", 1, ByteString.EMPTY),
@@ -96,14 +96,14 @@ class HostilePeersTest {
           .contains("newcomer");
       assertThat(node.admin("status")).contains("gpu-01");
     }
-    try (RunningNode node = new RunningNode(folder)) {
+    try (TestedNode node = new TestedNode(folder)) {
       assertThat(node.admin("nodes")).contains("gpu-01", "newcomer");
     }
   }
 
   @Test
   void a_node_whose_seeds_never_answer_is_degraded_from_its_first_status_on() throws Exception {
-    try (RunningNode node = new RunningNode(folder, "--cluster.join=127.0.0.1:1,127.0.0.2:1")) {
+    try (TestedNode node = new TestedNode(folder, "--cluster.join=127.0.0.1:1,127.0.0.2:1")) {
       assertThat(node.admin("status"))
           .contains("degraded", "peers_unreachable", "do not answer: 127.0.0.1:1, 127.0.0.2:1");
       assertThat(node.get(node.address.adminPort(), "/metrics"))
@@ -122,7 +122,7 @@ class HostilePeersTest {
   void no_number_or_size_from_the_wire_decides_what_a_node_spends_or_stores() throws Exception {
     Path bucket = Files.createDirectory(folder.resolve("bucket"));
     Duration minute = Duration.ofMinutes(1);
-    try (RunningNode node = new RunningNode(folder, "--volumes.a.origin.url=" + bucket.toUri())) {
+    try (TestedNode node = new TestedNode(folder, "--volumes.a.origin.url=" + bucket.toUri())) {
       ControlAddress at = node.control();
       VolumeId volume = VolumeId.parse(peer.topology(at, minute).getVolumes(0).getId());
       ObjectName name = new ObjectName(volume, "key");
@@ -148,7 +148,7 @@ class HostilePeersTest {
     }
   }
 
-  private static String status(RunningNode node) {
+  private static String status(TestedNode node) {
     try {
       return node.admin("status");
     } catch (IOException e) {
@@ -157,7 +157,7 @@ class HostilePeersTest {
   }
 
   /** Returns the ids of the records that the node has afterwards. */
-  private List<String> send(RunningNode node, List<Record> records) throws Exception {
+  private List<String> send(TestedNode node, List<Record> records) throws Exception {
     StateExchange message =
         StateExchange.newBuilder()
             .setCluster("blockring")

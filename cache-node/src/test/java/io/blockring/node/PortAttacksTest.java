@@ -64,7 +64,7 @@ class PortAttacksTest {
       };
   private final long startNanos = System.nanoTime();
   private Path files;
-  private NodeParts node;
+  private RunningNode node;
   private SSLContext tls;
   private int s3;
   private int blocks;
@@ -106,7 +106,7 @@ class PortAttacksTest {
             "--volumes.hub.origin.url=file://" + files,
             "--volumes.hub.origin.upwardLinks=true",
             "--volumes.hub.blockBytes=1MiB");
-    node = NodeParts.start(Settings.read(settings, Map.of()));
+    node = RunningNode.start(Settings.read(settings, Map.of()));
     s3 = number("S3 \\S+:(\\d+)", node.greeting());
     blocks = number("blocks (\\d+)", node.greeting());
     control = number("control (\\d+)", node.greeting());

@@ -74,7 +74,7 @@ class ArchitectureTest {
                   "client.cluster",
                   "node.serve.control",
                   "mount.csi", // The wiring makes an array of the services.
-                  "node.Listeners")),
+                  "node.Ports")),
           entry("io.vertx", List.of("node.admin.http")),
           entry(
               "io.netty",

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.AppenderBase;
-import io.blockring.node.RunningNode;
+import io.blockring.node.TestedNode;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.OpenRequest;
 import io.blockring.wire.v1.TopologyRequest;
@@ -55,8 +55,8 @@ class FuzzTest {
     Path bucket = folder.resolve("bucket");
     Files.createDirectories(bucket.resolve("sd"));
     Files.write(bucket.resolve(KEY), content);
-    try (RunningNode node =
-        new RunningNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
+    try (TestedNode node =
+        new TestedNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
       ManagedChannel channel =
           ManagedChannelBuilder.forAddress("127.0.0.1", node.control().port())
               .usePlaintext()

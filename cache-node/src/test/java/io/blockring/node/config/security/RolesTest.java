@@ -27,7 +27,7 @@ import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
-import io.blockring.node.RunningNode;
+import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.wire.v1.BlocksGrpc;
@@ -85,7 +85,7 @@ class RolesTest {
   private static final Instant TOMORROW = Instant.now().plus(Duration.ofDays(1));
   private static final String NEEDS_MEMBER = "needs the role member";
 
-  private record Secured(RunningNode node, PeerCredentials member, PeerCredentials reader) {}
+  private record Secured(TestedNode node, PeerCredentials member, PeerCredentials reader) {}
 
   @TempDir private static Path folder;
   private static TokenAuthority tokens;
@@ -102,7 +102,7 @@ class RolesTest {
     Path token = tokens.init();
     byToken =
         new Secured(
-            new RunningNode(
+            new TestedNode(
                 folder.resolve("token"),
                 volume,
                 "--security.cluster.tokenFile=" + token,
@@ -117,7 +117,7 @@ class RolesTest {
     authority.issue(Role.READER, "member", List.of(), TOMORROW);
     byCertificate =
         new Secured(
-            new RunningNode(
+            new TestedNode(
                 folder.resolve("tls"),
                 volume,
                 "--security.mtls.certificate=" + member,
@@ -203,7 +203,7 @@ class RolesTest {
     }
   }
 
-  private static List<String> allowedMethods(RunningNode node, PeerCredentials credentials) {
+  private static List<String> allowedMethods(TestedNode node, PeerCredentials credentials) {
     ChannelCredentials transport =
         credentials instanceof PeerCredentials.Mtls(PeerTls tls)
             ? TlsChannelCredentials.newBuilder()
@@ -275,7 +275,7 @@ class RolesTest {
     }
   }
 
-  private static String ask(RunningNode node, PeerCredentials credentials, String request)
+  private static String ask(TestedNode node, PeerCredentials credentials, String request)
       throws Exception {
     int port = node.address.blockPort();
     SocketFactory sockets = SocketFactory.getDefault();
@@ -414,11 +414,11 @@ class RolesTest {
   void a_node_does_not_start_with_a_readers_or_a_short_token() throws IOException {
     String flag = "--security.cluster.tokenFile=";
     Path weak = SecretFile.create(folder.resolve("weak"), "hunter2");
-    assertThatThrownBy(() -> new RunningNode(folder.resolve("a"), flag + weak))
+    assertThatThrownBy(() -> new TestedNode(folder.resolve("a"), flag + weak))
         .hasMessageContaining("7 characters, at least 32")
         .hasMessageNotContaining("hunter2");
     assertThatThrownBy(
-            () -> new RunningNode(folder.resolve("b"), flag + folder.resolve("reader.token")))
+            () -> new TestedNode(folder.resolve("b"), flag + folder.resolve("reader.token")))
         .hasMessageContaining("is a reader's token");
   }
 

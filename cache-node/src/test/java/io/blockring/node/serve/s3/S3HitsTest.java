@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.node.RunningNode;
+import io.blockring.node.TestedNode;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,7 +34,7 @@ class S3HitsTest {
   private static final byte[] CONTENT = new byte[2 * BLOCK + 1_000_000];
 
   @TempDir static Path folder;
-  private static RunningNode node;
+  private static TestedNode node;
 
   @BeforeAll
   static void start() throws Exception {
@@ -47,7 +47,7 @@ class S3HitsTest {
             "store: {disks: [{path: %s, budget: 1GiB, freeSpaceFloor: 0}]}"
                 .formatted(folder.resolve("disk")));
     node =
-        new RunningNode(
+        new TestedNode(
             folder,
             "--config=" + settings,
             "--volumes.m.origin.url=" + bucket.toUri(),

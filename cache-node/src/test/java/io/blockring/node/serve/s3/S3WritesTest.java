@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
-import io.blockring.node.RunningNode;
+import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WrittenKey;
@@ -73,8 +73,8 @@ class S3WritesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Deque<AutoCloseable> OPEN = new ArrayDeque<>();
   private static BucketLine line;
-  private static RunningNode first;
-  private static RunningNode second;
+  private static TestedNode first;
+  private static TestedNode second;
   private static S3Client bucket;
   private static S3Client one;
   private static S3Client two;
@@ -114,7 +114,7 @@ class S3WritesTest {
     two = client(second.address.s3Port(), "WRITER");
   }
 
-  private static RunningNode node(Path folder, String id, String... more) throws Exception {
+  private static TestedNode node(Path folder, String id, String... more) throws Exception {
     String origin =
         "endpoint: 'http://127.0.0.1:%d', pathStyle: true, hedgeAfter: 1m, credentials: {entry: own}"
             .formatted(line.port());
@@ -135,7 +135,7 @@ class S3WritesTest {
                 .formatted(folder, id, origin));
     Stream<String> flags = Stream.of("--config=" + settings, "--node.id=" + id);
     return closing(
-        new RunningNode(
+        new TestedNode(
             folder.resolve(id), Stream.concat(flags, Stream.of(more)).toArray(String[]::new)));
   }
 
@@ -571,7 +571,7 @@ class S3WritesTest {
     await(second, metric);
   }
 
-  private static void await(RunningNode node, String metric) throws Exception {
+  private static void await(TestedNode node, String metric) throws Exception {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!Pattern.compile(metric)
         .matcher(new String(node.get(node.address.adminPort(), "/metrics"), StandardCharsets.UTF_8))

@@ -16,11 +16,11 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /** A whole node, gpu-01 by default, in the test's process, on free ports, without Hazelcast. */
-public final class RunningNode implements AutoCloseable {
-  private final NodeParts parts;
+public final class TestedNode implements AutoCloseable {
+  private final RunningNode parts;
   public final MemberAddress address;
 
-  public RunningNode(Path folder, String... moreFlags) throws Exception {
+  public TestedNode(Path folder, String... moreFlags) throws Exception {
     List<String> flags = new ArrayList<>(List.of("--node.id=gpu-01"));
     for (String port : List.of("s3", "blocks", "control", "admin")) {
       flags.add("--ports." + port + "=0");
@@ -33,7 +33,7 @@ public final class RunningNode implements AutoCloseable {
             "--cluster.slotBits=10",
             "--memory.size=128MiB"));
     flags.addAll(List.of(moreFlags));
-    parts = NodeParts.start(Settings.read(flags, Map.of()));
+    parts = RunningNode.start(Settings.read(flags, Map.of()));
     int[] ports =
         Pattern.compile("(\\d+)(,|$)")
             .matcher(parts.greeting())

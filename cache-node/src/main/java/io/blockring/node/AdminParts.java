@@ -1,0 +1,180 @@
+package io.blockring.node;
+
+import io.blockring.client.read.Namespace;
+import io.blockring.node.admin.api.BlocksHandler;
+import io.blockring.node.admin.api.DeclaredObjects;
+import io.blockring.node.admin.api.ListingHandler;
+import io.blockring.node.admin.api.NodeListings;
+import io.blockring.node.admin.api.NodesHandler;
+import io.blockring.node.admin.api.RingHandler;
+import io.blockring.node.admin.api.StatusHandler;
+import io.blockring.node.admin.api.VolumesHandler;
+import io.blockring.node.admin.api.WarmupsHandler;
+import io.blockring.node.admin.doctor.BucketChecks;
+import io.blockring.node.admin.doctor.CertificateChecks;
+import io.blockring.node.admin.doctor.DiskChecks;
+import io.blockring.node.admin.doctor.DoctorHandler;
+import io.blockring.node.admin.doctor.HostChecks;
+import io.blockring.node.admin.doctor.LocalChecks;
+import io.blockring.node.admin.doctor.PortChecks;
+import io.blockring.node.admin.http.AdminServer;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.metrics.ClusterMeters;
+import io.blockring.node.admin.metrics.EdgeMeters;
+import io.blockring.node.admin.metrics.Metrics;
+import io.blockring.node.admin.metrics.PeerMeters;
+import io.blockring.node.admin.metrics.ReadMeters;
+import io.blockring.node.admin.metrics.StoreMeters;
+import io.blockring.node.admin.metrics.WarmupMeters;
+import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.admin.stats.LocalProblems;
+import io.blockring.node.admin.stats.LocalStats;
+import io.blockring.node.admin.stats.SampleHistory;
+import io.blockring.node.admin.why.BlockWaits;
+import io.blockring.node.admin.why.ReadHistory;
+import io.blockring.node.admin.why.ReadSampler;
+import io.blockring.node.admin.why.ReadsHandler;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.config.AllowedOrigins;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.warm.DeclaredWarmSets;
+import io.blockring.node.write.Writes;
+import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.Problem;
+import io.blockring.wire.v1.StatsRequest;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The parts that look at a node and its cluster: stats, meters, checks and the admin API. */
+final class AdminParts {
+  private final NodeParts node;
+  final SampleHistory history;
+  final ReadSampler sampler;
+  final LocalStats stats;
+  private final DeclaredObjects declared;
+
+  AdminParts(NodeParts node) {
+    this.node = node;
+    history = node.closing(history());
+    ReadHistory reads =
+        new ReadHistory(node.nodeId, node.volumes::volumes, System::currentTimeMillis);
+    BlockWaits waits =
+        new BlockWaits(node.nodeId, node.store, node.fills, node.tiers, node.routes, node.volumes);
+    sampler = node.closing(new ReadSampler(reads, waits));
+    stats =
+        new LocalStats(
+            node.store,
+            history,
+            problems(),
+            node.handoff::progress,
+            node.warmups::runningHere,
+            reads::report);
+    declared =
+        new DeclaredObjects(
+            node.clusterState,
+            Map.of(
+                DeclaredObject.Kind.VOLUME,
+                node.declaredVolumes,
+                DeclaredObject.Kind.WARM_SET,
+                new DeclaredWarmSets(node.warmSets)));
+    bindMeters(node.metrics);
+  }
+
+  private SampleHistory history() {
+    // The samples carry the time of day, but must not follow a step of the clock.
+    long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
+    return new SampleHistory(
+        at -> LocalStats.counted(at, node.store, node.readCounters, node.fillCounters),
+        () -> epochMillis + System.nanoTime() / 1_000_000);
+  }
+
+  private LocalProblems problems() {
+    LocalProblems problems =
+        new LocalProblems(
+            node.nodeId,
+            node.store,
+            node.readCounters,
+            at -> node.volumes.all().stream().anyMatch(one -> one.health().hasRecoveredSince(at)),
+            node.budgets::spent,
+            node.peers.health(),
+            node.liveVolumes::problems);
+    node.cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
+    return problems;
+  }
+
+  private void bindMeters(Metrics metrics) {
+    ClusterMeters.bindNode(
+        metrics, node.nodeId, node.settings.node().zone(), StatusHandler.version());
+    ClusterMeters.bind(metrics, node.cluster, node.clusterState);
+    ClusterMeters.bindHandoff(metrics, node.handoff);
+    ClusterMeters.bindDrift(metrics, declared::drifted);
+    StoreMeters.bind(metrics, node.store::statistics);
+    StoreMeters.bindMemory(metrics, node.memory, node.buffers);
+    ReadMeters.bind(metrics, node.readCounters, node.fillCounters);
+    ReadMeters.bindRunning(metrics, node.fills::inFlight);
+    PeerMeters.bind(metrics, node.peers);
+    PeerMeters.bindReplicas(metrics, node.replicas);
+    PeerMeters.bindCopies(metrics, node.localCopies);
+    WarmupMeters.bind(metrics, node.warmups);
+    WarmupMeters.bindListings(metrics, node.indexes, node.imports, node.versionHandover);
+    Writes writes = node.writes;
+    EdgeMeters.bindWrites(
+        metrics, node.versions::markedKeys, writes.spool()::bytes, writes.cache()::failures);
+  }
+
+  /** Returns what this node examines for {@code cachectl doctor}. */
+  LocalChecks checks() {
+    String host = node.settings.advertisedHost();
+    Map<String, Callable<List<Finding>>> checks = new HashMap<>();
+    checks.put(
+        "problems",
+        () -> LocalChecks.known(stats.stats(StatsRequest.getDefaultInstance()).getProblemsList()));
+    checks.put("disks", () -> DiskChecks.run(node.store.statistics(), node.state.path()));
+    checks.put(
+        "limits", () -> HostChecks.limits(node.declaredVolumes.withDeclared(), node.memoryPlan));
+    checks.put("kernel", HostChecks::kernel);
+    checks.put("ports", () -> PortChecks.run(node.cluster));
+    checks.put("buckets", new BucketChecks(node.volumes, node.settings));
+    checks.put("certificates", () -> CertificateChecks.run(node.security, host, Instant.now()));
+    return new LocalChecks(checks);
+  }
+
+  /** Returns every endpoint of the admin port. */
+  List<Route> routes(BooleanSupplier isReady) {
+    NodeSettings settings = node.settings;
+    Cluster cluster = node.cluster;
+    Namespace namespace = node.namespace;
+    Gatherer gatherer = Gatherer.of(cluster, node.control);
+    NodeListings listings =
+        new NodeListings(
+            node.indexes, node.imports, node.volumes, node.versions, node.security.events());
+    DoctorHandler doctor =
+        new DoctorHandler(
+            gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));
+    RingHandler ring = new RingHandler(cluster, gatherer, settings.handoff().rate().bytes());
+    List<Supplier<List<Problem>>> problems =
+        List.of(node.mirrors::problems, node.warmups::problems);
+    String name = settings.cluster().name();
+    return Stream.of(
+            new StatusHandler(name, cluster, gatherer, history::now, problems).routes(),
+            new NodesHandler(cluster, gatherer, ring).routes(),
+            ring.routes(),
+            List.of(doctor.route(), AdminServer.readiness(isReady)),
+            new ReadsHandler(gatherer, namespace).routes(),
+            new VolumesHandler(cluster, node.volumes, node.mirrors, new AllowedOrigins(settings))
+                .routes(),
+            declared.routes(),
+            new BlocksHandler(cluster, namespace, node.control, node.owners, listings).routes(),
+            new ListingHandler(listings, namespace).routes(),
+            new WarmupsHandler(node.warmups, namespace).routes())
+        .flatMap(List::stream)
+        .toList();
+  }
+}

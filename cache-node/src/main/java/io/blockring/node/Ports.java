@@ -1,0 +1,189 @@
+package io.blockring.node;
+
+import io.blockring.node.admin.http.AdminAccess;
+import io.blockring.node.admin.http.AdminServer;
+import io.blockring.node.admin.http.Route;
+import io.blockring.node.admin.metrics.ClusterMeters;
+import io.blockring.node.admin.metrics.EdgeMeters;
+import io.blockring.node.admin.metrics.PeerMeters;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.config.LimitSettings.Pool;
+import io.blockring.node.config.NodeSettings;
+import io.blockring.node.config.StartException;
+import io.blockring.node.read.NodeNamespace;
+import io.blockring.node.serve.blocks.BlockPort;
+import io.blockring.node.serve.blocks.BlockPortSettings;
+import io.blockring.node.serve.control.BlockService;
+import io.blockring.node.serve.control.ControlServer;
+import io.blockring.node.serve.control.ControlService;
+import io.blockring.node.serve.control.DoctorService;
+import io.blockring.node.serve.control.ListingService;
+import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.LibraryLogs;
+import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.node.serve.s3.Buckets;
+import io.blockring.node.serve.s3.S3Endpoint;
+import io.blockring.node.serve.s3.S3Settings;
+import io.blockring.node.volumes.VolumeTable;
+import io.grpc.BindableService;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens the four ports of a node, each with its handlers and its meters. */
+final class Ports {
+  private static final Logger log = LoggerFactory.getLogger(Ports.class);
+
+  private final NodeParts node;
+  private final AdminParts admin;
+  private final NodeSettings settings;
+  private final String host;
+  private final ReadHealth health;
+  private final VolumeTable.Listings listings;
+
+  Ports(NodeParts node, AdminParts admin) {
+    this.node = node;
+    this.admin = admin;
+    this.settings = node.settings;
+    this.host = settings.ports().host();
+    this.health = node.closing(new ReadHealth(Thread::startVirtualThread));
+    this.listings = node.writes.listings(node.indexes::list, node.versions);
+  }
+
+  /**
+   * Opens all ports, and returns where the other members reach them.
+   *
+   * @param isReady what {@code /readyz} reports; a stop clears it before the ports close
+   */
+  MemberAddress open(AtomicBoolean isReady) throws StartException {
+    LibraryLogs.limit();
+    int controlPort = openControl();
+    int blockPort = openBlocks();
+    S3Endpoint s3 = node.closing(s3());
+    int s3Port = openS3(s3);
+    int adminPort = openAdmin(admin.routes(isReady::get));
+    node.closing((AutoCloseable) () -> drainReaders(s3, isReady));
+    return new MemberAddress(
+        settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort, node.hazelcastPort());
+  }
+
+  private int openControl() throws StartException {
+    ControlService control =
+        new ControlService(
+            settings.cluster().name(),
+            node.cluster,
+            node.resolver,
+            node.versionHandover,
+            admin.stats::stats,
+            listings,
+            node.warmups::checkGate);
+    BindableService[] services = {
+      control,
+      new BlockService(
+          node.resolver, node.store, node.fills, node.memory, node.takeover(), node.background),
+      new ListingService(node.indexes),
+      new DoctorService(admin.checks()::examine)
+    };
+    node.control.answerSelf(services);
+    ControlServer.Limits limits = ControlServer.Limits.of(settings.limits().connections());
+    ControlServer server =
+        node.closing(
+            new ControlServer(
+                host, settings.ports().control(), node.security.admission(), limits, services));
+    health.watch("control", server.eventLoops());
+    admin.sampler.watch(control::traces);
+    ClusterMeters.bindControl(node.metrics, server);
+    return server.start();
+  }
+
+  private int openBlocks() throws StartException {
+    BlockPortSettings limits =
+        BlockPortSettings.sizedFor(
+            threads(Pool.BLOCK_LOOPS),
+            threads(Pool.VERIFIERS),
+            settings.limits().connections(),
+            hostNames());
+    BlockPort port =
+        node.closing(
+            new BlockPort(
+                limits,
+                node.security.admission(),
+                node.blocks,
+                () -> node.cluster.view().ring().fingerprint(),
+                _ -> node.cluster.mergeSoon()));
+    health.watch("block", port.eventLoops());
+    admin.sampler.watch(port::traces);
+    PeerMeters.bindPort(node.metrics, port.counters());
+    try {
+      return port.bind(host, settings.ports().blocks());
+    } catch (IOException e) {
+      throw StartException.port("block port", "ports.blocks", host, settings.ports().blocks(), e);
+    }
+  }
+
+  private S3Endpoint s3() {
+    S3Settings s3 =
+        new S3Settings(
+            node.security.keys(),
+            settings.security().insecure(),
+            settings.s3().domain(),
+            settings.s3().region(),
+            hostNames().withDomain(settings.s3().domain()),
+            S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
+    NodeNamespace objects = node.namespace.with(listings);
+    return new S3Endpoint(s3, node.security.tls(), objects, Buckets.of(node.volumes), node.writes);
+  }
+
+  private int openS3(S3Endpoint endpoint) throws StartException {
+    EdgeMeters.bindS3(node.metrics, endpoint.counters());
+    try {
+      int port = endpoint.listen(host, settings.ports().s3());
+      health.watch("S3", endpoint.eventLoops());
+      admin.sampler.watch(endpoint::traces);
+      return port;
+    } catch (IOException e) {
+      throw StartException.port("S3 endpoint", "ports.s3", host, settings.ports().s3(), e);
+    }
+  }
+
+  private int openAdmin(List<Route> routes) throws StartException {
+    int port = settings.ports().admin();
+    AdminAccess access =
+        new AdminAccess(node.security.keys(), settings.security().openMetrics(), hostNames());
+    AdminServer server =
+        node.closing(
+            new AdminServer(host, port, node.security.tls(), access, routes, node.metrics::scrape));
+    EdgeMeters.bindAdmin(node.metrics, server.limits());
+    try {
+      health.start();
+      return server.start(health);
+    } catch (IOException e) {
+      throw StartException.port("admin port", "ports.admin", host, port, e);
+    }
+  }
+
+  /** Lets load balancers send the readers elsewhere while all ports still answer. */
+  private void drainReaders(S3Endpoint s3, AtomicBoolean isReady) throws InterruptedException {
+    s3.endKeepAlive();
+    if (isReady.getAndSet(false)) {
+      Duration delay = settings.timeouts().shutdownDelay();
+      log.info("not ready any more; serving for {} ms (timeouts.shutdownDelay)", delay.toMillis());
+      Thread.sleep(delay);
+    }
+    s3.close(settings.timeouts().shutdown());
+  }
+
+  private HostNames hostNames() {
+    List<String> names = new ArrayList<>(settings.security().hostNames());
+    names.add(settings.advertisedHost());
+    return new HostNames(names);
+  }
+
+  private int threads(Pool pool) {
+    return settings.limits().threads(pool);
+  }
+}
