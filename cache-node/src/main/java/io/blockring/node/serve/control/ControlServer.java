@@ -9,19 +9,10 @@ import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
-import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Codec;
-import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.DecompressorRegistry;
-import io.grpc.Grpc;
-import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.epoll.Epoll;
@@ -30,11 +21,9 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,9 +33,6 @@ import javax.net.ssl.SSLException;
 
 /** Listens on the control port. Calls run on virtual threads, a bounded number of them. */
 public final class ControlServer implements AutoCloseable {
-  /** The address that the current call came from. A call of this node itself has none. */
-  static final Context.Key<InetAddress> CALLER = Context.key("caller");
-
   private static final int MAX_HEADER_BYTES = 16 << 10;
   private static final int MAX_CALLS_PER_CONNECTION = 1024;
 
@@ -88,6 +74,7 @@ public final class ControlServer implements AutoCloseable {
     this.port = port;
     this.calls = new Permits(limits.calls());
     this.connections = new ConnectionLimit("control", limits.connections(), shedConnections);
+    boolean needsRole = !(admission instanceof PeerAdmission.Everyone);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .executor(executor)
@@ -106,8 +93,7 @@ public final class ControlServer implements AutoCloseable {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(connections.guard(loops::newListener))
-            .intercept(new CallLimit(calls))
-            .intercept(new ConnectionCheck(connections));
+            .intercept(new CallCheck(needsRole, connections, calls));
     for (BindableService service : services) {
       builder.addService(service);
     }
@@ -117,9 +103,7 @@ public final class ControlServer implements AutoCloseable {
     if (admission instanceof PeerAdmission.ByToken(TokenGate gate)) {
       builder.protocolNegotiator(new TokenNegotiator(gate::accept));
     }
-    if (!(admission instanceof PeerAdmission.Everyone)) {
-      // The last interceptor runs first, so a refused call does not count as running.
-      builder.intercept(new RoleCheck());
+    if (needsRole) {
       builder.maxConnectionAge(PeerAdmission.MAX_CONNECTION_AGE.toSeconds(), TimeUnit.SECONDS);
     }
     this.server = builder.build();
@@ -188,23 +172,5 @@ public final class ControlServer implements AutoCloseable {
     }
     loops.close();
     executor.shutdown();
-  }
-
-  /** Admits the connection of a call whose credentials have been checked. */
-  private record ConnectionCheck(ConnectionLimit connections) implements ServerInterceptor {
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      Attributes ends = call.getAttributes();
-      if (connections.admit(
-          ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))) {
-        var caller =
-            (InetSocketAddress) Objects.requireNonNull(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-        Context context = Context.current().withValue(CALLER, caller.getAddress());
-        return Contexts.interceptCall(context, call, headers, next);
-      }
-      call.close(Status.RESOURCE_EXHAUSTED.withDescription(connections.refusal()), new Metadata());
-      return new ServerCall.Listener<>() {};
-    }
   }
 }

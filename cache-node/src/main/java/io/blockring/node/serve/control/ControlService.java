@@ -6,6 +6,7 @@ import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
@@ -176,7 +177,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
   @Override
   public void open(OpenRequest request, StreamObserver<OpenReply> reply) {
-    InetAddress reader = request.getFromMember() ? null : ControlServer.CALLER.get();
+    InetAddress reader = request.getFromMember() ? null : CallCheck.CALLER.get();
     FutureTask<OpenReply> answer =
         new FutureTask<>(() -> reader == null ? open(request) : openTraced(request, reader));
     Thread.ofVirtual().name("open-" + request.getTraceId()).start(answer);
@@ -395,9 +396,8 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     if (callers != null) {
       millis = Math.min(millis, callers.timeRemaining(TimeUnit.MILLISECONDS));
     }
-    boolean isTraced = traceId.matches("[A-Za-z0-9._-]{1,64}");
     return new ReadScope(
-        isTraced ? traceId : ReadScope.newTraceId(),
+        BlockWire.isToken(traceId) ? traceId : ReadScope.newTraceId(),
         trafficClass.isEmpty() ? TrafficClass.READ : TrafficClass.of(trafficClass),
         System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis)));
   }

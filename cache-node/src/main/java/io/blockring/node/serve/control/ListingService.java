@@ -8,7 +8,7 @@ import io.blockring.wire.v1.ListingGrpc;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
-/** The calls of the control port about listing indexes. */
+/** Lets members fetch the listing indexes that this node holds. */
 public final class ListingService extends ListingGrpc.ListingImplBase {
   private static final int MAX_PART_BYTES = 1 << 20;
 

@@ -13,7 +13,7 @@ final class RequestSize extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    boolean isBounded = RoleCheck.FOR_READERS.contains(method);
+    boolean isBounded = CallCheck.FOR_READERS.contains(method);
     return new ServerStreamTracer() {
       private long received; // Only the connection's event loop counts.
 
