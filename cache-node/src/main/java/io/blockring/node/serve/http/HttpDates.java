@@ -29,12 +29,8 @@ public final class HttpDates {
 
   /** Reads what {@link #date} wrote, or HTTP's older forms; null when it is none of them. */
   public static @Nullable Instant parseDate(@Nullable String header) {
-    Date date =
-        header == null
-            ? null
-            : header.length() > 64
-                ? null
-                : DateFormatter.parseHttpDate(header); // Netty throws beyond 64.
+    // Netty throws beyond 64 characters.
+    Date date = header == null || header.length() > 64 ? null : DateFormatter.parseHttpDate(header);
     return date == null ? null : date.toInstant();
   }
 }

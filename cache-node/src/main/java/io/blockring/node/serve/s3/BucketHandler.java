@@ -43,13 +43,12 @@ record BucketHandler(Namespace namespace, Details details, String region) {
       reply.begin(200).end(location());
     } else {
       ReadScope scope = reply.newScope();
-      ListObjects.Query query = ListObjects.Query.parse(request);
-      reply
-          .begin(200)
-          .end(
-              request.parameter("versions") != null
-                  ? listVersions(volume, query, scope)
-                  : listObjects(volume, query, scope));
+      ListObjects query = new ListObjects(request);
+      byte[] page =
+          query.wantsVersions
+              ? listVersions(volume, query, scope)
+              : listObjects(volume, query, scope);
+      reply.begin(200).end(page);
     }
   }
 
@@ -59,39 +58,35 @@ record BucketHandler(Namespace namespace, Details details, String region) {
     return xml.text(region.equals("us-east-1") ? "" : region).toBytes();
   }
 
-  private byte[] listObjects(VolumeInfo volume, ListObjects.Query query, ReadScope scope)
+  private byte[] listObjects(VolumeInfo volume, ListObjects query, ReadScope scope)
       throws S3Exception, ReadException {
-    ListPage page = page(volume, query, query.startAfter(), scope);
+    ListPage page = page(volume, query, query.startAfter, scope);
     boolean wantsOwner =
-        !query.isV2() || "true".equalsIgnoreCase(query.request().parameter("fetch-owner"));
+        !query.isV2 || "true".equalsIgnoreCase(query.request.parameter("fetch-owner"));
     Owner owner =
         page.entries().stream()
             .filter(entry -> wantsOwner && !entry.isPrefix())
             .findFirst()
             .map(entry -> details.owner(volume, entry.name()))
             .orElse(Owner.UNKNOWN);
-    return ListObjects.of(volume.name(), query, page, owner);
+    return query.write(page, owner);
   }
 
-  private byte[] listVersions(VolumeInfo volume, ListObjects.Query query, ReadScope scope)
+  private byte[] listVersions(VolumeInfo volume, ListObjects query, ReadScope scope)
       throws S3Exception, ReadException {
     Marker after =
         new Marker(
-            query.request().parameterOr("key-marker", ""),
-            query.request().parameterOr("version-id-marker", ""));
+            query.request.parameterOr("key-marker", ""),
+            query.request.parameterOr("version-id-marker", ""));
     VersionPage page;
-    if (details.hasBucket(volume) && query.maxKeys() > 0) {
+    if (details.hasBucket(volume) && query.maxKeys > 0) {
       page =
           details.ask(
               volume,
-              query.prefix(),
+              query.prefix,
               bucket ->
                   bucket.versions(
-                      query.prefix(),
-                      query.delimiter(),
-                      after,
-                      query.maxKeys(),
-                      scope.deadlineNanos()));
+                      query.prefix, query.delimiter, after, query.maxKeys, scope.deadlineNanos()));
     } else {
       ListPage files = page(volume, query, after.key(), scope);
       page =
@@ -101,18 +96,16 @@ record BucketHandler(Namespace namespace, Details details, String region) {
                   .toList(),
               new Marker(files.nextStartAfter(), "null"));
     }
-    return ListObjects.ofVersions(volume.name(), query, after, page);
+    return query.writeVersions(after, page);
   }
 
-  private ListPage page(
-      VolumeInfo volume, ListObjects.Query query, String startAfter, ReadScope scope)
+  private ListPage page(VolumeInfo volume, ListObjects query, String startAfter, ReadScope scope)
       throws ReadException {
-    if (query.maxKeys() == 0) {
+    if (query.maxKeys == 0) {
       return new ListPage(List.of(), "");
     }
     ListPage page =
-        namespace.list(
-            volume, query.prefix(), query.delimiter(), startAfter, query.maxKeys(), scope);
+        namespace.list(volume, query.prefix, query.delimiter, startAfter, query.maxKeys, scope);
     return new ListPage(
         page.entries().stream().map(entry -> withEtag(volume, entry)).toList(),
         page.nextStartAfter());

@@ -13,29 +13,91 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wire format of ListObjects and ListObjectVersions: reads the query, and writes a page of
- * names.
+ * One request of ListObjects (version 1 or 2) or ListObjectVersions. It reads the query, and writes
+ * one page of names as the answer.
  */
 final class ListObjects {
-  private final Query query;
+  /** Amazon's limit for the entries of a page. */
+  static final int MAX_KEYS = 1000;
+
+  /** Continuation tokens are this and the name to go on after, in URL-safe base 64. */
+  private static final String TOKEN_MARK = "after:";
+
+  final S3Request request;
+  final boolean wantsVersions;
+  final boolean isV2;
+  final String prefix;
+  final String delimiter;
+
+  /** The name after which this page begins; empty for the first page. */
+  final String startAfter;
+
+  final int maxKeys;
+  private final boolean isUrlEncoded;
   private final Xml xml;
 
-  private ListObjects(String root, String bucket, Query query) {
-    this.query = query;
-    this.xml = Xml.ofS3(root).element("Name", bucket);
+  ListObjects(S3Request request) throws S3Exception {
+    String listType = request.parameter("list-type");
+    if (listType != null && !listType.equals("2")) {
+      throw S3Exception.argument("list-type", listType, "list-type is 2 or absent");
+    }
+    String encoding = request.parameter("encoding-type");
+    if (encoding != null && !encoding.equals("url")) {
+      throw S3Exception.argument("encoding-type", encoding, "Invalid Encoding Method specified");
+    }
+    this.request = request;
+    this.wantsVersions = request.parameter("versions") != null;
+    this.isV2 = listType != null;
+    this.prefix = request.parameterOr("prefix", "");
+    this.delimiter = request.parameterOr("delimiter", "");
+    this.startAfter = isV2 ? startOfV2(request) : request.parameterOr("marker", "");
+    this.maxKeys = parseMaxKeys(request.parameter("max-keys"));
+    this.isUrlEncoded = encoding != null;
+    this.xml = Xml.ofS3(wantsVersions ? "ListVersionsResult" : "ListBucketResult");
+    xml.element("Name", request.bucket());
   }
 
-  static byte[] of(String bucket, Query query, ListPage page, Owner owner) throws S3Exception {
-    return new ListObjects("ListBucketResult", bucket, query).write(page, owner);
+  private static String startOfV2(S3Request request) throws S3Exception {
+    String token = request.parameter("continuation-token");
+    if (token == null) {
+      return request.parameterOr("start-after", "");
+    }
+    try {
+      String text = new String(Base64.getUrlDecoder().decode(token), StandardCharsets.UTF_8);
+      if (text.startsWith(TOKEN_MARK) && text.length() > TOKEN_MARK.length()) {
+        return text.substring(TOKEN_MARK.length());
+      }
+    } catch (IllegalArgumentException e) {
+      // Not base 64: answered below like any other token that is not ours.
+    }
+    throw S3Exception.argument(
+        "continuation-token", token, "The continuation token provided is incorrect");
   }
 
-  static byte[] ofVersions(String bucket, Query query, Marker after, VersionPage page)
-      throws S3Exception {
-    return new ListObjects("ListVersionsResult", bucket, query).writeVersions(after, page);
+  private static String token(String startAfter) {
+    return Base64.getUrlEncoder()
+        .withoutPadding()
+        .encodeToString((TOKEN_MARK + startAfter).getBytes(StandardCharsets.UTF_8));
   }
 
-  private byte[] writeVersions(Marker after, VersionPage page) throws S3Exception {
-    name("Prefix", query.prefix());
+  private static int parseMaxKeys(@Nullable String text) throws S3Exception {
+    if (text == null || text.isEmpty()) {
+      return MAX_KEYS;
+    }
+    try {
+      int wanted = Integer.parseInt(text);
+      if (wanted >= 0) {
+        return Math.min(wanted, MAX_KEYS);
+      }
+    } catch (NumberFormatException e) {
+      // Answered below, like a negative number.
+    }
+    throw S3Exception.argument(
+        "max-keys", text, "max-keys is an integer between 0 and " + Integer.MAX_VALUE);
+  }
+
+  byte[] writeVersions(Marker after, VersionPage page) throws S3Exception {
+    name("Prefix", prefix);
     name("KeyMarker", after.key());
     xml.element("VersionIdMarker", after.versionId());
     boolean isTruncated = !page.next().key().isEmpty();
@@ -58,16 +120,15 @@ final class ListObjects {
     return endWithPrefixes(page.versions().stream().map(ListedVersion::entry).toList());
   }
 
-  private byte[] write(ListPage page, Owner owner) throws S3Exception {
+  byte[] write(ListPage page, Owner owner) throws S3Exception {
     // A client of version 1 may give the last common prefix as its marker: that one is done.
     List<Entry> entries =
         page.entries().stream()
-            .filter(e -> query.isV2() || !(e.isPrefix() && e.name().equals(query.startAfter())))
+            .filter(e -> isV2 || !(e.isPrefix() && e.name().equals(startAfter)))
             .toList();
     // In version 1 some SDKs decode the prefix and boto3 does not. Plain text suits both where
     // decoding changes nothing.
-    String prefix = query.prefix();
-    if (!query.isV2()
+    if (!isV2
         && !prefix.contains("%")
         && !prefix.contains("+")
         && Xml.firstUnwritable(prefix) < 0) {
@@ -75,7 +136,7 @@ final class ListObjects {
     } else {
       name("Prefix", prefix);
     }
-    if (query.isV2()) {
+    if (isV2) {
       writeV2(entries.size(), page);
     } else {
       writeV1(page);
@@ -92,11 +153,11 @@ final class ListObjects {
   }
 
   private void writePaging(boolean isTruncated) throws S3Exception {
-    xml.element("MaxKeys", query.maxKeys());
-    if (!query.delimiter().isEmpty()) {
-      name("Delimiter", query.delimiter());
+    xml.element("MaxKeys", maxKeys);
+    if (!delimiter.isEmpty()) {
+      name("Delimiter", delimiter);
     }
-    if (query.isUrlEncoded()) {
+    if (isUrlEncoded) {
       xml.element("EncodingType", "url");
     }
     xml.element("IsTruncated", isTruncated);
@@ -114,22 +175,22 @@ final class ListObjects {
   }
 
   private void writeV2(int count, ListPage page) throws S3Exception {
-    String startAfter = query.request().parameter("start-after");
-    if (startAfter != null) {
-      name("StartAfter", startAfter);
+    String given = request.parameter("start-after");
+    if (given != null) {
+      name("StartAfter", given);
     }
-    String token = query.request().parameter("continuation-token");
+    String token = request.parameter("continuation-token");
     if (token != null) {
       xml.element("ContinuationToken", token);
     }
     xml.element("KeyCount", count);
     if (!page.isLast()) {
-      xml.element("NextContinuationToken", Query.token(page.nextStartAfter()));
+      xml.element("NextContinuationToken", token(page.nextStartAfter()));
     }
   }
 
   private void writeV1(ListPage page) throws S3Exception {
-    name("Marker", query.startAfter());
+    name("Marker", startAfter);
     if (!page.isLast()) {
       name("NextMarker", page.nextStartAfter());
     }
@@ -159,7 +220,7 @@ final class ListObjects {
   }
 
   private void name(String element, String name) throws S3Exception {
-    if (query.isUrlEncoded()) {
+    if (isUrlEncoded) {
       xml.element(element, PercentCoding.encodeKey(name));
       return;
     }
@@ -174,87 +235,5 @@ final class ListObjects {
               unwritable, PercentCoding.encodeKey(name)));
     }
     xml.element(element, name);
-  }
-
-  /**
-   * What ListObjects (version 1 or 2) asks for.
-   *
-   * @param startAfter where this page begins; empty for the first
-   * @param maxKeys at most {@link #MAX_KEYS}
-   * @param isUrlEncoded whether names are percent-coded in the answer
-   */
-  record Query(
-      boolean isV2,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      boolean isUrlEncoded,
-      S3Request request) {
-
-    /** Amazon's limit for the entries of a page. */
-    static final int MAX_KEYS = 1000;
-
-    /** Continuation tokens are this and the name to go on after, in URL-safe base 64. */
-    private static final String TOKEN_MARK = "after:";
-
-    static Query parse(S3Request request) throws S3Exception {
-      String listType = request.parameter("list-type");
-      if (listType != null && !listType.equals("2")) {
-        throw S3Exception.argument("list-type", listType, "list-type is 2 or absent");
-      }
-      String encoding = request.parameter("encoding-type");
-      if (encoding != null && !encoding.equals("url")) {
-        throw S3Exception.argument("encoding-type", encoding, "Invalid Encoding Method specified");
-      }
-      boolean isV2 = listType != null;
-      return new Query(
-          isV2,
-          request.parameterOr("prefix", ""),
-          request.parameterOr("delimiter", ""),
-          isV2 ? startOfV2(request) : request.parameterOr("marker", ""),
-          maxKeys(request.parameter("max-keys")),
-          encoding != null,
-          request);
-    }
-
-    private static String startOfV2(S3Request request) throws S3Exception {
-      String token = request.parameter("continuation-token");
-      if (token == null) {
-        return request.parameterOr("start-after", "");
-      }
-      try {
-        String text = new String(Base64.getUrlDecoder().decode(token), StandardCharsets.UTF_8);
-        if (text.startsWith(TOKEN_MARK) && text.length() > TOKEN_MARK.length()) {
-          return text.substring(TOKEN_MARK.length());
-        }
-      } catch (IllegalArgumentException e) {
-        // Not base 64: answered below like any other token that is not ours.
-      }
-      throw S3Exception.argument(
-          "continuation-token", token, "The continuation token provided is incorrect");
-    }
-
-    static String token(String startAfter) {
-      return Base64.getUrlEncoder()
-          .withoutPadding()
-          .encodeToString((TOKEN_MARK + startAfter).getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static int maxKeys(@Nullable String text) throws S3Exception {
-      if (text == null || text.isEmpty()) {
-        return MAX_KEYS;
-      }
-      try {
-        int wanted = Integer.parseInt(text);
-        if (wanted >= 0) {
-          return Math.min(wanted, MAX_KEYS);
-        }
-      } catch (NumberFormatException e) {
-        // Answered below, like a negative number.
-      }
-      throw S3Exception.argument(
-          "max-keys", text, "max-keys is an integer between 0 and " + Integer.MAX_VALUE);
-    }
   }
 }

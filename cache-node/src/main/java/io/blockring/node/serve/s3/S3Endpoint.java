@@ -1,9 +1,13 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
+import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpPort;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.RequestRunner;
@@ -37,10 +41,15 @@ import org.slf4j.LoggerFactory;
 public final class S3Endpoint implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(S3Endpoint.class);
   private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(5);
+  private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
+
+  /** Longer than the 60 s after which SDKs and load balancers drop an idle connection. */
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
 
   private final S3Settings settings;
   private final S3Counters counters = new S3Counters();
   private final RequestRunner requests;
+  private final S3Service service;
   private final HttpPort<S3Connection> http;
 
   /**
@@ -57,26 +66,25 @@ public final class S3Endpoint implements AutoCloseable {
       @Nullable Writes writes) {
     this.settings = settings;
     SSLContext context = tls == null ? null : contextOf(tls);
+    S3Settings.Limits limits = settings.limits();
     ConnectionLimit connections =
-        new ConnectionLimit("S3", settings.limits().maxConnections(), counters.shedConnections);
-    this.requests = new RequestRunner("s3", settings.limits(), counters);
-    S3Service service =
-        new S3Service(
-            settings, namespace, new Details(namespace, buckets), connections, counters, writes);
+        new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
+    HttpConnection.Limits clientLimits =
+        new HttpConnection.Limits(
+            limits.maxHeaderBytes(), IDLE_TIMEOUT, HEAD_TIMEOUT, limits.stallDeadline());
+    this.requests = new RequestRunner("s3", limits, counters);
+    this.service = new S3Service(settings, namespace, buckets, connections, counters, writes);
     this.http =
         new HttpPort<>(
-            new EventLoops("s3", settings.limits().eventLoops(), Epoll.isAvailable()),
+            new EventLoops("s3", limits.eventLoops(), Epoll.isAvailable()),
             connections,
             PooledByteBufAllocator.DEFAULT,
-            settings.limits().sendBufferBytes(),
+            limits.sendBufferBytes(),
             channel ->
                 new S3Connection(
                     context == null ? channel : withTls(channel, context),
-                    settings,
-                    connections,
-                    service,
-                    requests,
-                    counters));
+                    clientLimits,
+                    connections));
   }
 
   /** See {@link HttpPort#traces}. */
@@ -161,6 +169,73 @@ public final class S3Endpoint implements AutoCloseable {
   public void close(Duration drain) {
     if (!http.close(drain)) {
       LOG.warn("some S3 responses did not end within {}: reset", drain);
+    }
+  }
+
+  /** Reads each request's line, and gives the request to the service. */
+  private final class S3Connection extends HttpConnection {
+    private @Nullable S3Reply reply;
+
+    S3Connection(SocketChannel channel, Limits limits, ConnectionLimit connections) {
+      super(channel, limits, connections);
+      counters.connections.incrementAndGet();
+    }
+
+    @Override
+    protected void onRequest(byte[] bytes) throws MalformedHeadException {
+      HttpHead head = HttpHead.parse(bytes, bytes.length, true);
+      HttpHead.RequestLine line = head.requestLine();
+      boolean isLast = line.version().equals("HTTP/1.0");
+      if (!isLast && !line.version().equals("HTTP/1.1")) {
+        throw new MalformedHeadException("the request line does not end in HTTP/1.1");
+      }
+      String trace = head.value(BlockWire.TRACE);
+      S3Reply begun =
+          new S3Reply(
+              this, requests, counters, line, trace, openBody(head), isLast || head.asksToClose());
+      reply = begun;
+      begun.start(
+          () ->
+              service.answer(
+                  S3Request.parse(line.method(), line.target(), head, settings.domain()), begun));
+    }
+
+    @Override
+    protected void onBadHead(BadHead kind, String message) {
+      int max = settings.limits().maxHeaderBytes();
+      S3Exception refusal =
+          kind == BadHead.TOO_LARGE
+              ? new S3Exception(
+                      S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
+                      "Your request header and query parameters exceed the maximum allowed size of "
+                          + max
+                          + " bytes")
+                  .detail("MaxSizeAllowed", Integer.toString(max))
+              : new S3Exception(
+                  S3Code.INVALID_REQUEST, "the request is not well-formed HTTP/1.1: " + message);
+      reply =
+          new S3Reply(
+              this, requests, counters, new HttpHead.RequestLine("", "", ""), null, null, true);
+      reply.start(
+          () -> {
+            throw refusal;
+          });
+    }
+
+    @Override
+    protected void onTick(long nowNanos, boolean isStalled) {
+      if (isStalled && reply != null) {
+        reply.readerLeft(true);
+        reset();
+      }
+    }
+
+    @Override
+    protected void onClosed() {
+      counters.connections.decrementAndGet();
+      if (reply != null) {
+        reply.readerLeft(false);
+      }
     }
   }
 }

@@ -64,10 +64,11 @@ final class S3Service {
   S3Service(
       S3Settings settings,
       ServedObjects namespace,
-      Details details,
+      Buckets buckets,
       ConnectionLimit connections,
       S3Counters counters,
       @Nullable Writes writes) {
+    Details details = new Details(namespace, buckets);
     this.writes = new WriteHandler(writes, counters);
     this.hostNames = settings.hostNames();
     this.connections = connections;

@@ -27,12 +27,6 @@ public record S3Settings(
     HostNames hostNames,
     Limits limits) {
 
-  /** Returns settings for loopback: no keys, path style and the default limits. */
-  public static S3Settings loopback() {
-    return new S3Settings(
-        ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, Limits.of(2));
-  }
-
   /**
    * The limits of the endpoint. See also {@link RequestRunner.Limits}.
    *

@@ -65,16 +65,14 @@ record SigV4(InstantSource clock) {
     requireInTime(claim);
     requireAllAmzHeadersSigned(request, claim);
     String canonical = canonicalRequest(request, claim);
-    byte[] expected =
-        signature(claim, key.secretAccessKey().reveal(), canonical)
-            .getBytes(StandardCharsets.US_ASCII);
-    if (!MessageDigest.isEqual(expected, claim.signature().getBytes(StandardCharsets.ISO_8859_1))) {
+    String text = stringToSign(claim, canonical);
+    if (!isSignature(claim.signature(), signingKey(claim, key.secretAccessKey().reveal()), text)) {
       throw new S3Exception(
               S3Code.SIGNATURE_DOES_NOT_MATCH,
               "The request signature we calculated does not match the signature you provided."
                   + " Check your key and signing method.")
           .detail("AWSAccessKeyId", claim.accessKey())
-          .detail("StringToSign", stringToSign(claim, canonical))
+          .detail("StringToSign", text)
           .detail("SignatureProvided", claim.signature())
           .detail("CanonicalRequest", canonical);
     }
@@ -139,9 +137,8 @@ record SigV4(InstantSource clock) {
   }
 
   private static String trimmed(@Nullable String value) {
-    return value == null
-        ? ""
-        : value.contains("  ") ? value.strip().replaceAll(" +", " ") : value.strip();
+    String stripped = value == null ? "" : value.strip();
+    return stripped.contains("  ") ? stripped.replaceAll(" +", " ") : stripped;
   }
 
   private static String stringToSign(Claim claim, String canonicalRequest) {
@@ -153,9 +150,10 @@ record SigV4(InstantSource clock) {
         HexFormat.of().formatHex(sha256(canonicalRequest)));
   }
 
-  private static String signature(Claim claim, String secret, String canonicalRequest) {
-    return HexFormat.of()
-        .formatHex(hmac(signingKey(claim, secret), stringToSign(claim, canonicalRequest)));
+  /** Compares in constant time. */
+  private static boolean isSignature(String given, byte[] key, String text) {
+    byte[] expected = HexFormat.of().formatHex(hmac(key, text)).getBytes(StandardCharsets.UTF_8);
+    return MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8));
   }
 
   /** The secret, hashed with each part of the scope in order. */
@@ -203,8 +201,7 @@ record SigV4(InstantSource clock) {
 
     private void check(String kind, String hashes, String given) throws S3Exception {
       String text = String.join("\n", Claim.ALGORITHM + kind, timeAndScope, previous, hashes);
-      byte[] expected = HexFormat.of().formatHex(hmac(key, text)).getBytes(StandardCharsets.UTF_8);
-      if (!MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8))) {
+      if (!isSignature(given, key, text)) {
         throw new S3Exception(
                 S3Code.SIGNATURE_DOES_NOT_MATCH, "A part of the body does not match its signature.")
             .detail("StringToSign", text)

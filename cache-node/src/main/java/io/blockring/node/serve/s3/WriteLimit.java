@@ -1,7 +1,6 @@
 package io.blockring.node.serve.s3;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -60,11 +59,8 @@ final class WriteLimit {
       throws S3Exception {
     long most = (long) total * percent / 100;
     if (held.stream().filter(counts).mapToLong(Permit::amount).sum() + amount > most) {
-      throw new S3Exception(
-              S3Code.SLOW_DOWN,
-              "Please reduce your request rate: a node takes %d %s at once from %s"
-                  .formatted(most, unit, writers))
-          .retryAfter(Duration.ofSeconds(1));
+      throw S3Exception.slowDown(
+          "a node takes %d %s at once from %s".formatted(most, unit, writers));
     }
   }
 }

@@ -61,7 +61,7 @@ class DetailsTest {
     namespace.buckets.put(
         "models", Objects.requireNonNull(origin.unwrap(S3Origin.class)).details());
     namespace.put("models", "k", 100, "abc-3", "");
-    endpoint = new S3Endpoint(S3Settings.loopback(), null, namespace, namespace::details, null);
+    endpoint = new S3Endpoint(LoopbackSettings.DEFAULT, null, namespace, namespace::details, null);
     http = new RawHttp(endpoint.listen("127.0.0.1", 0));
   }
 

@@ -19,7 +19,7 @@ class S3EndpointTest {
   @BeforeEach
   void start() throws IOException {
     namespace.addVolume("models");
-    endpoint = new S3Endpoint(S3Settings.loopback(), null, namespace, _ -> null, null);
+    endpoint = new S3Endpoint(LoopbackSettings.DEFAULT, null, namespace, _ -> null, null);
     http = new RawHttp(endpoint.listen("127.0.0.1", 0));
   }
 
@@ -266,7 +266,7 @@ class S3EndpointTest {
   void a_taken_port_is_a_clear_error() throws IOException {
     int port = http.socket.getPort();
     try (S3Endpoint second =
-        new S3Endpoint(S3Settings.loopback(), null, namespace, _ -> null, null)) {
+        new S3Endpoint(LoopbackSettings.DEFAULT, null, namespace, _ -> null, null)) {
       assertThatThrownBy(() -> second.listen("127.0.0.1", port))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("127.0.0.1:" + port)
@@ -277,7 +277,7 @@ class S3EndpointTest {
   @Test
   void stays_on_loopback_without_credentials() {
     try (S3Endpoint open =
-        new S3Endpoint(S3Settings.loopback(), null, namespace, _ -> null, null)) {
+        new S3Endpoint(LoopbackSettings.DEFAULT, null, namespace, _ -> null, null)) {
       assertThatThrownBy(() -> open.listen("0.0.0.0", 0))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("without keys");

@@ -34,7 +34,7 @@ class S3ReferenceTest {
         .contains("| request line and headers | " + limits.maxHeaderBytes() + " bytes |")
         .contains("| a read without any byte | " + limits.requestDeadline().toSeconds() + " s |")
         .contains("| a reader that takes no byte | " + limits.stallDeadline().toSeconds() + " s |")
-        .contains("max-keys` (0 to " + ListObjects.Query.MAX_KEYS + ")")
+        .contains("max-keys` (0 to " + ListObjects.MAX_KEYS + ")")
         .contains("At most " + S3Request.MAX_KEY_BYTES + " bytes");
   }
 }
