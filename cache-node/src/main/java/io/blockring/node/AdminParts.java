@@ -110,8 +110,7 @@ final class AdminParts {
   }
 
   private void bindMeters(Metrics metrics) {
-    ClusterMeters.bindNode(
-        metrics, node.nodeId, node.settings.node().zone(), StatusHandler.version());
+    ClusterMeters.bindNode(metrics, node.nodeId, node.settings.node().zone(), LocalStats.version());
     ClusterMeters.bind(metrics, node.cluster, node.clusterState);
     ClusterMeters.bindHandoff(metrics, node.handoff);
     ClusterMeters.bindDrift(metrics, declared::drifted);

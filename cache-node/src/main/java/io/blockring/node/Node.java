@@ -1,6 +1,6 @@
 package io.blockring.node;
 
-import io.blockring.node.admin.api.StatusHandler;
+import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
@@ -55,7 +55,7 @@ public final class Node {
       return;
     }
     if (List.of(arguments).contains("--version")) {
-      System.out.println("blockring " + StatusHandler.version());
+      System.out.println("blockring " + LocalStats.version());
       return;
     }
     if (List.of(arguments).contains("--list-flags")) {

@@ -54,7 +54,7 @@ class ArchitectureTest {
           "mirror", List.of("origin", "client", "ring", "wire"),
           "warmup", List.of("origin", "store.compression", "client", "ring", "wire"),
           "ui", List.of(),
-          "cachectl", List.of("client.credentials"),
+          "cachectl", List.of("client.credentials", "client.units"),
           "mount", List.of("client", "ring", "wire.csi"),
           "node", List.of("ui", "warmup", "mirror", "origin", "store", "client", "ring", "wire"));
 
@@ -180,6 +180,17 @@ class ArchitectureTest {
   @Test
   void packages_need_each_other_in_no_circle() {
     check(slices().matching(OURS + "(**)").should().beFreeOfCycles(), "PartOfAPort");
+  }
+
+  @Test
+  void only_the_s3_port_knows_a_kind_of_origin() {
+    check(
+        noClasses()
+            .that(not(areIn("origin", "node.serve.s3")))
+            .should()
+            .dependOnClassesThat(
+                resideInAPackage(OURS + "origin.*..").and(not(areIn("origin.providers")))),
+        "ReadThatKnowsItsOrigin");
   }
 
   @Test

@@ -37,9 +37,7 @@ public final class ReplicaCopies implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /**
-   * Asks a member to bring a block in, as {@link io.blockring.client.cluster.ControlClient#fill}.
-   */
+  /** Asks a member to bring a block in, as {@link io.blockring.node.cluster.MemberClient#fill}. */
   @FunctionalInterface
   public interface Asking {
     void fill(

@@ -6,6 +6,7 @@ import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.admin.stats.SampleHistory;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
@@ -66,7 +67,7 @@ public final class StatusHandler {
     return ClusterStatus.newBuilder()
         .setCluster(clusterName)
         .setAnsweringNode(view.selfId())
-        .setVersion(version())
+        .setVersion(LocalStats.version())
         .setUptimeMillis((System.nanoTime() - startedNanos) / 1_000_000)
         .setNodes(view.members().size())
         .setAliveNodes((int) view.members().stream().filter(Member::isAlive).count())
@@ -264,11 +265,5 @@ public final class StatusHandler {
 
   private static String seconds(long millis) {
     return millis / 1_000 + " s";
-  }
-
-  /** Returns the version of the jar that this node runs from. */
-  public static String version() {
-    String version = StatusHandler.class.getPackage().getImplementationVersion();
-    return version == null ? "development" : version;
   }
 }

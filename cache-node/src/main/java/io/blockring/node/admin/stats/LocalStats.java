@@ -1,7 +1,6 @@
 package io.blockring.node.admin.stats;
 
 import io.blockring.client.read.TierName;
-import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.TierCounts;
@@ -47,7 +46,7 @@ public record LocalStats(
         .addAllWarmups(warmups.get())
         .setHandoff(handoff.get())
         .addAllDisks(store.statistics().disks().stream().map(LocalStats::status).toList())
-        .setVersion(StatusHandler.version())
+        .setVersion(version())
         .build();
   }
 
@@ -90,5 +89,11 @@ public record LocalStats(
         .setStoreCopyBytes(stored.copyBytes())
         .setStorePinnedBytes(stored.pinnedBytes())
         .build();
+  }
+
+  /** Returns the version of the jar that this node runs from. */
+  public static String version() {
+    String version = LocalStats.class.getPackage().getImplementationVersion();
+    return version == null ? "development" : version;
   }
 }

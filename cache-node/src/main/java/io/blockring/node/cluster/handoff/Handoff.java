@@ -52,7 +52,7 @@ public final class Handoff implements AutoCloseable {
   /** Offers blocks to the member that should have them. */
   @FunctionalInterface
   public interface Offers {
-    /** See {@link io.blockring.client.cluster.ControlClient#offer}. */
+    /** See {@link io.blockring.node.cluster.MemberClient#offer}. */
     BlockOfferReply offer(Member member, List<OfferedBlock> blocks) throws ControlException;
   }
 

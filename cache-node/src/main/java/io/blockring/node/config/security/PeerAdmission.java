@@ -15,7 +15,7 @@ public sealed interface PeerAdmission {
   /** The port asks for nothing. */
   record Everyone() implements PeerAdmission {}
 
-  /** A connection that begins with a {@link TokenHandshake}. */
+  /** A connection that begins with a {@link io.blockring.client.credentials.TokenHandshake}. */
   record ByToken(TokenGate gate) implements PeerAdmission {}
 
   /** A connection with a certificate of the cluster's authority. */
