@@ -32,7 +32,7 @@ public interface Copies extends AutoCloseable {
    */
   @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException;
 
-  /** One page of names, see {@link Origin#list}. Not all of them need be copies. */
+  /** One page of names, see {@link Origin#list}. Some may not be copies. */
   ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException;
 

@@ -6,6 +6,7 @@ import java.nio.ByteOrder;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -30,6 +31,11 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
 
     Algorithm(Supplier<Sum> sum) {
       this.sum = sum;
+    }
+
+    /** Returns the name of the header in which S3 sends such a checksum. */
+    public String header() {
+      return "x-amz-checksum-" + name().toLowerCase(Locale.ROOT);
     }
 
     /** Begins to compute one. */

@@ -104,6 +104,21 @@ public interface Origin extends AutoCloseable {
   @Override
   void close();
 
+  /** Refuses a {@code maxBytes} or {@code maxKeys} that asks for nothing. */
+  static void requirePositive(String name, int value) {
+    if (value < 1) {
+      throw new IllegalArgumentException(name + ": " + value + " is less than 1");
+    }
+  }
+
+  /** Refuses a range that is empty or does not lie within the object. */
+  static void requireRange(String key, long size, long offset, int length) {
+    if (offset < 0 || length < 1 || offset > size - length) {
+      throw new IllegalArgumentException(
+          "bytes " + offset + "+" + length + " are not in " + key + " of " + size + " bytes");
+    }
+  }
+
   /** A response's bytes as they arrive. Close it always; closing early drops the connection. */
   interface Body extends AutoCloseable {
 

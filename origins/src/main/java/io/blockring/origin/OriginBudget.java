@@ -4,6 +4,7 @@ import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.client.units.ByteSize;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayDeque;
@@ -29,24 +30,17 @@ import java.util.function.Supplier;
 public final class OriginBudget {
 
   /**
-   * The limits of the whole cluster.
+   * The limits of the whole cluster, as section {@code budget} of a volume has them.
    *
    * @param bytesPerSecond 0 for no limit
    * @param bytesPerDay 0 for no limit
    * @param readerReserve percent that only readers may use, 0 to 90
    */
-  public record Limits(long bytesPerSecond, long bytesPerDay, int readerReserve) {
-    /** No limit on bytes; a quarter of the requests at once is the readers'. */
-    public static final Limits NONE = new Limits(0, 0, 25);
-
+  public record Limits(ByteSize bytesPerSecond, ByteSize bytesPerDay, int readerReserve) {
     public Limits {
-      if (bytesPerSecond < 0 || bytesPerDay < 0) {
-        throw new IllegalArgumentException(
-            "budget: " + bytesPerSecond + " bytes a second, " + bytesPerDay + " a day: below 0");
-      }
       if (readerReserve < 0 || readerReserve > 90) {
         throw new IllegalArgumentException(
-            "budget.readerReserve: " + readerReserve + " is not between 0 and 90");
+            "readerReserve: " + readerReserve + " is not between 0 and 90");
       }
     }
   }
@@ -104,7 +98,7 @@ public final class OriginBudget {
     this.epochMillis = epochMillis;
     this.seconds =
         new TokenBucket(
-            () -> Math.max(1, this.limits.bytesPerSecond() * share.getAsDouble()),
+            () -> Math.max(1, this.limits.bytesPerSecond().bytes() * share.getAsDouble()),
             Duration.ofSeconds(1),
             nanoTime);
   }
@@ -132,7 +126,7 @@ public final class OriginBudget {
     }
   }
 
-  /** What this node has taken today. */
+  /** Returns what this node has taken today. */
   public Day spent() {
     lock.lock();
     try {
@@ -144,7 +138,7 @@ public final class OriginBudget {
 
   /** This node's share of the day's bytes; 0 when there is no limit. */
   public long bytesPerDay() {
-    return (long) (limits.bytesPerDay() * share.getAsDouble());
+    return (long) (limits.bytesPerDay().bytes() * share.getAsDouble());
   }
 
   /** Requests that were not made because the day's bytes are spent. */
@@ -154,7 +148,7 @@ public final class OriginBudget {
 
   /** Returns whether even a reader cannot get this many bytes today. */
   public boolean isSpentFor(long bytes) {
-    return limits.bytesPerDay() > 0 && spent().bytes() + bytes > bytesPerDay();
+    return limits.bytesPerDay().bytes() > 0 && spent().bytes() + bytes > bytesPerDay();
   }
 
   /** Returns one line for people that names the volume, the limit and its value. */
@@ -163,7 +157,7 @@ public final class OriginBudget {
     return "/%s: budget.bytesPerDay is %d, this node's share %d, and %d bytes came on %s (UTC)"
         .formatted(
             volume,
-            limits.bytesPerDay(),
+            limits.bytesPerDay().bytes(),
             bytesPerDay(),
             today.bytes(),
             LocalDate.ofEpochDay(today.epochDay()));
@@ -216,7 +210,7 @@ public final class OriginBudget {
   private long pauseNanos(Grant grant) throws OriginException {
     boolean isReader = grant.trafficClass == TrafficClass.READ;
     long today = bytesPerDay();
-    if (limits.bytesPerDay() > 0
+    if (limits.bytesPerDay().bytes() > 0
         && today().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
       refused.increment();
       throw spentFor(grant, today);
@@ -224,7 +218,7 @@ public final class OriginBudget {
     if (!isReader && (isYielding(grant) || othersInFlight >= maxOthers())) {
       return LOOK_AGAIN_NANOS; // or earlier, when a request ends
     }
-    if (limits.bytesPerSecond() == 0) {
+    if (limits.bytesPerSecond().bytes() == 0) {
       return 0;
     }
     if (isReader && readers.peek() != grant) {
@@ -237,7 +231,7 @@ public final class OriginBudget {
 
   private boolean isYielding(Grant grant) {
     boolean isAhead = grant.trafficClass == TrafficClass.READ_AHEAD;
-    boolean mayReaderWait = limits.bytesPerSecond() > 0 && !readers.isEmpty();
+    boolean mayReaderWait = limits.bytesPerSecond().bytes() > 0 && !readers.isEmpty();
     return mayReaderWait || (!isAhead && aheadWaiting > 0);
   }
 
@@ -336,7 +330,7 @@ public final class OriginBudget {
                 .formatted(
                     volume,
                     grant.trafficClass.label(),
-                    limits.bytesPerSecond(),
+                    limits.bytesPerSecond().bytes(),
                     limits.readerReserve())
             + " %d background requests run".formatted(othersInFlight),
         Duration.ofNanos(Math.max(pause, TimeUnit.MILLISECONDS.toNanos(100))),

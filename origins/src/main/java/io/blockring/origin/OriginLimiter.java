@@ -4,6 +4,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -164,7 +165,7 @@ public final class OriginLimiter {
     }
   }
 
-  /** The right to run one request. Released once; later releases do nothing. */
+  /** The right to run one request. It ends once; later ends do nothing. */
   public final class Permit {
     private final long number;
     private final AtomicBoolean isReleased = new AtomicBoolean();
@@ -173,9 +174,31 @@ public final class OriginLimiter {
       this.number = number;
     }
 
-    /** Gives the permit back. */
+    /** Gives the permit back, and counts the request as answered to its last byte. */
+    public void succeeded() {
+      release(Verdict.SUCCEEDED, counters.succeeded);
+    }
+
+    /** Gives the permit back, and counts the request as failed. */
+    public void failed(Kind kind) {
+      release(kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL, counters.failed(kind));
+    }
+
+    /** Gives the permit back, and counts the request as one whose answer nobody wanted. */
+    public void abandoned() {
+      release(Verdict.NEUTRAL, counters.abandoned);
+    }
+
+    /** Gives the permit back, for a request that is counted elsewhere. */
     public void release(Verdict verdict) {
+      release(verdict, null);
+    }
+
+    private void release(Verdict verdict, @Nullable LongAdder outcome) {
       if (isReleased.compareAndSet(false, true)) {
+        if (outcome != null) {
+          outcome.increment();
+        }
         end(number, verdict);
       }
     }

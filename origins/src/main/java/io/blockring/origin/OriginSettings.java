@@ -5,8 +5,8 @@ import java.net.URISyntaxException;
 import java.util.Locale;
 
 /**
- * The settings of one origin. A wrong value is refused with a message that begins with its key.
- * They may be printed, because they show no secret.
+ * The settings of one origin. A wrong value is refused with a message that begins with its key. The
+ * settings may be printed, because they show no secret.
  *
  * @param endpoint {@code http(s)://host[:port]}; empty for the provider's usual one
  * @param options the values of the providers' own keys

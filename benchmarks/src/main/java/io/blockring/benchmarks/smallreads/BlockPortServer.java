@@ -44,7 +44,7 @@ record BlockPortServer(BlockStore store) implements ServedBlocks {
             new BlockPort(
                 BlockPortSettings.sizedFor(
                     1, settings.verifyThreads(), settings.maxConnections(), settings.hostNames()),
-                PeerAdmission.everyone(),
+                new PeerAdmission.Everyone(),
                 new BlockPortServer(store),
                 () -> "",
                 ring -> {})) {

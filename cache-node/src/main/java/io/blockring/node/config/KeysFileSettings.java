@@ -17,7 +17,7 @@ public record KeysFileSettings(Map<String, Key> keys) {
   public record Key(
       RoleName role, String accessKeyId, Secret secretAccessKey, Secret token, List<String> paths) {
 
-    /** Returns the name that the file uses. */
+    /** The roles, as the file names them. */
     public enum RoleName {
       READER,
       WRITER,

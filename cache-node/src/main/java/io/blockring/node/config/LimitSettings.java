@@ -38,7 +38,7 @@ public record LimitSettings(
 
   /** How many threads a pool has. */
   public int threads(Pool pool) {
-    return Math.max(cpu > 0 ? 1 : pool.leastUnlimited(), pool.threads(processors()));
+    return Math.max(cpu > 0 ? 1 : pool.leastUnlimited, pool.threads(processors()));
   }
 
   /** Processors to size pools for, at least 1. */
@@ -67,7 +67,10 @@ public record LimitSettings(
 
     private final String work;
     private final String rule;
+
+    /** The minimum without limits.cpu: a stream of blocks must not hold up small reads. */
     private final int leastUnlimited;
+
     private final IntUnaryOperator share;
 
     Pool(String work, String rule, int leastUnlimited, IntUnaryOperator share) {
@@ -85,11 +88,6 @@ public record LimitSettings(
     /** Returns the rule for the pool's size, as the reference page says it. */
     String rule() {
       return rule;
-    }
-
-    /** Returns the threads without limits.cpu. A stream of blocks must not hold up small reads. */
-    int leastUnlimited() {
-      return leastUnlimited;
     }
 
     /** Threads for this number of processors, at least 1. */

@@ -8,6 +8,7 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.OriginBudget;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.VolumeKeeping.Priority;
 import io.blockring.warmup.CronSchedule;
@@ -27,7 +28,7 @@ public record VolumeSettings(
     IdentityMode identity,
     Freshness freshness,
     Duration staleIfError,
-    Budget budget,
+    OriginBudget.Limits budget,
     ByteSize blockBytes,
     Compression compression,
     int replicas,
@@ -53,15 +54,6 @@ public record VolumeSettings(
 
     private static void checkTime(String key, Duration value) {
       check(value.toMillis() >= 100, key, Durations.format(value), "at least 100ms");
-    }
-  }
-
-  /** What the cluster may take from the volume's bucket; each node has its share, by weight. */
-  public record Budget(ByteSize bytesPerSecond, ByteSize bytesPerDay, int readerReserve) {
-
-    public Budget {
-      boolean isShare = readerReserve >= 0 && readerReserve <= 90;
-      check(isShare, "readerReserve", readerReserve, "between 0 and 90");
     }
   }
 

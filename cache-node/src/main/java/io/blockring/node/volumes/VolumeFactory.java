@@ -86,13 +86,8 @@ public final class VolumeFactory {
   }
 
   private OriginBudget budget(String name, VolumeSettings set) {
-    OriginBudget.Limits limits =
-        new OriginBudget.Limits(
-            set.budget().bytesPerSecond().bytes(),
-            set.budget().bytesPerDay().bytes(),
-            set.budget().readerReserve());
     OriginCounters counted = budgets.counters(name, Volume.tierOf(set));
-    return budgets.open(name, set.id(), (int) set.blockBytes().bytes(), limits, counted);
+    return budgets.open(name, set.id(), (int) set.blockBytes().bytes(), set.budget(), counted);
   }
 
   /** A read asks this bucket once and gives up soon, because it can still ask the source. */

@@ -15,6 +15,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.client.units.ByteSize;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
@@ -106,7 +107,12 @@ class ResolverTest {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10_000));
     OriginBudget spent =
         new OriginBudget(
-            "models", new OriginBudget.Limits(0, 1, 0), () -> 1, () -> 64, () -> 0, clock::get);
+            "models",
+            new OriginBudget.Limits(new ByteSize(0), new ByteSize(1), 0),
+            () -> 1,
+            () -> 64,
+            () -> 0,
+            clock::get);
     Volume frugal = TestVolumes.of(new BudgetedOrigin(origin, spent), BLOCK, Resolver.IMMUTABLE);
     ObjectMetadata answer = resolver.resolve(name, frugal, Intent.READ, false, null, scope);
     assertThat(found(answer).size()).isEqualTo(10_000);

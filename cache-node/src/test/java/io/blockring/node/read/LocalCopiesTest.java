@@ -98,7 +98,7 @@ class LocalCopiesTest {
     port =
         new BlockPort(
             BlockPortSettings.defaults(),
-            PeerAdmission.everyone(),
+            new PeerAdmission.Everyone(),
             new NodeBlocks(ownersStore, ownersFills, volumes, new ReadCounters(_ -> _ -> {})),
             () -> "",
             _ -> {});

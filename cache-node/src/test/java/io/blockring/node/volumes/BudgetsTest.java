@@ -7,6 +7,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.client.units.ByteSize;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.origin.BudgetedOrigin;
 import io.blockring.origin.Origin;
@@ -57,7 +58,11 @@ class BudgetsTest {
     bucket.put("k", "\"1\"", FakeOrigin.content(1, 10_000));
     OriginBudget budget =
         budgets.open(
-            "models", ID, BLOCK, new OriginBudget.Limits(0, 2_500, 0), new OriginCounters());
+            "models",
+            ID,
+            BLOCK,
+            new OriginBudget.Limits(new ByteSize(0), new ByteSize(2_500), 0),
+            new OriginCounters());
     return new BudgetedOrigin(bucket, budget);
   }
 

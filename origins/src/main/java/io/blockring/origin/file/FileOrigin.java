@@ -58,9 +58,7 @@ final class FileOrigin implements Origin {
 
   @Override
   public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
-    if (maxBytes < 1) {
-      throw new IllegalArgumentException("maxBytes: " + maxBytes + " is less than 1");
-    }
+    Origin.requirePositive("maxBytes", maxBytes);
     return open(key, deadlineNanos, null, 0, 0, maxBytes);
   }
 
@@ -68,10 +66,7 @@ final class FileOrigin implements Origin {
   public Body getRange(
       String key, Identity identity, long size, long offset, int length, long deadlineNanos)
       throws OriginException {
-    if (offset < 0 || length < 1 || offset > size - length) {
-      throw new IllegalArgumentException(
-          "bytes " + offset + "+" + length + " are not in " + key + " of " + size + " bytes");
-    }
+    Origin.requireRange(key, size, offset, length);
     retries.asked();
     return open(key, deadlineNanos, identity, size, offset, length);
   }
@@ -80,9 +75,7 @@ final class FileOrigin implements Origin {
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {
-    if (maxKeys < 1) {
-      throw new IllegalArgumentException("maxKeys: " + maxKeys + " is less than 1");
-    }
+    Origin.requirePositive("maxKeys", maxKeys);
     FileListing listing =
         new FileListing(
             root, prefix, delimiter, startAfter == null ? "" : startAfter, maxKeys, deadlineNanos);

@@ -22,9 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -89,8 +87,8 @@ public final class OriginCalls implements AutoCloseable {
    * @param send makes one request; it runs once for each attempt
    */
   public <A> A ask(Question question, long deadlineNanos, Callable<A> send) throws OriginException {
-    OpenCall<A> call = call(question, send, _ -> {}, deadlineNanos);
-    call.succeeded();
+    Answered<A> call = call(question, send, _ -> {}, deadlineNanos);
+    call.permit().succeeded();
     return call.answer();
   }
 
@@ -106,29 +104,29 @@ public final class OriginCalls implements AutoCloseable {
       Callable<Optional<Download<H>>> send,
       HeadCheck<H> headCheck)
       throws OriginException {
-    OpenCall<Optional<Download<H>>> call =
+    Answered<Optional<Download<H>>> call =
         call(question, send, late -> late.ifPresent(one -> one.abort().run()), deadlineNanos);
     Download<H> download = call.answer().orElse(null);
     if (download == null) {
-      call.succeeded();
+      call.permit().succeeded();
       return null;
     }
     try {
       RangeCheck.Expected expected = headCheck.check(download.head());
       if (expected.length() == 0) {
         download.finish();
-        call.succeeded();
+        call.permit().succeeded();
         return new Origin.EmptyBody(expected.metadata());
       }
       return new StreamBody(
-          question.what(), call, download, expected, counters, alarms, deadlineNanos);
+          question.what(), call.permit(), download, expected, counters, alarms, deadlineNanos);
     } catch (OriginException e) {
       download.abort().run();
-      call.failed(e.kind());
+      call.permit().failed(e.kind());
       throw e;
     } catch (RejectedExecutionException e) {
       download.abort().run();
-      call.failed(Kind.UNAVAILABLE);
+      call.permit().failed(Kind.UNAVAILABLE);
       throw new OriginException(Kind.UNAVAILABLE, question.what() + ": the origin was closed", e);
     }
   }
@@ -138,8 +136,8 @@ public final class OriginCalls implements AutoCloseable {
     alarms.close();
   }
 
-  /** Returns the first answer. The caller ends the call; a later answer is discarded. */
-  private <A> OpenCall<A> call(
+  /** Returns the first answer. The caller ends its permit; a later answer is discarded. */
+  private <A> Answered<A> call(
       Question question, Callable<A> send, Consumer<A> discard, long deadlineNanos)
       throws OriginException {
     retries.asked();
@@ -182,7 +180,7 @@ public final class OriginCalls implements AutoCloseable {
     private final Question question;
     private final Callable<A> send;
     private final Consumer<A> discard;
-    private final CompletableFuture<OpenCall<A>> first = new CompletableFuture<>();
+    private final CompletableFuture<Answered<A>> first = new CompletableFuture<>();
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicInteger unanswered = new AtomicInteger();
 
@@ -192,7 +190,7 @@ public final class OriginCalls implements AutoCloseable {
       this.discard = discard;
     }
 
-    OpenCall<A> run(Permit permit, int hedges, long deadlineNanos) throws OriginException {
+    Answered<A> run(Permit permit, int hedges, long deadlineNanos) throws OriginException {
       long start = System.nanoTime();
       long end = start + Math.min(deadlineNanos - start, limits.firstByteTimeout().toNanos());
       start(permit);
@@ -252,7 +250,7 @@ public final class OriginCalls implements AutoCloseable {
     private void send(Permit permit) {
       try {
         A answer = send.call();
-        if (first.complete(new OpenCall<>(answer, permit, counters))) {
+        if (first.complete(new Answered<>(answer, permit))) {
           return;
         }
         discard.accept(answer);
@@ -262,15 +260,15 @@ public final class OriginCalls implements AutoCloseable {
           return;
         }
       }
-      if (!first.isCompletedExceptionally()) { // Else giveUp has counted this request.
-        counters.abandoned.increment();
+      if (first.isCompletedExceptionally()) {
+        permit.release(Verdict.NEUTRAL); // giveUp has counted this request.
+      } else {
+        permit.abandoned();
       }
-      permit.release(Verdict.NEUTRAL);
     }
 
     private void refused(OriginException refusal, Permit permit) {
-      counters.failed(refusal.kind()).increment();
-      permit.release(refusal.kind() == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
+      permit.failed(refusal.kind());
       if (unanswered.decrementAndGet() == 0 || !mayHelpToAskAgain(refusal.kind())) {
         giveUp(refusal);
       }
@@ -285,43 +283,6 @@ public final class OriginCalls implements AutoCloseable {
     return Math.max(0, TimeUnit.NANOSECONDS.toMillis(nanos));
   }
 
-  /**
-   * One request that was answered and is not over yet: its permit is given back, and its outcome
-   * counted, exactly once, by whichever of the three ends comes first.
-   */
-  static final class OpenCall<A> {
-    private final A answer;
-    private final Permit permit;
-    private final OriginCounters counters;
-    private final AtomicBoolean isOver = new AtomicBoolean();
-
-    OpenCall(A answer, Permit permit, OriginCounters counters) {
-      this.answer = answer;
-      this.permit = permit;
-      this.counters = counters;
-    }
-
-    A answer() {
-      return answer;
-    }
-
-    void succeeded() {
-      end(counters.succeeded, Verdict.SUCCEEDED);
-    }
-
-    void failed(Kind kind) {
-      end(counters.failed(kind), kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL);
-    }
-
-    void abandoned() {
-      end(counters.abandoned, Verdict.NEUTRAL);
-    }
-
-    private void end(LongAdder outcome, Verdict verdict) {
-      if (isOver.compareAndSet(false, true)) {
-        outcome.increment();
-        permit.release(verdict);
-      }
-    }
-  }
+  /** The answer to a request that still holds its permit. */
+  private record Answered<A>(A answer, Permit permit) {}
 }

@@ -5,8 +5,8 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLimiter.Permit;
 import io.blockring.origin.OriginLimits;
-import io.blockring.origin.remote.OriginCalls.OpenCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Future;
@@ -25,7 +25,7 @@ final class StreamBody implements Origin.Body {
   private static final int MAX_READ_BYTES = 128 * 1024;
 
   private final String what;
-  private final OpenCall<?> call;
+  private final Permit permit;
   private final Download<?> download;
   private final RangeCheck.Expected expected;
   private final OriginCounters counters;
@@ -66,14 +66,14 @@ final class StreamBody implements Origin.Body {
 
   StreamBody(
       String what,
-      OpenCall<?> call,
+      Permit permit,
       Download<?> download,
       RangeCheck.Expected expected,
       OriginCounters counters,
       Alarms alarms,
       long deadlineNanos) {
     this.what = what;
-    this.call = call;
+    this.permit = permit;
     this.download = download;
     this.expected = expected;
     this.counters = counters;
@@ -174,7 +174,7 @@ final class StreamBody implements Origin.Body {
       download.abort().run(); // All bytes are here, so only the connection is lost.
     }
     stopAlarms();
-    call.succeeded();
+    permit.succeeded();
   }
 
   private OriginException broken(Exception cause) {
@@ -192,7 +192,7 @@ final class StreamBody implements Origin.Body {
   private void fail(Kind kind) {
     stopAlarms();
     download.abort().run();
-    call.failed(kind);
+    permit.failed(kind);
   }
 
   private void stopAlarms() {
@@ -207,7 +207,7 @@ final class StreamBody implements Origin.Body {
     whyDropped = why;
     // Closing may block, so it must not run on the one thread that serves every alarm.
     Thread.ofVirtual().name("origin-alarm").start(download.abort());
-    call.failed(Kind.UNAVAILABLE);
+    permit.failed(Kind.UNAVAILABLE);
   }
 
   @Override
@@ -215,7 +215,7 @@ final class StreamBody implements Origin.Body {
     if (!isOver) {
       stopAlarms();
       download.abort().run();
-      call.abandoned();
+      permit.abandoned();
     }
   }
 }

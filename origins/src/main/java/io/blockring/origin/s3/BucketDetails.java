@@ -6,7 +6,7 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.OriginCalls.Question;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,12 +16,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -34,14 +33,16 @@ import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumMode;
 import software.amazon.awssdk.services.s3.model.EncodingType;
+import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * What S3 clients can ask a bucket besides bytes and current names. Each call is one request, with
  * the connections, limits and credentials of the origin.
  */
-public record BucketDetails(S3Origin origin, String bucket, String volumePrefix) {
+public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String volumePrefix) {
   private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-.*");
   private static final Set<String> REJECTIONS =
       Set.of(
@@ -109,15 +110,8 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
   public Part part(String key, String etag, int number, long deadlineNanos)
       throws OriginException, Rejection {
     String what = "HEAD " + origin.address(key) + " part " + number;
-    var head =
-        ask(
-            what,
-            true,
-            deadlineNanos,
-            s3 ->
-                s3.headObject(
-                    r ->
-                        r.bucket(bucket).key(volumePrefix + key).ifMatch(etag).partNumber(number)));
+    var request = head(key).ifMatch(etag).partNumber(number).build();
+    var head = ask(new Question(what, true), deadlineNanos, () -> s3.headObject(request));
     if (!S3Identities.quoted(head.eTag()).equals(etag)) {
       throw new OriginException(
           Kind.CHANGED, what + ": the ETag is " + head.eTag() + ", not " + etag);
@@ -132,43 +126,25 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
   /** The {@code x-amz-checksum-*} headers of an object; none when the key has another ETag now. */
   public Map<String, String> checksums(String key, String etag, long deadlineNanos)
       throws OriginException, Rejection {
-    var head =
-        ask(
-            "HEAD " + origin.address(key),
-            false,
-            deadlineNanos,
-            s3 ->
-                s3.headObject(
-                    r ->
-                        r.bucket(bucket)
-                            .key(volumePrefix + key)
-                            .checksumMode(ChecksumMode.ENABLED)));
+    var request = head(key).checksumMode(ChecksumMode.ENABLED).build();
+    var head = ask(question("HEAD", key), deadlineNanos, () -> s3.headObject(request));
     if (!S3Identities.quoted(head.eTag()).equals(etag)) {
       return Map.of();
     }
-    Map<String, String> checksums = new HashMap<>();
-    head.sdkHttpResponse()
-        .forEachHeader(
-            (name, values) -> checksums.put(name.toLowerCase(Locale.ROOT), values.getFirst()));
-    checksums.keySet().removeIf(name -> !name.startsWith("x-amz-checksum-"));
-    return Map.copyOf(checksums);
+    return Map.copyOf(
+        S3Identities.headers(head.sdkHttpResponse(), name -> name.startsWith("x-amz-checksum-")));
+  }
+
+  private HeadObjectRequest.Builder head(String key) {
+    return HeadObjectRequest.builder().bucket(bucket).key(volumePrefix + key);
   }
 
   /** The owner of the first object under a prefix. */
   public Owner owner(String prefix, long deadlineNanos) throws OriginException, Rejection {
+    var request = ListObjectsV2Request.builder().bucket(bucket).prefix(volumePrefix + prefix);
+    request.maxKeys(1).fetchOwner(true).encodingType(EncodingType.URL);
     var page =
-        ask(
-            "LIST " + origin.address(prefix),
-            false,
-            deadlineNanos,
-            s3 ->
-                s3.listObjectsV2(
-                    r ->
-                        r.bucket(bucket)
-                            .prefix(volumePrefix + prefix)
-                            .maxKeys(1)
-                            .fetchOwner(true)
-                            .encodingType(EncodingType.URL)));
+        ask(question("LIST", prefix), deadlineNanos, () -> s3.listObjectsV2(request.build()));
     return page.contents().isEmpty() ? Owner.UNKNOWN : ownerOf(page.contents().getFirst().owner());
   }
 
@@ -180,14 +156,12 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
         Map.of(),
         deadlineNanos,
         with ->
-            origin
-                .client()
-                .getObjectTagging(
-                    r ->
-                        r.bucket(bucket)
-                            .key(volumePrefix + key)
-                            .versionId(versionId)
-                            .overrideConfiguration(with)));
+            s3.getObjectTagging(
+                r ->
+                    r.bucket(bucket)
+                        .key(volumePrefix + key)
+                        .versionId(versionId)
+                        .overrideConfiguration(with)));
   }
 
   /**
@@ -203,14 +177,12 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
         headers,
         deadlineNanos,
         with ->
-            origin
-                .client()
-                .getObjectAttributes(
-                    r ->
-                        r.bucket(bucket)
-                            .key(volumePrefix + key)
-                            .versionId(versionId)
-                            .overrideConfiguration(with)));
+            s3.getObjectAttributes(
+                r ->
+                    r.bucket(bucket)
+                        .key(volumePrefix + key)
+                        .versionId(versionId)
+                        .overrideConfiguration(with)));
   }
 
   /** GetBucketVersioning. */
@@ -219,8 +191,7 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
         "?versioning",
         Map.of(),
         deadlineNanos,
-        with ->
-            origin.client().getBucketVersioning(r -> r.bucket(bucket).overrideConfiguration(with)));
+        with -> s3.getBucketVersioning(r -> r.bucket(bucket).overrideConfiguration(with)));
   }
 
   /** ListObjectVersions. */
@@ -240,12 +211,8 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
           .keyMarker(volumePrefix + after.key())
           .versionIdMarker(after.versionId().isEmpty() ? null : after.versionId());
     }
-    var page =
-        ask(
-            "LIST " + origin.address(prefix) + "?versions",
-            false,
-            deadlineNanos,
-            s3 -> s3.listObjectVersions(request.build()));
+    Question question = question("LIST", prefix + "?versions");
+    var page = ask(question, deadlineNanos, () -> s3.listObjectVersions(request.build()));
     List<ListedVersion> versions = new ArrayList<>();
     for (var one : page.versions()) {
       var entry =
@@ -256,25 +223,17 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
               S3Identities.quoted(one.eTag()),
               S3Listing.millis(one.lastModified()),
               text(one.storageClassAsString()));
+      boolean isLatest = Boolean.TRUE.equals(one.isLatest());
       versions.add(
-          new ListedVersion(
-              entry,
-              text(one.versionId()),
-              Boolean.TRUE.equals(one.isLatest()),
-              false,
-              ownerOf(one.owner())));
+          new ListedVersion(entry, text(one.versionId()), isLatest, false, ownerOf(one.owner())));
     }
     for (var one : page.deleteMarkers()) {
       var entry =
           new ListPage.Entry(
               relative(one.key()), false, 0, "", S3Listing.millis(one.lastModified()));
+      boolean isLatest = Boolean.TRUE.equals(one.isLatest());
       versions.add(
-          new ListedVersion(
-              entry,
-              text(one.versionId()),
-              Boolean.TRUE.equals(one.isLatest()),
-              true,
-              ownerOf(one.owner())));
+          new ListedVersion(entry, text(one.versionId()), isLatest, true, ownerOf(one.owner())));
     }
     // The SDK has separated versions from delete markers; S3 lists each key's latest first.
     versions.sort(
@@ -282,13 +241,8 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
             .thenComparing(one -> !one.isLatest())
             .thenComparingLong(one -> -one.entry().lastModifiedEpochMillis()));
     for (var one : page.commonPrefixes()) {
-      versions.add(
-          new ListedVersion(
-              new ListPage.Entry(relative(one.prefix()), true, 0, "", 0),
-              "",
-              false,
-              false,
-              Owner.UNKNOWN));
+      var entry = new ListPage.Entry(relative(one.prefix()), true, 0, "", 0);
+      versions.add(new ListedVersion(entry, "", false, false, Owner.UNKNOWN));
     }
     versions.removeIf(one -> one.entry().name().isEmpty());
     boolean isTruncated = Boolean.TRUE.equals(page.isTruncated());
@@ -324,10 +278,9 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
       Consumer<AwsRequestOverrideConfiguration> send)
       throws OriginException, Rejection {
     return ask(
-        "GET " + origin.address(target),
-        false,
+        question("GET", target),
         deadlineNanos,
-        _ -> {
+        () -> {
           Captured captured = new Captured(new StringBuilder(), new HashMap<>());
           var with =
               AwsRequestOverrideConfiguration.builder()
@@ -338,15 +291,15 @@ public record BucketDetails(S3Origin origin, String bucket, String volumePrefix)
         });
   }
 
-  private <A> A ask(String what, boolean isPinned, long deadlineNanos, Function<S3Client, A> send)
+  /** Returns a question about whatever version is current. */
+  private Question question(String method, String target) {
+    return new Question(method + " " + origin.address(target), false);
+  }
+
+  private <A> A ask(Question question, long deadlineNanos, Callable<A> send)
       throws OriginException, Rejection {
     try {
-      return origin
-          .calls()
-          .ask(
-              new OriginCalls.Question(what, isPinned),
-              deadlineNanos,
-              () -> send.apply(origin.client()));
+      return origin.calls().ask(question, deadlineNanos, send);
     } catch (OriginException e) {
       if (e.getCause() instanceof S3Exception refusal && refusal.awsErrorDetails() != null) {
         String code =

@@ -132,7 +132,7 @@ final class S3Copies implements Copies {
     bucket.close();
   }
 
-  /** Each attempt reads the caller's bytes from their start, without a copy. */
+  /** Each attempt sends the caller's bytes from their start. */
   private static RequestBody body(ByteBuffer bytes) {
     return RequestBody.fromRemainingByteBuffer(bytes.duplicate());
   }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
@@ -61,15 +62,21 @@ record S3Identities(IdentityMode mode) {
         && epochMillis(response, "Date") - modified >= Identity.SETTLED.toMillis()) {
       identity = weak(response, size);
     }
-    return new ObjectMetadata(identity, size, modified, etag, objectHeaders(response));
+    Map<String, String> headers = headers(response, S3Identities::isObjectHeader);
+    return new ObjectMetadata(identity, size, modified, etag, headers);
   }
 
-  private static Map<String, String> objectHeaders(SdkHttpResponse response) {
+  private static boolean isObjectHeader(String name) {
+    return OBJECT_HEADERS.contains(name) || name.startsWith("x-amz-meta-");
+  }
+
+  /** Returns the wanted headers of a response, by lower-case names. */
+  static Map<String, String> headers(SdkHttpResponse response, Predicate<String> isWanted) {
     Map<String, String> headers = new HashMap<>();
     response.forEachHeader(
         (given, values) -> {
           String name = given.toLowerCase(Locale.ROOT);
-          if (OBJECT_HEADERS.contains(name) || name.startsWith("x-amz-meta-")) {
+          if (isWanted.test(name)) {
             headers.put(name, String.join(",", values));
           }
         });

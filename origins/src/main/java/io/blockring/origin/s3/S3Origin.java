@@ -78,12 +78,12 @@ public final class S3Origin implements Origin {
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    String what = "HEAD " + address(key);
     try {
       HeadObjectResponse head = head(key, HeadObjectRequest.builder(), deadlineNanos);
       Long size = head.contentLength();
       if (size == null) {
-        throw new OriginException(Kind.BROKEN, what + ": the answer has no Content-Length");
+        throw new OriginException(
+            Kind.BROKEN, "HEAD " + address(key) + ": the answer has no Content-Length");
       }
       isBucketKnown = true;
       return identities.metadata(head.sdkHttpResponse(), size);
@@ -113,9 +113,7 @@ public final class S3Origin implements Origin {
 
   @Override
   public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
-    if (maxBytes < 1) {
-      throw new IllegalArgumentException("maxBytes: " + maxBytes + " is less than 1");
-    }
+    Origin.requirePositive("maxBytes", maxBytes);
     String what = "GET " + address(key) + " bytes 0+" + maxBytes;
     GetObjectRequest request = request(key, 0, maxBytes).build();
     for (int attempt = 1; ; attempt++) {
@@ -146,10 +144,7 @@ public final class S3Origin implements Origin {
   public Body getRange(
       String key, Identity identity, long size, long offset, int length, long deadlineNanos)
       throws OriginException {
-    if (offset < 0 || length < 1 || offset > size - length) {
-      throw new IllegalArgumentException(
-          "bytes " + offset + "+" + length + " are not in " + key + " of " + size + " bytes");
-    }
+    Origin.requireRange(key, size, offset, length);
     String what = "GET " + address(key) + " bytes " + offset + "+" + length;
     GetObjectRequest.Builder request = request(key, offset, length);
     switch (identity.kind()) {
@@ -213,9 +208,7 @@ public final class S3Origin implements Origin {
       int maxKeys,
       long deadlineNanos)
       throws OriginException {
-    if (maxKeys < 1) {
-      throw new IllegalArgumentException("maxKeys: " + maxKeys + " is less than 1");
-    }
+    Origin.requirePositive("maxKeys", maxKeys);
     var query = new NameSource.Query(listPrefix, delimiter, startAfter == null ? "" : startAfter);
     ListPage page = listings.page(query, maxKeys, deadlineNanos);
     isBucketKnown = true;
@@ -254,7 +247,7 @@ public final class S3Origin implements Origin {
   /** A checksum of the parts' checksums says nothing about other parts. */
   private static @Nullable ObjectChecksum ofWhole(HeadObjectResponse head) {
     for (Algorithm algorithm : Algorithm.values()) {
-      String value = Objects.toString(value(head, algorithm), "");
+      String value = S3Errors.header(head.sdkHttpResponse(), algorithm.header());
       // Stores that name no type end a composite checksum with a dash and the number of parts.
       boolean isComposite = head.checksumType() == ChecksumType.COMPOSITE || value.contains("-");
       if (!value.isEmpty() && !isComposite) {
@@ -264,23 +257,13 @@ public final class S3Origin implements Origin {
     return null;
   }
 
-  private static @Nullable String value(HeadObjectResponse head, Algorithm algorithm) {
-    return switch (algorithm) {
-      case CRC32C -> head.checksumCRC32C();
-      case CRC32 -> head.checksumCRC32();
-      case CRC64NVME -> head.checksumCRC64NVME();
-      case SHA1 -> head.checksumSHA1();
-      case SHA256 -> head.checksumSHA256();
-    };
-  }
-
   S3Client client() {
     return s3;
   }
 
   /** Returns what S3 clients can ask the bucket besides bytes and current names. */
   public BucketDetails details() {
-    return new BucketDetails(this, bucket, prefix);
+    return new BucketDetails(this, s3, bucket, prefix);
   }
 
   /** Returns the relay for clients' writes. It is opened at its first use. */

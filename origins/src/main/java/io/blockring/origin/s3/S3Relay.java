@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -26,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
@@ -128,17 +128,8 @@ public final class S3Relay implements AutoCloseable {
     Thread watchdog = Thread.ofVirtual().name("write-deadline").start(() -> body.watch(call));
     try {
       HttpExecuteResponse response = call.call();
-      Map<String, String> headers = new HashMap<>();
-      response
-          .httpResponse()
-          .forEachHeader(
-              (name, values) ->
-                  headers.put(name.toLowerCase(Locale.ROOT), String.join(",", values)));
-      try (InputStream in =
-          response
-              .responseBody()
-              .map(InputStream.class::cast)
-              .orElseGet(InputStream::nullInputStream)) {
+      Map<String, String> headers = S3Identities.headers(response.httpResponse(), _ -> true);
+      try (InputStream in = response.responseBody().orElseGet(AbortableInputStream::createEmpty)) {
         byte[] answer = in.readNBytes(MAX_ANSWER_BYTES + 1);
         if (answer.length > MAX_ANSWER_BYTES) {
           call.abort();

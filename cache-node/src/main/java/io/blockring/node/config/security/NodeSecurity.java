@@ -42,12 +42,17 @@ public record NodeSecurity(
     String[] names =
         Stream.concat(Stream.of(advertisedHost), settings.hostNames().stream())
             .toArray(String[]::new);
+    String keys = settings.keysFile();
+    String events = settings.eventsSecretFile();
+    SecuritySettings.TlsSettings tls = settings.tls();
     return new NodeSecurity(
-        keys(settings.keysFile()),
-        tls(settings.tls()),
+        keys.isEmpty() ? ApiKeys::none : read("keysFile", keys, ApiKeys::open),
+        tls.isOn()
+            ? read("tls", tls.certificate(), file -> TlsIdentity.open(file, Path.of(tls.key())))
+            : null,
         credentials,
         PeerAdmission.of(credentials, names),
-        events(settings.eventsSecretFile()));
+        events.isEmpty() ? EventSecret.NONE : read("eventsSecretFile", events, EventSecret::open));
   }
 
   /** Returns the scheme of an address: {@code http} or {@code https}. */
@@ -55,43 +60,29 @@ public record NodeSecurity(
     return tls == null ? "http" : "https";
   }
 
-  private static Supplier<ApiKeys> keys(String file) throws StartException {
-    try {
-      return file.isEmpty() ? ApiKeys::none : ApiKeys.open(Path.of(file));
-    } catch (IOException e) {
-      throw new StartException("security.keysFile: " + e.getMessage(), e);
-    }
-  }
-
-  private static EventSecret events(String file) throws StartException {
-    try {
-      return file.isEmpty() ? EventSecret.NONE : EventSecret.open(Path.of(file));
-    } catch (IOException e) {
-      throw new StartException("security.eventsSecretFile: " + e.getMessage(), e);
-    }
-  }
-
-  private static @Nullable TlsIdentity tls(SecuritySettings.TlsSettings tls) throws StartException {
-    try {
-      return tls.isOn() ? TlsIdentity.open(Path.of(tls.certificate()), Path.of(tls.key())) : null;
-    } catch (IOException e) {
-      throw new StartException("security.tls: " + e.getMessage(), e);
-    }
-  }
-
   private static PeerCredentials credentials(SecuritySettings settings) throws StartException {
     SecuritySettings.MutualTlsSettings mtls = settings.mtls();
+    if (mtls.isOn()) {
+      return read(
+          "mtls",
+          mtls.certificate(),
+          file -> PeerCredentials.ofCertificate(file, Path.of(mtls.key()), Path.of(mtls.ca())));
+    }
+    return settings.cluster().isOn()
+        ? read("cluster.tokenFile", settings.cluster().tokenFile(), PeerCredentials::ofToken)
+        : PeerCredentials.none();
+  }
+
+  private interface Parser<T> {
+    T read(Path file) throws IOException;
+  }
+
+  /** Reads the file that a setting names. A failure names the setting. */
+  private static <T> T read(String setting, String file, Parser<T> parser) throws StartException {
     try {
-      if (mtls.isOn()) {
-        return PeerCredentials.ofCertificate(
-            Path.of(mtls.certificate()), Path.of(mtls.key()), Path.of(mtls.ca()));
-      }
-      return settings.cluster().isOn()
-          ? PeerCredentials.ofToken(Path.of(settings.cluster().tokenFile()))
-          : PeerCredentials.none();
+      return parser.read(Path.of(file));
     } catch (IOException e) {
-      String setting = mtls.isOn() ? "security.mtls: " : "security.cluster.tokenFile: ";
-      throw new StartException(setting + e.getMessage(), e);
+      throw new StartException("security." + setting + ": " + e.getMessage(), e);
     }
   }
 }

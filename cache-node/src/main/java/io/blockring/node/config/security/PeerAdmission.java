@@ -21,10 +21,6 @@ public sealed interface PeerAdmission {
   /** A connection with a certificate of the cluster's authority. */
   record ByCertificate(PeerTls tls) implements PeerAdmission {}
 
-  static PeerAdmission everyone() {
-    return new Everyone();
-  }
-
   /**
    * Asks for credentials of the same cluster.
    *

@@ -83,7 +83,7 @@ final class CheckedBody {
     this.trailerName =
         Objects.toString(request.header("x-amz-trailer"), "").toLowerCase(Locale.ROOT);
     for (ObjectChecksum.Algorithm algorithm : ObjectChecksum.Algorithm.values()) {
-      String name = "x-amz-checksum-" + algorithm.name().toLowerCase(Locale.ROOT);
+      String name = algorithm.header();
       if (name.equals(trailerName)) {
         trailer = name + ":" + algorithm.begin().value();
       }

@@ -93,7 +93,7 @@ class MetricsTest {
         BlockPort port =
             new BlockPort(
                 BlockPortSettings.defaults(),
-                PeerAdmission.everyone(),
+                new PeerAdmission.Everyone(),
                 new NoBlocks(),
                 () -> "",
                 ring -> {})) {

@@ -88,7 +88,7 @@ final class HandoffNode implements AutoCloseable {
     BlockPort port =
         new BlockPort(
             BlockPortSettings.defaults(),
-            PeerAdmission.everyone(),
+            new PeerAdmission.Everyone(),
             new HeldBlocks(store),
             () -> "",
             ring -> {});

@@ -379,7 +379,7 @@ class BlockPortWireTest {
     try (BlockPort second =
         new BlockPort(
             BlockPortSettings.defaults(),
-            PeerAdmission.everyone(),
+            new PeerAdmission.Everyone(),
             fixture.blocks,
             () -> "",
             ring -> {})) {

@@ -32,7 +32,7 @@ final class PortFixture implements AutoCloseable {
 
   PortFixture(Path folder, UnaryOperator<BlockPortSettings> change, boolean isEpoll)
       throws IOException {
-    this(folder, change, isEpoll, PeerAdmission.everyone());
+    this(folder, change, isEpoll, new PeerAdmission.Everyone());
   }
 
   PortFixture(

@@ -129,7 +129,7 @@ class ControlPortTest {
   }
 
   private ControlServer newServer(int port) {
-    return newServer(port, PeerAdmission.everyone());
+    return newServer(port, new PeerAdmission.Everyone());
   }
 
   private ControlServer newServer(int port, PeerAdmission admission) {

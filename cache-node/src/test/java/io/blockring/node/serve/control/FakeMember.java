@@ -50,7 +50,7 @@ public class FakeMember {
 
   /** A control port of a node of a cluster; not yet started. */
   public ControlServer server(Cluster cluster, int port) {
-    return server(cluster, port, PeerAdmission.everyone());
+    return server(cluster, port, new PeerAdmission.Everyone());
   }
 
   public ControlServer server(Cluster cluster, int port, PeerAdmission admission) {
