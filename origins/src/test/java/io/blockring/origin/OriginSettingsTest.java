@@ -107,7 +107,7 @@ class OriginSettingsTest {
     assertRefused(
         () ->
             directory.withCredentials(OriginOptions.NONE.with("roleArn", "arn:aws:iam::1:role/x")),
-        "assumeRoleArn",
+        "credentials.roleArn",
         "file:///data");
   }
 

@@ -128,6 +128,10 @@ public final class OriginCalls implements AutoCloseable {
       download.abort().run();
       call.permit().failed(Kind.UNAVAILABLE);
       throw new OriginException(Kind.UNAVAILABLE, question.what() + ": the origin was closed", e);
+    } catch (RuntimeException e) {
+      download.abort().run();
+      call.permit().failed(Kind.BROKEN);
+      throw e;
     }
   }
 

@@ -47,7 +47,7 @@ public final class S3Provider implements OriginProvider {
     String role = settings.credentials().text("roleArn");
     if (!role.matches("(arn:[^\\s]{1,2000})?")) {
       throw new IllegalArgumentException(
-          "assumeRoleArn: '" + role + "' does not look like arn:aws:iam::…:role/…");
+          "credentials.roleArn: '" + role + "' does not look like arn:aws:iam::…:role/…");
     }
   }
 

@@ -156,7 +156,7 @@ public final class S3Relay implements AutoCloseable {
     }
     try {
       sign(request, uri.getRawPath(), headers, connection.credentials().resolveCredentials());
-    } catch (SdkException e) {
+    } catch (SdkException | S3Credentials.CredentialsFailure e) {
       throw new ConnectException("this node has no credentials for the bucket: " + e.getMessage());
     }
     headers.put("content-length", Long.toString(request.length()));

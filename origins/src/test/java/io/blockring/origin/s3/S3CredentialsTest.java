@@ -12,10 +12,13 @@ import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.s3.S3Credentials.RereadKeys;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,6 +144,20 @@ class S3CredentialsTest {
 
     assertNoKeys(
         Kind.DENIED, profile("nobody", file("credentials", "[default]\n")), "", "profile 'nobody'");
+    assertThat(bucket.requests()).isEmpty();
+  }
+
+  @Test
+  void a_write_without_keys_fails_as_one_that_never_left() throws Exception {
+    Path missing = directory.resolve("missing");
+    S3Relay.Request put =
+        new S3Relay.Request("PUT", "key", Map.of(), Map.of(), InputStream.nullInputStream(), 0);
+    try (Origin origin = open(keyFile(missing), "")) {
+      S3Relay relay = Objects.requireNonNull(origin.unwrap(S3Origin.class)).relay();
+      assertThatThrownBy(() -> relay.send(put))
+          .isInstanceOf(ConnectException.class)
+          .hasMessageContaining(missing.toString());
+    }
     assertThat(bucket.requests()).isEmpty();
   }
 
