@@ -1,6 +1,7 @@
 package io.blockring.benchmarks.smallreads;
 
 import io.blockring.benchmarks.Spread;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerAddress;
@@ -36,7 +37,8 @@ public final class SmallReads {
   private final List<BlockRange> objects;
   // Both processes share this machine: a server without a turn is no dead one.
   private final PeerClient client =
-      new PeerClient(PeerSettings.of(Duration.ofSeconds(20)), (from, ring) -> {});
+      new PeerClient(
+          PeerSettings.of(Duration.ofSeconds(20)), PeerCredentials.none(), (from, ring) -> {});
   private final LongAdder read = new LongAdder();
   private final List<Double> perSecond = new ArrayList<>();
   private final List<Double> serverMicros = new ArrayList<>();

@@ -90,11 +90,6 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   @Override
-  public List<Member> candidates(long placementHash) {
-    return candidates(placementHash, 1);
-  }
-
-  @Override
   public List<Member> candidates(long placementHash, int replicas) {
     View now = view;
     int slot = now.ring().slotOf(placementHash);

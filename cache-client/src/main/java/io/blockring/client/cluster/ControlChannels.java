@@ -14,9 +14,8 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -31,7 +30,7 @@ final class ControlChannels implements AutoCloseable {
   private static final int MAX_CHANNELS = 4096;
 
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-  private final Map<ControlAddress, ManagedChannel> channels =
+  private final SequencedMap<ControlAddress, ManagedChannel> channels =
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   private final PeerCredentials credentials;
@@ -52,9 +51,7 @@ final class ControlChannels implements AutoCloseable {
   synchronized ManagedChannel to(ControlAddress address) {
     ManagedChannel channel = channels.computeIfAbsent(address, this::open);
     if (channels.size() > MAX_CHANNELS) {
-      Iterator<ManagedChannel> eldestFirst = channels.values().iterator();
-      eldestFirst.next().shutdown();
-      eldestFirst.remove();
+      channels.pollFirstEntry().getValue().shutdown();
     }
     // A node that was away is tried anew at every call: gRPC's own back-off grows to two minutes.
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {

@@ -133,17 +133,14 @@ public class ControlClient implements AutoCloseable {
           .setLastAnswer(ControlWire.wire(last.metadata()))
           .setLastAnswerAgeMillis(last.ageMillis());
     }
+    Duration allowed = known.contains(node) ? silence : firstSilence;
     long askedNanos = System.nanoTime();
     OpenReply reply =
         call(
             node,
             remaining(scope),
-            stub ->
-                WatchedOpen.ask(
-                    ControlGrpc.newStub(stub.getChannel())
-                        .withDeadline(stub.getCallOptions().getDeadline()),
-                    request.build(),
-                    known.contains(node) ? silence : firstSilence));
+            ControlGrpc::newStub,
+            stub -> WatchedOpen.ask(stub, request.build(), allowed));
     known.add(node);
     return new LastAnswer(
         ControlWire.metadata(key, reply), askedNanos, Duration.ofMillis(reply.getReuseMillis()));

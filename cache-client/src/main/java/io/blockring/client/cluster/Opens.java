@@ -206,7 +206,7 @@ public final class Opens {
   private void judge(Routes.Member member, ControlException.Kind kind) {
     switch (kind) {
       case SILENT -> {
-        health.failed(port(member));
+        health.failed(port(member), "its control port was silent");
         blockPorts.silentElsewhere(new PeerAddress(member.host(), member.blockPort()));
       }
       case GIVEN_UP -> {} // A reader that leaves says nothing about the member.

@@ -18,11 +18,10 @@ final class BlockExchange {
   private final ReadScope scope;
   private final PeerCounters counters;
   private final PeerLatencies latencies;
-  // True when the reply was read to its end, so the next byte belongs to the next reply.
-  private boolean isReplyWhole;
   private long sentNanos;
   // The peer waited for its bucket or its queue, so the wait does not show that it is slow.
   private boolean isWaitExplained;
+  // True when the reply was read to its end, so the next byte belongs to the next reply.
   private boolean mayBeKept;
   private String ring = "";
 
@@ -62,7 +61,7 @@ final class BlockExchange {
             ? latencies.othersOrBuckets(peer)
             : question.others().isEmpty() ? PeerLatencies.Usual.UNKNOWN : latencies.others(peer);
     Answer answer = head.isRefusal() ? refused(head) : take(head, usual);
-    mayBeKept = isReplyWhole && !isLast;
+    mayBeKept = !isLast && (head.isRefusal() || answer instanceof Answer.Complete);
     return answer;
   }
 
@@ -119,7 +118,6 @@ final class BlockExchange {
     if (head.isResident()) {
       head.requireLength(BlockWire.residentBytes(cells.length()));
       takeResident(body, firstNanos, usual);
-      isReplyWhole = true;
       return new Answer.Complete();
     }
     head.requireLength(BlockWire.fillingBytes(cells.length(), head.heartbeats()));
@@ -127,7 +125,6 @@ final class BlockExchange {
     if (trouble != null && trouble.refusal() == Refusal.LAGGED) {
       throw new PeerFault(PeerFault.Kind.LAGGED, peer + ": " + trouble.message());
     }
-    isReplyWhole = trouble == null;
     return trouble == null ? new Answer.Complete() : trouble.toAnswer(peer);
   }
 
@@ -154,9 +151,7 @@ final class BlockExchange {
     if (refusal == Refusal.ABSENT || refusal == Refusal.CHANGED) {
       head.requireAbout(cells, scope.traceId());
     }
-    Trouble trouble = head.readRefusal(connection);
-    isReplyWhole = true;
-    return trouble.toAnswer(peer);
+    return head.readRefusal(connection).toAnswer(peer);
   }
 
   private byte[] request(

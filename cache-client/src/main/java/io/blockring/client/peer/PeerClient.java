@@ -66,12 +66,7 @@ public final class PeerClient implements AutoCloseable {
 
   private volatile boolean isClosed;
 
-  /** Creates an application's client for ports that ask for no credentials. */
-  public PeerClient(PeerSettings settings, OtherRing otherRing) {
-    this(settings, PeerCredentials.none(), otherRing, "");
-  }
-
-  /** Creates an application's client for ports that ask for credentials. */
+  /** Creates an application's client. */
   public PeerClient(PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
     this(settings, credentials, otherRing, "");
   }
@@ -91,7 +86,7 @@ public final class PeerClient implements AutoCloseable {
     this.memberId = memberId;
     this.settings = settings;
     this.otherRing = otherRing;
-    this.health = new PeerHealth(settings);
+    this.health = new PeerHealth(settings, System::nanoTime);
     this.latencies = new PeerLatencies(health, settings.silence(), System::nanoTime);
     this.watchdog = new Watchdog(this::sweep).start();
   }
@@ -205,16 +200,13 @@ public final class PeerClient implements AutoCloseable {
             ReadScope.newTraceId(),
             TrafficClass.READ, // The probe must be served as readers are.
             System.nanoTime() + settings.silence().multipliedBy(2).toNanos());
+    Question peek = new Question(peer, BlockWire.Kind.PEEK, List.of(), "");
     Thread.ofVirtual()
         .name("probe-" + peer)
         .start(
             () -> {
               try {
-                askNow(
-                    new Question(peer, BlockWire.Kind.PEEK, List.of(), ""),
-                    part,
-                    unread(bytes),
-                    scope);
+                new Attempts(peek, part, unread(bytes), scope).run();
               } catch (IOException e) {
                 throw new IllegalStateException("bytes that nobody reads are never refused", e);
               }
@@ -331,27 +323,13 @@ public final class PeerClient implements AutoCloseable {
   private Answer ask(Question question, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     Answer no = whyNotToAsk(question.peer(), scope);
-    return no != null ? no : askNow(question, range, sink, scope);
-  }
-
-  private Answer askNow(Question question, BlockRange range, ByteSink sink, ReadScope scope)
-      throws IOException {
-    PeerConnections connections = connectionsTo(question.peer(), scope);
-    Answer no = enter(question.peer(), connections, scope);
-    if (no != null) {
-      return no;
-    }
-    try {
-      return new Attempts(question, range, sink, scope, connections).run();
-    } finally {
-      connections.leave();
-    }
+    return no != null ? no : new Attempts(question, range, sink, scope).run();
   }
 
   /** Whether a peer says that it has the block. */
   private boolean isThere(PeerAddress peer, BlockRange range, ReadScope scope) {
     PeerConnections connections = connectionsTo(peer, scope);
-    if (whyNotToAsk(peer, scope) != null || enter(peer, connections, scope) != null) {
+    if (whyNotToAsk(peer, scope) != null || connections.enter(scope) != null) {
       return false;
     }
     try {
@@ -384,22 +362,6 @@ public final class PeerClient implements AutoCloseable {
           peer + " is left alone after " + health.failures(peer) + " failures in a row");
     }
     return null;
-  }
-
-  /** Returns null if a connection may be used. The caller must then call {@code leave}. */
-  private @Nullable Answer enter(PeerAddress peer, PeerConnections connections, ReadScope scope) {
-    try {
-      if (connections.enter(scope)) {
-        return null;
-      }
-      counters.shed.increment();
-      return new Answer.Busy(
-          "all " + settings.connectionsPerPeer() + " connections to " + peer + " are in use",
-          settings.queueing());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return new Answer.Failed("interrupted while waiting for a connection to " + peer);
-    }
   }
 
   private PeerConnections connectionsTo(PeerAddress peer, ReadScope scope) {
@@ -435,22 +397,29 @@ public final class PeerClient implements AutoCloseable {
     private boolean wasStale;
     private boolean hasLagged;
 
-    Attempts(
-        Question question,
-        BlockRange range,
-        ByteSink sink,
-        ReadScope scope,
-        PeerConnections connections) {
+    Attempts(Question question, BlockRange range, ByteSink sink, ReadScope scope) {
       this.question = question;
       this.peer = question.peer();
       this.range = range;
       this.sink = sink;
       this.scope = scope;
-      this.connections = connections;
+      this.connections = connectionsTo(peer, scope);
       this.delivery = new Delivery(range, sink, counters);
     }
 
     Answer run() throws IOException {
+      Answer no = connections.enter(scope);
+      if (no != null) {
+        return no;
+      }
+      try {
+        return attemptUntilAnswered();
+      } finally {
+        connections.leave();
+      }
+    }
+
+    private Answer attemptUntilAnswered() throws IOException {
       while (true) {
         try {
           return afterPartial(attempt());

@@ -210,14 +210,7 @@ final class PeerConnection implements Watchdog.Watched {
 
   /** Reads at least one byte, and returns how many. */
   int readSome(byte[] target, int offset, int length) throws PeerFault {
-    if (!buffer.hasRemaining()) {
-      buffer.clear();
-      try {
-        receive(buffer, null);
-      } finally {
-        buffer.flip();
-      }
-    }
+    receiveAtLeast(1);
     int taken = Math.min(length, buffer.remaining());
     buffer.get(target, offset, taken);
     return taken;
@@ -230,7 +223,7 @@ final class PeerConnection implements Watchdog.Watched {
 
   /** Fills the target up to its limit. */
   void readFully(ByteBuffer target) throws PeerFault {
-    takeBuffered(target);
+    move(buffer, target);
     while (target.hasRemaining()) {
       receive(target, null);
     }
@@ -238,7 +231,7 @@ final class PeerConnection implements Watchdog.Watched {
 
   /** Fills the target, and lets the same system call fetch the head of the next frame. */
   void readFullyAndNextHead(ByteBuffer target) throws PeerFault {
-    takeBuffered(target);
+    move(buffer, target);
     if (!target.hasRemaining()) {
       return;
     }
@@ -254,17 +247,22 @@ final class PeerConnection implements Watchdog.Watched {
 
   /** Reads the next 4 bytes as a big-endian number. */
   int readInt() throws PeerFault {
-    if (buffer.remaining() < Integer.BYTES) {
+    receiveAtLeast(Integer.BYTES);
+    return buffer.getInt();
+  }
+
+  /** Makes the buffer hold at least this many unread bytes. */
+  private void receiveAtLeast(int bytes) throws PeerFault {
+    if (buffer.remaining() < bytes) {
       buffer.compact();
       try {
-        while (buffer.position() < Integer.BYTES) {
+        while (buffer.position() < bytes) {
           receive(buffer, null);
         }
       } finally {
         buffer.flip();
       }
     }
-    return buffer.getInt();
   }
 
   /** Returns an empty direct buffer for this many bytes. The next call reuses it. */
@@ -275,13 +273,13 @@ final class PeerConnection implements Watchdog.Watched {
     return scratch.clear().limit(bytes);
   }
 
-  private void takeBuffered(ByteBuffer target) {
-    int taken = Math.min(buffer.remaining(), target.remaining());
-    if (taken > 0) {
-      target.put(target.position(), buffer, buffer.position(), taken);
-      target.position(target.position() + taken);
-      buffer.position(buffer.position() + taken);
-    }
+  /** Moves as many bytes as fit, and returns how many. */
+  static int move(ByteBuffer source, ByteBuffer target) {
+    int moved = Math.min(source.remaining(), target.remaining());
+    target.put(target.position(), source, source.position(), moved);
+    target.position(target.position() + moved);
+    source.position(source.position() + moved);
+    return moved;
   }
 
   @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.

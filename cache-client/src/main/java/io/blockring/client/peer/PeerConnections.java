@@ -2,10 +2,12 @@ package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The pool of connections to one peer. The number in use is limited. A thread that has a permit and
@@ -39,11 +41,26 @@ final class PeerConnections {
     this.permits = new Permits(settings.connectionsPerPeer());
   }
 
-  /** Waits for the right to use a connection; false when all were in use for too long. */
-  boolean enter(ReadScope scope) throws InterruptedException {
+  /**
+   * Waits for the right to use a connection.
+   *
+   * @return why there is none, or null if the caller has it and must call {@link #leave}
+   */
+  @Nullable Answer enter(ReadScope scope) {
     long timeout =
         Math.min(settings.queueing().toNanos(), scope.deadlineNanos() - System.nanoTime());
-    return permits.tryAcquire(timeout);
+    try {
+      if (permits.tryAcquire(timeout)) {
+        return null;
+      }
+      counters.shed.increment();
+      return new Answer.Busy(
+          "all " + permits.limit() + " connections to " + peer + " are in use",
+          settings.queueing());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new Answer.Failed("interrupted while waiting for a connection to " + peer);
+    }
   }
 
   /** Returns the number of reads that use a connection now. */

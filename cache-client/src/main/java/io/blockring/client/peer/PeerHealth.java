@@ -68,11 +68,7 @@ public final class PeerHealth {
   private final Supplier<Breaker> breakers;
   private final LongSupplier nanoTime;
 
-  public PeerHealth(PeerSettings settings) {
-    this(settings, System::nanoTime);
-  }
-
-  PeerHealth(PeerSettings settings, LongSupplier nanoTime) {
+  public PeerHealth(PeerSettings settings, LongSupplier nanoTime) {
     this(settings.failuresBeforePause(), settings.firstPause(), settings.longestPause(), nanoTime);
   }
 
@@ -91,11 +87,6 @@ public final class PeerHealth {
   /** Returns whether others should be asked first, even if the peer's pause is over. */
   public boolean isLeftAlone(PeerAddress peer) {
     return has(peer, faults -> faults.breaker.isOpen());
-  }
-
-  /** Returns whether the peer is left alone and no probe is due. */
-  public boolean isPaused(PeerAddress peer) {
-    return has(peer, faults -> faults.breaker.isPaused());
   }
 
   /** Returns whether the peer is only slow. Such a peer is asked last, but never skipped. */
@@ -157,11 +148,6 @@ public final class PeerHealth {
     if (troubled.containsKey(peer)) { // Reads from healthy peers take no lock.
       troubled.computeIfPresent(peer, (same, faults) -> isWell.test(faults) ? null : faults);
     }
-  }
-
-  /** Counts a failure of the peer without a description. */
-  public void failed(PeerAddress peer) {
-    failed(peer, "it failed");
   }
 
   /** Counts a failure of the peer, and keeps what happened for people. */

@@ -68,17 +68,19 @@ final class ReplyHead {
   /** Reads the rest of a refusal, which is its text. */
   Trouble readRefusal(PeerConnection connection) throws PeerFault {
     Refusal refusal = refusal();
-    long length = contentLength();
+    long length = number("content-length");
+    if (length < 0) {
+      throw broken("no content-length");
+    }
     if (length > BlockWire.MAX_REASON_BYTES) {
-      throw PeerFault.broken(
-          peer + " sent a reason of " + length + " bytes, at most " + BlockWire.MAX_REASON_BYTES);
+      throw broken("a reason of " + length + " bytes, at most " + BlockWire.MAX_REASON_BYTES);
     }
     ByteBuffer reason = ByteBuffer.allocate((int) length);
     connection.readFully(reason);
     return new Trouble(
         refusal,
         new String(reason.array(), StandardCharsets.UTF_8),
-        retryAfter(),
+        Duration.ofMillis(Math.max(0, number(BlockWire.RETRY_AFTER))),
         refusal == Refusal.ORIGIN_TROUBLE ? originKind() : null);
   }
 
@@ -105,14 +107,6 @@ final class ReplyHead {
 
   void requireLength(long expected) throws PeerFault {
     require("content-length", Long.toString(expected));
-  }
-
-  private long contentLength() throws PeerFault {
-    long length = number("content-length");
-    if (length < 0) {
-      throw broken("no content-length");
-    }
-    return length;
   }
 
   /** Returns true for {@link BlockWire#RESIDENT} and false for {@link BlockWire#FILLING}. */
@@ -155,11 +149,7 @@ final class ReplyHead {
     }
   }
 
-  Duration retryAfter() throws PeerFault {
-    return Duration.ofMillis(Math.max(0, number(BlockWire.RETRY_AFTER)));
-  }
-
-  OriginException.Kind originKind() throws PeerFault {
+  private OriginException.Kind originKind() throws PeerFault {
     try {
       return OriginException.Kind.valueOf(String.valueOf(value(BlockWire.ORIGIN)));
     } catch (IllegalArgumentException e) {
@@ -208,7 +198,7 @@ final class ReplyHead {
             && line.charAt(12) == ' '
             && HttpHead.isDigits(line.substring(9, 12));
     if (!isStatusLine) {
-      throw PeerFault.broken(peer + " sent no status line but '" + line + "'");
+      throw broken("no status line but '" + line + "'");
     }
     return Integer.parseInt(line.substring(9, 12));
   }

@@ -56,7 +56,7 @@ final class TlsChannel implements ByteChannel {
   public int read(ByteBuffer target) throws IOException {
     while (true) {
       if (decrypted.hasRemaining()) {
-        return take(target);
+        return PeerConnection.move(decrypted, target);
       }
       int before = target.position();
       if (target.remaining() >= decrypted.capacity()) {
@@ -70,14 +70,6 @@ final class TlsChannel implements ByteChannel {
         return target.position() - before;
       }
     }
-  }
-
-  private int take(ByteBuffer target) {
-    int taken = Math.min(decrypted.remaining(), target.remaining());
-    target.put(target.position(), decrypted, decrypted.position(), taken);
-    target.position(target.position() + taken);
-    decrypted.position(decrypted.position() + taken);
-    return taken;
   }
 
   private int unwrapToBuffer() throws IOException {

@@ -30,16 +30,16 @@ public interface Routes {
    * The owner first, then the next candidate, {@link #MAX_CANDIDATES} at most; members that are
    * away are left out.
    */
-  List<Member> candidates(long placementHash);
+  default List<Member> candidates(long placementHash) {
+    return candidates(placementHash, 1);
+  }
 
   /**
    * Like {@link #candidates(long)}, with the members that keep the block in front.
    *
    * @param replicas how many members keep it
    */
-  default List<Member> candidates(long placementHash, int replicas) {
-    return candidates(placementHash);
-  }
+  List<Member> candidates(long placementHash, int replicas);
 
   /**
    * Members that may still hold the block although they do not own it (any more). Without this

@@ -37,7 +37,7 @@ class OpensTest {
   /** Takes connections and never says anything. */
   private final ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
 
-  private final PeerHealth blockPorts = new PeerHealth(PeerSettings.defaults());
+  private final PeerHealth blockPorts = new PeerHealth(PeerSettings.defaults(), System::nanoTime);
 
   OpensTest() throws IOException {}
 
@@ -149,7 +149,7 @@ class OpensTest {
   private static Routes routes(List<Routes.Member> line) {
     return new Routes() {
       @Override
-      public List<Member> candidates(long placementHash) {
+      public List<Member> candidates(long placementHash, int replicas) {
         return line;
       }
 

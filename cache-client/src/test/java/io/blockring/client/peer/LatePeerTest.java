@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
@@ -25,7 +26,7 @@ class LatePeerTest {
   private static final BlockRange WHOLE = BlockRange.whole(WireReplies.version(300_000), 0);
 
   private final PeerClient client =
-      new PeerClient(PeerSettings.defaults(), (peer, fingerprint) -> {});
+      new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (peer, fingerprint) -> {});
   private final CountDownLatch testOver = new CountDownLatch(1);
 
   @AfterEach
@@ -67,7 +68,9 @@ class LatePeerTest {
   }
 
   private boolean isOtherAskedWhileTheOwnerFills() throws IOException {
-    try (PeerClient fresh = new PeerClient(PeerSettings.defaults(), (peer, fingerprint) -> {});
+    try (PeerClient fresh =
+            new PeerClient(
+                PeerSettings.defaults(), PeerCredentials.none(), (peer, fingerprint) -> {});
         ScriptedPeer owner =
             new ScriptedPeer(
                 (request, socket) -> {

@@ -3,6 +3,7 @@ package io.blockring.client.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
@@ -30,7 +31,8 @@ class PeerClientTest {
 
   private final List<String> otherRings = new ArrayList<>();
   private PeerClient client =
-      new PeerClient(settings(10_000, 2), (peer, ring) -> otherRings.add(ring));
+      new PeerClient(
+          settings(10_000, 2), PeerCredentials.none(), (peer, ring) -> otherRings.add(ring));
 
   @AfterEach
   void close() {
@@ -115,7 +117,8 @@ class PeerClientTest {
   private void expectRightBeginning(BlockRange range, byte[] reply, String what) throws Exception {
     // A fresh client, so that the failures of others do not pause this peer.
     try (ScriptedPeer peer = ScriptedPeer.sending(reply);
-        PeerClient fresh = new PeerClient(settings(250, 2), (from, ring) -> {})) {
+        PeerClient fresh =
+            new PeerClient(settings(250, 2), PeerCredentials.none(), (from, ring) -> {})) {
       Sinks.Collecting sink = new Sinks.Collecting(5_000, true);
       Answer answer =
           fresh.read(peer.address(), Kind.READ, range, sink, WireReplies.scope(5_000), "");
@@ -288,7 +291,7 @@ class PeerClientTest {
       assertThat(((Answer.Failed) answer).reason()).contains("no keep-alive");
       assertThat(millis).isGreaterThanOrEqualTo(250L);
       assertThat(client.counters().silences.sum()).isEqualTo(1);
-      assertThat(client.health().isPaused(peer.address())).isTrue();
+      assertThat(client.health().mayAsk(peer.address())).isFalse();
     } finally {
       never.countDown();
     }
@@ -382,7 +385,8 @@ class PeerClientTest {
     CountDownLatch asked = new CountDownLatch(2);
     CountDownLatch release = new CountDownLatch(1);
     byte[] reply = WireReplies.resident(WHOLE, CONTENT);
-    try (PeerClient patient = new PeerClient(settings(10_000, 2), (from, ring) -> {});
+    try (PeerClient patient =
+            new PeerClient(settings(10_000, 2), PeerCredentials.none(), (from, ring) -> {});
         ScriptedPeer peer =
             new ScriptedPeer(
                 (request, socket) -> {
@@ -437,7 +441,8 @@ class PeerClientTest {
             })) {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
       CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
-      try (PeerClient patient = new PeerClient(settings(10_000, 2), (from, ring) -> {})) {
+      try (PeerClient patient =
+          new PeerClient(settings(10_000, 2), PeerCredentials.none(), (from, ring) -> {})) {
         Thread reader =
             Thread.ofVirtual()
                 .start(
@@ -480,7 +485,7 @@ class PeerClientTest {
 
   private void bearSilenceOf(int millis) {
     client.close();
-    client = new PeerClient(settings(millis, 2), (peer, ring) -> {});
+    client = new PeerClient(settings(millis, 2), PeerCredentials.none(), (peer, ring) -> {});
   }
 
   private Answer read(ScriptedPeer peer, BlockRange range, Sinks.Collecting sink)
@@ -535,7 +540,7 @@ class PeerClientTest {
 
   private record NoRoutes() implements Routes {
     @Override
-    public List<Member> candidates(long placementHash) {
+    public List<Member> candidates(long placementHash, int replicas) {
       return List.of();
     }
 

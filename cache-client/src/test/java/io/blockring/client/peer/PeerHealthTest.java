@@ -25,7 +25,6 @@ class PeerHealthTest {
     assertThat(health.mayAsk(PEER)).isTrue();
     fail(1);
     assertThat(health.mayAsk(PEER)).isFalse();
-    assertThat(health.isPaused(PEER)).isTrue();
     assertThat(health.mayAsk(new PeerAddress("10.0.0.8", 7071))).isTrue();
   }
 
@@ -33,7 +32,6 @@ class PeerHealthTest {
   void lets_one_read_try_after_the_pause_and_everybody_after_its_success() {
     fail(3);
     now.addAndGet(FIRST);
-    assertThat(health.isPaused(PEER)).isFalse();
     assertThat(health.mayAsk(PEER)).isTrue();
     assertThat(health.mayAsk(PEER)).isFalse();
     health.answered(PEER);
@@ -118,7 +116,7 @@ class PeerHealthTest {
 
   private void fail(int times) {
     for (int i = 0; i < times; i++) {
-      health.failed(PEER);
+      health.failed(PEER, "it failed");
     }
   }
 }

@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Routes;
 import java.util.HashMap;
@@ -18,7 +19,8 @@ class ReplicaOrderTest {
   private static final Routes.Member FAR = member("far", 3, false);
   private static final Routes.Member NEXT = member("next", 4, true);
 
-  private final PeerClient client = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});
+  private final PeerClient client =
+      new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
 
   @AfterEach
   void close() {

@@ -44,7 +44,7 @@ public final class NodeNamespace implements ServedObjects {
   private final VolumeTable.Listings listings;
 
   /**
-   * @param versions of this node, asked first
+   * @param versions the versions that this node knows, which are asked first
    * @param cluster gives the current view
    * @param listings says which names there are
    */

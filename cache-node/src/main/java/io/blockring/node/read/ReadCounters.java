@@ -31,9 +31,7 @@ public final class ReadCounters {
    */
   public ReadCounters(Function<TierName, Consumer<Duration>> latency) {
     this.latencies = Arrays.stream(TierName.values()).map(latency).toList();
-    for (int i = 0; i < failures.length; i++) {
-      failures[i] = new LongAdder();
-    }
+    Arrays.setAll(failures, _ -> new LongAdder());
   }
 
   void onRead(TierName tier, TrafficClass trafficClass, long nanos) {

@@ -2,6 +2,7 @@ package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -30,7 +31,8 @@ class BlockTiersTest {
   private static final Routes.Member E = new Routes.Member("e", "10.0.0.5", 1, 2, false, true);
 
   private final FakeStore store = new FakeStore();
-  private final PeerClient peers = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});
+  private final PeerClient peers =
+      new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
   private Map<String, Long> bypassed = Map.of();
   private BlockRange block = block(1);
 

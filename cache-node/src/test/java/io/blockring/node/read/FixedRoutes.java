@@ -10,7 +10,7 @@ record FixedRoutes(List<Routes.Member> members) implements Routes {
   }
 
   @Override
-  public List<Member> candidates(long placementHash) {
+  public List<Member> candidates(long placementHash, int replicas) {
     return members;
   }
 

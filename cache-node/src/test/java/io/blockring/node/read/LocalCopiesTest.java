@@ -2,6 +2,7 @@ package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
@@ -66,7 +67,7 @@ class LocalCopiesTest {
   private final VolumeTable volumes =
       new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, Resolver.IMMUTABLE)));
   private final PeerClient peers =
-      new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), (_, _) -> {});
+      new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), PeerCredentials.none(), (_, _) -> {});
   private final ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private BlockStore ownersStore;

@@ -104,7 +104,7 @@ class ReplicaCopiesTest {
   /** This node is the first of two that keep every block. */
   private final class TwoOwners implements Routes {
     @Override
-    public List<Member> candidates(long placementHash) {
+    public List<Member> candidates(long placementHash, int replicas) {
       return List.of(SELF, second);
     }
 

@@ -37,11 +37,6 @@ public final class ClusterRoutes implements Routes {
   }
 
   @Override
-  public List<Routes.Member> candidates(long placementHash) {
-    return candidates(placementHash, 1);
-  }
-
-  @Override
   public List<Routes.Member> candidates(long placementHash, int replicas) {
     ClusterView now = view.get();
     return now.candidates(placementHash, replicas).stream()

@@ -26,6 +26,12 @@ import java.util.function.Supplier;
  * blocks from {@link ServedBlocks}.
  */
 public final class BlockPort implements AutoCloseable {
+  /**
+   * SO_SNDBUF is bounded, because the kernel's own growth doubles the CPU per byte. It must be at
+   * least the bandwidth times the round trip of one connection.
+   */
+  private static final int SEND_BUFFER_BYTES = 256 * 1024;
+
   private final BlockPortSettings settings;
   private final BlockPortCounters counters = new BlockPortCounters();
   private final WorkerPool verifier;
@@ -83,7 +89,7 @@ public final class BlockPort implements AutoCloseable {
             new EventLoops("blockport", settings.eventLoops(), isEpoll),
             context.connections(),
             allocator,
-            settings.sendBufferBytes(),
+            SEND_BUFFER_BYTES,
             this::accept);
   }
 

@@ -9,17 +9,12 @@ import java.time.Duration;
  * Limits of a {@link BlockPort}.
  *
  * @param eventLoops threads that serve all connections
- * @param sendBufferBytes SO_SNDBUF. It is bounded because the kernel's own growth doubles the CPU
- *     per byte; at least bandwidth times round trip of one connection
  * @param maxConnections see {@link io.blockring.node.serve.http.ConnectionLimit}
  * @param idleTimeout a connection without a request is closed after this
  * @param headTimeout for a request's head from its first byte
  * @param stallTimeout a reader that takes no byte for this long is reset
  * @param permitTimeout a reader that takes less than 256 KiB in this time loses its {@link
  *     SendQueue} permit
- * @param plainReplyTime the longest a plain reader may take for one reply; a verified one has its
- *     own deadline
- * @param defaultDeadline for requests that name none
  * @param verifyThreads threads that verify large blocks for plain readers
  * @param verifyQueue how many such blocks may wait; further requests get 503
  * @param drain how long {@link BlockPort#close} lets replies end
@@ -27,14 +22,11 @@ import java.time.Duration;
  */
 public record BlockPortSettings(
     int eventLoops,
-    int sendBufferBytes,
     int maxConnections,
     Duration idleTimeout,
     Duration headTimeout,
     Duration stallTimeout,
     Duration permitTimeout,
-    Duration plainReplyTime,
-    Duration defaultDeadline,
     int verifyThreads,
     int verifyQueue,
     Duration drain,
@@ -49,14 +41,11 @@ public record BlockPortSettings(
       int loops, int verifiers, int connections, HostNames hostNames) {
     return new BlockPortSettings(
         loops,
-        256 * 1024,
         connections,
         Duration.ofSeconds(60),
         Duration.ofSeconds(5),
         Duration.ofSeconds(30),
         Duration.ofMillis(250),
-        Duration.ofMinutes(5),
-        Duration.ofSeconds(30),
         verifiers,
         256,
         Duration.ofSeconds(5),

@@ -12,7 +12,6 @@ import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.serve.http.ByteRange;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +36,8 @@ record BlockRequest(
     @Nullable String member,
     boolean isSuspect,
     boolean isLast) {
+  /** The deadline of a request that names none. */
+  private static final long DEFAULT_DEADLINE_MILLIS = 30_000;
 
   @Override
   public String toString() {
@@ -47,18 +48,16 @@ record BlockRequest(
   /**
    * @param previous what the connection's last request named, null for the first
    */
-  static BlockRequest parse(
-      HttpHead head, Duration defaultDeadline, @Nullable NamedVersion previous)
+  static BlockRequest parse(HttpHead head, @Nullable NamedVersion previous)
       throws RefusedException {
     try {
-      return parseFields(head, defaultDeadline, previous);
+      return parseFields(head, previous);
     } catch (MalformedHeadException | IllegalArgumentException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
   }
 
-  private static BlockRequest parseFields(
-      HttpHead head, Duration defaultDeadline, @Nullable NamedVersion previous)
+  private static BlockRequest parseFields(HttpHead head, @Nullable NamedVersion previous)
       throws RefusedException, MalformedHeadException {
     HttpHead.RequestLine line = head.requestLine();
     requireFraming(head, line.version());
@@ -66,15 +65,14 @@ record BlockRequest(
     NamedBlock block =
         target.startsWith(BlockWire.HELD_PATH) ? held(target, head) : block(target, head, previous);
     Kind kind = block.named().isHeld() ? Kind.PEEK : kind(head);
-    boolean isHead = isHead(line.method(), kind);
     return new BlockRequest(
-        isHead,
+        isHead(line.method(), kind),
         block.named(),
         block.index(),
         kind,
         isVerified(head),
         head.value("range"),
-        scope(head, defaultDeadline),
+        scope(head),
         token(head, BlockWire.RING),
         member(head),
         "1".equals(head.value(BlockWire.SUSPECT)),
@@ -136,8 +134,12 @@ record BlockRequest(
     }
     BlockRange resolved =
         range == null ? BlockRange.whole(version, blockIndex) : part(version, range);
-    if (isVerified) {
-      requireWholeCells(resolved);
+    if (isVerified && resolved.wholeCells().length() != resolved.length()) {
+      int end = resolved.offset() + resolved.length();
+      throw new RefusedException(
+          Refusal.MISALIGNED,
+          "verified range from %d to %d: both must be multiples of %d, or the end %d of the block"
+              .formatted(resolved.offset(), end, Blocks.CELL_BYTES, resolved.blockLength()));
     }
     return resolved;
   }
@@ -154,19 +156,6 @@ record BlockRequest(
               Refusal.OUT_OF_RANGE,
               "range '" + asked + "' of block " + blockIndex + ", which has " + length + " bytes");
     };
-  }
-
-  private static void requireWholeCells(BlockRange range) throws RefusedException {
-    int end = range.offset() + range.length();
-    boolean isWhole =
-        range.offset() % Blocks.CELL_BYTES == 0
-            && (end % Blocks.CELL_BYTES == 0 || end == range.blockLength());
-    if (!isWhole) {
-      throw new RefusedException(
-          Refusal.MISALIGNED,
-          "verified range from %d to %d: both must be multiples of %d, or the end %d of the block"
-              .formatted(range.offset(), end, Blocks.CELL_BYTES, range.blockLength()));
-    }
   }
 
   /** Refuses a request whose end is in doubt. */
@@ -254,21 +243,16 @@ record BlockRequest(
     return form != null;
   }
 
-  private static ReadScope scope(HttpHead head, Duration defaultDeadline)
-      throws MalformedHeadException {
+  private static ReadScope scope(HttpHead head) throws MalformedHeadException {
     long given = head.number(BlockWire.DEADLINE);
     long millis =
-        Math.min(given < 0 ? defaultDeadline.toMillis() : given, BlockWire.MAX_DEADLINE_MILLIS);
+        Math.min(given < 0 ? DEFAULT_DEADLINE_MILLIS : given, BlockWire.MAX_DEADLINE_MILLIS);
     String trace = token(head, BlockWire.TRACE);
+    String label = head.value(BlockWire.TRAFFIC_CLASS);
     return new ReadScope(
         trace.isEmpty() ? ReadScope.newTraceId() : trace,
-        trafficClass(head),
+        label == null ? TrafficClass.READ : TrafficClass.of(label),
         System.nanoTime() + millis * 1_000_000);
-  }
-
-  private static TrafficClass trafficClass(HttpHead head) throws MalformedHeadException {
-    String label = head.value(BlockWire.TRAFFIC_CLASS);
-    return label == null ? TrafficClass.READ : TrafficClass.of(label);
   }
 
   private static String token(HttpHead head, String name) throws MalformedHeadException {

@@ -7,7 +7,6 @@ import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.TokenHandshakeHandler;
 import io.blockring.client.peer.Trouble;
-import io.blockring.client.read.Answer;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
@@ -105,14 +104,20 @@ final class Connection extends HttpConnection {
       Role caller = requireRole();
       requireKnownHost(head);
 
-      BlockRequest request = BlockRequest.parse(head, port.settings().defaultDeadline(), named);
+      BlockRequest request = BlockRequest.parse(head, named);
       if (caller != Role.MEMBER && !request.isForReaders()) {
         throw new RefusedException(
             Refusal.FORBIDDEN, request + " needs the role member, not reader");
       }
       named = request.named();
       mark(request.scope().trafficClass());
-      begin(new PortExchange(this, port, request));
+      exchange = new PortExchange(this, port, request);
+      if (admit()) {
+        exchange.start();
+      } else {
+        exchange.refuse(
+            new Trouble(Refusal.BUSY, port.connections().refusal(), Duration.ofSeconds(1), null));
+      }
     } catch (RefusedException e) {
       refuse(e.trouble());
     }
@@ -151,16 +156,6 @@ final class Connection extends HttpConnection {
       if (refusal != null) {
         throw new RefusedException(Refusal.BAD_HOST, refusal);
       }
-    }
-  }
-
-  private void begin(PortExchange begun) {
-    exchange = begun;
-    if (!admit()) {
-      begun.refuse(
-          Trouble.of(new Answer.Busy(port.connections().refusal(), Duration.ofSeconds(1))));
-    } else {
-      begun.start();
     }
   }
 

@@ -18,15 +18,10 @@ import org.jspecify.annotations.Nullable;
  * readers. It sends copies, and the channel's water mark bounds them. A verified reader that lags
  * behind the end of the fill must ask again: it reads on from the extent.
  */
-final class FillingReply implements PortExchange.Body {
+final class FillingReply extends Reply {
   private static final long KEEP_ALIVE_NANOS =
       TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS);
 
-  private final PortExchange exchange;
-  private final Connection connection;
-  private final PortContext port;
-  private final BlockRequest request;
-  private final BlockRange range;
   private final Filling filling;
   private final AtomicBoolean isPumpDue = new AtomicBoolean();
   private final CRC32C crc = new CRC32C();
@@ -39,21 +34,12 @@ final class FillingReply implements PortExchange.Body {
   private boolean isPumping;
   private boolean isClosing;
 
-  FillingReply(
-      PortExchange exchange,
-      Connection connection,
-      PortContext port,
-      BlockRequest request,
-      BlockRange range,
-      Filling filling) {
-    this.exchange = exchange;
-    this.connection = connection;
-    this.port = port;
-    this.request = request;
-    this.range = range;
+  FillingReply(PortExchange exchange, BlockRange range, Filling filling) {
+    super(exchange, range);
     this.filling = filling;
   }
 
+  @Override
   void start() {
     if (request.isVerified()) {
       filling.leaveToExtent();
@@ -74,7 +60,7 @@ final class FillingReply implements PortExchange.Body {
   }
 
   @Override
-  public void writable() {
+  void writable() {
     pump();
   }
 
@@ -153,18 +139,7 @@ final class FillingReply implements PortExchange.Body {
           request.isVerified() ? BlockWire.heartbeats(request.scope().remainingMillis()) : 0;
     }
     ByteBuf head = connection.buffer(ReplyHeads.HEAD_BYTES);
-    ReplyHeads.data(
-        head,
-        request,
-        range,
-        filling.tier(),
-        request.isVerified() ? BlockWire.FILLING : null,
-        request.isVerified() ? heartbeatsLeft : -1,
-        request.isVerified()
-            ? BlockWire.fillingBytes(range.length(), heartbeatsLeft)
-            : range.length(),
-        port.ring().get(),
-        exchange.isLast());
+    ReplyHeads.data(head, this, filling.tier(), BlockWire.FILLING, heartbeatsLeft);
     exchange.headLeaves();
     write(head, false);
   }
@@ -231,7 +206,7 @@ final class FillingReply implements PortExchange.Body {
    * or wait for the reader. So never more than 300 ms go by without a byte.
    */
   @Override
-  public void keepAlive() {
+  void keepAlive() {
     boolean isQuiet = System.nanoTime() - movedNanos > KEEP_ALIVE_NANOS / 2 && writesUnderWay == 0;
     if (!isHeadSent || isClosing || !isQuiet || heartbeatsLeft == 0) {
       return;
@@ -260,7 +235,7 @@ final class FillingReply implements PortExchange.Body {
    * could overtake the frame. The reply stays short of its length, so nobody takes it for whole.
    */
   @Override
-  public void breakOff(Trouble trouble) {
+  void breakOff(Trouble trouble) {
     if (isClosing) {
       return;
     }
@@ -301,7 +276,7 @@ final class FillingReply implements PortExchange.Body {
   }
 
   @Override
-  public void abandon() {
+  void abandon() {
     if (!isClosing) {
       isClosing = true;
       filling.close();

@@ -10,6 +10,7 @@ import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.store.BlockLease;
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,12 +24,15 @@ import org.slf4j.LoggerFactory;
 final class PortExchange {
   private static final Logger LOG = LoggerFactory.getLogger(PortExchange.class);
 
-  private final Connection connection;
-  private final PortContext port;
-  private final BlockRequest request;
+  /** The longest a plain reader may take for one reply. A verified one has its own deadline. */
+  private static final Duration MAX_PLAIN_REPLY = Duration.ofMinutes(5);
+
+  final Connection connection;
+  final PortContext port;
+  final BlockRequest request;
   private final long startedNanos = System.nanoTime();
   private @Nullable BlockRange range;
-  private @Nullable Body reply;
+  private @Nullable Reply reply;
   private @Nullable Future<?> keepAlives;
   private @Nullable Future<?> deadline;
   private @Nullable String failure;
@@ -65,7 +69,7 @@ final class PortExchange {
 
   /** Abandons the reply that is being prepared. */
   private void release() {
-    Body given = reply;
+    Reply given = reply;
     reply = null;
     if (given != null) {
       given.abandon();
@@ -97,10 +101,8 @@ final class PortExchange {
       }
     } else {
       TierName tier = isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
-      ResidentReply resident =
-          new ResidentReply(this, connection, port, request, resolved, lease, tier);
-      reply = resident;
-      resident.start();
+      reply = new ResidentReply(this, resolved, lease, tier);
+      reply.start();
     }
   }
 
@@ -152,9 +154,8 @@ final class PortExchange {
     if (filling == null) {
       refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));
     } else {
-      FillingReply following = new FillingReply(this, connection, port, request, asked, filling);
-      reply = following;
-      following.start();
+      reply = new FillingReply(this, asked, filling);
+      reply.start();
     }
   }
 
@@ -277,7 +278,7 @@ final class PortExchange {
     boolean isTooLong =
         request.isVerified()
             ? isHeadSent && now - request.scope().deadlineNanos() > 0
-            : now - startedNanos > port.settings().plainReplyTime().toNanos();
+            : now - startedNanos > MAX_PLAIN_REPLY.toNanos();
     if (isStalled || isTooLong) {
       port.counters().slowReaders.increment();
       failed("the reader was too slow");
@@ -335,29 +336,5 @@ final class PortExchange {
     if (reply != null && !isOver) {
       reply.writable();
     }
-  }
-
-  /** Sends the bytes of one reply. Use it only on the connection's event loop. */
-  interface Body {
-
-    /** The connection takes bytes again. */
-    default void writable() {}
-
-    /** Sends a keep-alive behind the head if one is needed. It is called every 200 ms. */
-    default void keepAlive() {}
-
-    /** Returns the keep-alive to send while the head has not left. */
-    default byte[] keepAliveHead() {
-      return ReplyHeads.PROCESSING;
-    }
-
-    /** The head has left, and the bytes behind it cannot all follow. */
-    void breakOff(Trouble trouble);
-
-    /**
-     * The connection is gone. The body releases what it holds as soon as neither the kernel nor
-     * another thread uses it.
-     */
-    void abandon();
   }
 }

@@ -33,42 +33,42 @@ final class ReplyHeads {
   /**
    * Writes the head of a reply with bytes.
    *
-   * @param form null for a plain reader
-   * @param heartbeats with the filling form; else -1
+   * @param form the form that a verified reader gets; a plain reader gets only the bytes
+   * @param heartbeats the number of empty frames in the filling form
    */
-  static void data(
-      ByteBuf out,
-      BlockRequest request,
-      BlockRange range,
-      TierName tier,
-      @Nullable String form,
-      int heartbeats,
-      long contentLength,
-      String ring,
-      boolean isLast) {
+  static void data(ByteBuf out, Reply reply, TierName tier, String form, int heartbeats) {
+    BlockRequest request = reply.request;
+    BlockRange range = reply.range;
+    boolean isFramed = request.isVerified() && form.equals(BlockWire.FILLING);
+    long length = range.length();
+    if (isFramed) {
+      length = BlockWire.fillingBytes(range.length(), heartbeats);
+    } else if (request.isVerified()) {
+      length = BlockWire.residentBytes(range.length());
+    }
     StringBuilder head = new StringBuilder(512);
-    boolean isPart = request.range() != null || form != null;
+    boolean isPart = request.range() != null || request.isVerified();
     head.append(isPart ? "HTTP/1.1 206 Partial Content" : "HTTP/1.1 200 OK");
-    field(head, "content-length").append(contentLength);
+    field(head, "content-length").append(length);
     if (isPart) {
       field(head, "content-range")
           .append(BlockWire.contentRange(range.offset(), range.length(), range.blockLength()));
     }
     field(head, BlockWire.CACHE).append(tier.label());
-    if (form == null) {
+    if (request.isVerified()) {
+      field(head, BlockWire.FORM).append(form);
+    } else {
       field(head, "content-type").append("application/octet-stream");
       field(head, "accept-ranges").append("bytes");
-    } else {
-      field(head, BlockWire.FORM).append(form);
     }
-    if (heartbeats >= 0) {
+    if (isFramed) {
       field(head, BlockWire.HEARTBEATS).append(heartbeats);
     }
     field(head, BlockWire.BLOCK)
         .append(request.named().digest())
         .append('/')
         .append(range.blockIndex());
-    end(out, head, request.scope().traceId(), ring, isLast);
+    end(out, head, request.scope().traceId(), reply.port.ring().get(), reply.exchange.isLast());
   }
 
   /**

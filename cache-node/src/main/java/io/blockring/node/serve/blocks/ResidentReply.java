@@ -3,8 +3,8 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.peer.BlockWire;
+import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
-import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
 import io.blockring.node.serve.http.BlockTransfer;
 import io.blockring.store.BlockLease;
@@ -23,18 +23,13 @@ import org.jspecify.annotations.Nullable;
  * BlockTransfer}. Cold bytes are brought in by the disk's own threads first. Holds the lease until
  * the last byte is with the kernel, and as long as another thread works with it.
  */
-final class ResidentReply implements PortExchange.Body {
+final class ResidentReply extends Reply {
   /** Up to this size, one write of a copy is cheaper than a head and a sendfile. */
   static final int COPY_BYTES = 64 * 1024;
 
   private static final ThreadLocal<ByteBuffer> SCRATCH =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(256 * 1024));
 
-  private final PortExchange exchange;
-  private final Connection connection;
-  private final PortContext port;
-  private final BlockRequest request;
-  private final BlockRange range;
   private final BlockLease lease;
   private final TierName tier;
 
@@ -48,24 +43,14 @@ final class ResidentReply implements PortExchange.Body {
   private boolean isInUse;
   private int sent;
 
-  ResidentReply(
-      PortExchange exchange,
-      Connection connection,
-      PortContext port,
-      BlockRequest request,
-      BlockRange range,
-      BlockLease lease,
-      TierName tier) {
-    this.exchange = exchange;
-    this.connection = connection;
-    this.port = port;
-    this.request = request;
-    this.range = range;
+  ResidentReply(PortExchange exchange, BlockRange range, BlockLease lease, TierName tier) {
+    super(exchange, range);
     this.lease = lease;
     this.tier = tier;
     this.isCopied = range.length() <= COPY_BYTES;
   }
 
+  @Override
   void start() {
     if (request.isHead()) {
       send(true);
@@ -120,7 +105,7 @@ final class ResidentReply implements PortExchange.Body {
 
   /** A reader judges this node as slow when it waits for the disk, but not in the queue. */
   @Override
-  public byte[] keepAliveHead() {
+  byte[] keepAliveHead() {
     if (ticket == null) {
       return ReplyHeads.LOADING;
     }
@@ -180,9 +165,8 @@ final class ResidentReply implements PortExchange.Body {
             ? failure.getCause()
             : failure;
     if (cause instanceof RejectedExecutionException) {
-      exchange.refuse(
-          Trouble.of(
-              new Answer.Busy("too many reads wait for a disk here", Duration.ofMillis(100))));
+      String reason = "too many reads wait for a disk here";
+      exchange.refuse(new Trouble(Refusal.BUSY, reason, Duration.ofMillis(100), null));
     } else {
       // A block that is unreadable or wrong is a miss.
       exchange.missed(range);
@@ -242,16 +226,7 @@ final class ResidentReply implements PortExchange.Body {
    * @return false when the range is not in the page cache
    */
   private boolean fill(ByteBuf out, boolean isLoaded) throws IOException {
-    ReplyHeads.data(
-        out,
-        request,
-        range,
-        tier,
-        request.isVerified() ? BlockWire.RESIDENT : null,
-        -1,
-        (long) checksumBytes() + range.length(),
-        port.ring().get(),
-        exchange.isLast());
+    ReplyHeads.data(out, this, tier, BlockWire.RESIDENT, 0);
     if (request.isHead()) {
       return true;
     }
@@ -314,12 +289,12 @@ final class ResidentReply implements PortExchange.Body {
   }
 
   @Override
-  public void breakOff(Trouble trouble) {
+  void breakOff(Trouble trouble) {
     exchange.reset();
   }
 
   @Override
-  public void abandon() {
+  void abandon() {
     isAbandoned = true;
     if (!isInUse) {
       release();

@@ -89,7 +89,8 @@ class MetricsTest {
     EdgeMeters.bindWrites(metrics, () -> 0, () -> 0, () -> 0);
     EdgeMeters.bindAdmin(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
-        PeerClient peers = new PeerClient(PeerSettings.defaults(), (peer, ring) -> {});
+        PeerClient peers =
+            new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
         BlockPort port =
             new BlockPort(
                 BlockPortSettings.defaults(),

@@ -75,14 +75,11 @@ final class PortFixture implements AutoCloseable {
     BlockPortSettings defaults = BlockPortSettings.defaults();
     return new BlockPortSettings(
         1,
-        defaults.sendBufferBytes(),
         connections,
         Duration.ofMillis(idleMillis),
         Duration.ofMillis(headMillis),
         Duration.ofMillis(stallMillis),
         permitTimeout,
-        defaults.plainReplyTime(),
-        defaults.defaultDeadline(),
         1,
         verifyQueue,
         Duration.ofSeconds(2),

@@ -2,6 +2,7 @@ package io.blockring.node.serve.blocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
@@ -41,7 +42,7 @@ class SendQueueTest {
   private final List<PortFixture> ports = new ArrayList<>();
   private final List<RawReader> readers = new ArrayList<>();
   private final PeerClient client =
-      new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), (_, _) -> {});
+      new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), PeerCredentials.none(), (_, _) -> {});
 
   @AfterEach
   void stop() throws IOException {
