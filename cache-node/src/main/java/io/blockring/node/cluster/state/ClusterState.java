@@ -4,13 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.names.Digest;
+import io.blockring.wire.v1.RecordStamp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class ClusterState implements AutoCloseable {
 
   /**
    * The version of this record is the time when tombstones were last deleted. Between two cluster
-   * states, the one with the later time wins: see {@link #merge(Collection, Collection)}.
+   * states, the one with the later time wins: see {@link #merge}.
    */
   static final RecordKey CLEARED = new RecordKey("cluster-state", "cleared");
 
@@ -58,7 +58,14 @@ public final class ClusterState implements AutoCloseable {
   private static final long NEWS_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final StateFile file;
+
+  /**
+   * This process's name in records: the node's id, a tilde, and 8 hex digits that differ at every
+   * start. So a node that lost its cluster state never writes two different records with the same
+   * version and author.
+   */
   private final String author;
+
   private final List<Consumer<Set<RecordKey>>> listeners = new CopyOnWriteArrayList<>();
   private final LongAdder refusedRecords = new LongAdder();
   private final LongAdder failedSaves = new LongAdder();
@@ -119,15 +126,6 @@ public final class ClusterState implements AutoCloseable {
     StateFile file = new StateFile(path);
     String process = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     return new ClusterState(file, nodeId + "~" + process, file.load(), nanoTime);
-  }
-
-  /**
-   * Returns this process's name in records: the node's id, a tilde, and 8 hex digits that differ at
-   * every start. So a node that lost its cluster state never writes two different records with the
-   * same version and author.
-   */
-  public String author() {
-    return author;
   }
 
   /** Returns this node's id, the first part of {@link #author}. */
@@ -280,33 +278,20 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /**
-   * Adopts every record that supersedes the one that is known here.
+   * Adopts every record from a peer that supersedes the one that is known here.
    *
+   * <p>Either side may have deleted tombstones. Versions from before and after such a clearing
+   * cannot be compared, because a record may have been removed, forgotten and created again. So
+   * nothing is taken from a peer with an earlier clearing. If the peer's clearing is later, this
+   * node keeps only its own recent writes and the records that the peer has too, and the latter
+   * only until the peer sends its own.
+   *
+   * @param theirs the stamps of all the peer's records
    * @return the records that changed
    */
-  public Set<RecordKey> merge(Collection<StateRecord> others) {
-    Set<RecordKey> changed;
-    synchronized (writeLock) {
-      changed = apply(others);
-    }
-    notifyListeners(changed);
-    return changed;
-  }
-
-  /**
-   * Merges what a peer sent, when either side may have deleted tombstones. Versions from before and
-   * after such a clearing cannot be compared, because a record may have been removed, forgotten and
-   * created again. So nothing is taken from a peer with an earlier clearing. If the peer's clearing
-   * is later, this node keeps only its own recent writes and the records that the peer has too, and
-   * the latter only until the peer sends its own.
-   *
-   * @param digest the stamps of all the peer's records
-   */
-  Set<RecordKey> merge(Collection<StateRecord.Stamp> digest, Collection<StateRecord> others) {
-    Map<RecordKey, StateRecord.Stamp> theirs = new HashMap<>();
-    digest.forEach(stamp -> theirs.put(stamp.key(), stamp));
-    StateRecord.Stamp cleared = theirs.get(CLEARED);
-    long clearedEpochMillis = cleared == null ? 0 : cleared.version();
+  public Set<RecordKey> merge(Map<RecordKey, RecordStamp> theirs, Collection<StateRecord> others) {
+    RecordStamp cleared = theirs.get(CLEARED);
+    long clearedEpochMillis = cleared == null ? 0 : cleared.getVersion();
     Set<RecordKey> changed = new TreeSet<>();
     synchronized (writeLock) {
       if (clearedEpochMillis < clearedEpochMillis()) {
@@ -323,15 +308,15 @@ public final class ClusterState implements AutoCloseable {
 
   /** Adopts a peer's later clearing; the caller holds writeLock. Returns what changed. */
   @GuardedBy("writeLock")
-  private Set<RecordKey> follow(
-      Map<RecordKey, StateRecord.Stamp> theirs, StateRecord.Stamp cleared) {
+  private Set<RecordKey> follow(Map<RecordKey, RecordStamp> theirs, RecordStamp cleared) {
     long now = nanoTime.getAsLong();
     Set<RecordKey> changed = new TreeSet<>(Set.of(CLEARED));
     TreeMap<RecordKey, StateRecord> records = new TreeMap<>();
     for (StateRecord own : contents.records.values()) {
-      StateRecord.Stamp their = theirs.get(own.key());
+      RecordStamp their = theirs.get(own.key());
       Long written = news.get(own.key());
-      if (own.stamp().equals(their) || (written != null && now - written <= NEWS_NANOS)) {
+      boolean isShared = their != null && own.compareWith(their) == 0;
+      if (isShared || (written != null && now - written <= NEWS_NANOS)) {
         records.put(own.key(), own);
       } else {
         changed.add(own.key());
@@ -341,7 +326,8 @@ public final class ClusterState implements AutoCloseable {
       }
     }
     StateRecord clearing =
-        new StateRecord(CLEARED, cleared.version(), cleared.author(), false, ByteString.EMPTY);
+        new StateRecord(
+            CLEARED, cleared.getVersion(), cleared.getAuthor(), false, ByteString.EMPTY);
     RecordRules.check(clearing);
     records.put(CLEARED, clearing);
     replace(records);
@@ -386,14 +372,11 @@ public final class ClusterState implements AutoCloseable {
   @GuardedBy("writeLock")
   private void replace(SortedMap<RecordKey, StateRecord> records) {
     contents = contentsOf(records);
-    if (!isClosed) {
-      save(records.values());
+    if (isClosed) {
+      return;
     }
-  }
-
-  private void save(Collection<StateRecord> records) {
     try {
-      file.save(records);
+      file.save(records.values());
     } catch (IOException e) {
       failedSaves.increment();
       LOG.warn(
@@ -428,34 +411,30 @@ public final class ClusterState implements AutoCloseable {
   }
 
   /** Returns every record's stamp. */
-  List<StateRecord.Stamp> digest() {
+  List<RecordStamp> digest() {
     return contents.records.values().stream().map(StateRecord::stamp).toList();
   }
 
   /** Returns the records that a peer with these stamps lacks, up to about {@code maxBytes}. */
-  List<StateRecord> lackedBy(Collection<StateRecord.Stamp> digest, int maxBytes) {
-    SortedMap<RecordKey, StateRecord> missing = new TreeMap<>(contents.records);
-    for (StateRecord.Stamp stamp : digest) {
-      StateRecord own = missing.get(stamp.key());
-      if (own != null && !stamp.isOlderThan(own)) {
-        missing.remove(stamp.key());
-      }
-    }
+  List<StateRecord> lackedBy(Map<RecordKey, RecordStamp> theirs, int maxBytes) {
     List<StateRecord> chosen = new ArrayList<>();
     long bytes = 0;
-    for (StateRecord record : missing.values()) {
-      bytes += record.bytes();
-      if (bytes > maxBytes && !chosen.isEmpty()) {
-        break;
+    for (StateRecord record : contents.records.values()) {
+      RecordStamp their = theirs.get(record.key());
+      if (their == null || record.compareWith(their) > 0) {
+        bytes += record.bytes();
+        if (bytes > maxBytes && !chosen.isEmpty()) {
+          break;
+        }
+        chosen.add(record);
       }
-      chosen.add(record);
     }
     return chosen;
   }
 
   private static Contents contentsOf(SortedMap<RecordKey, StateRecord> records) {
     MessageDigest sha256 = Digest.algorithm("SHA-256");
-    records.values().forEach(r -> sha256.update(r.stamp().toWire().toByteArray()));
+    records.values().forEach(r -> sha256.update(r.stamp().toByteArray()));
     String fingerprint = HexFormat.of().formatHex(sha256.digest(), 0, 16);
     int tombstones = (int) records.values().stream().filter(StateRecord::isTombstone).count();
     return new Contents(

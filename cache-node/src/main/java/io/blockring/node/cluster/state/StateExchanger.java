@@ -206,12 +206,7 @@ public final class StateExchanger implements AutoCloseable {
     int served;
     do {
       served = wanted.get();
-      try {
-        talks.acquire();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return;
-      }
+      talks.acquireUninterruptibly();
       try {
         talkOnce(peer);
       } finally {

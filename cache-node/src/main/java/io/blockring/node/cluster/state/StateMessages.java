@@ -4,7 +4,9 @@ import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
 import io.blockring.wire.v1.StateExchange;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -33,7 +35,7 @@ record StateMessages(ClusterState clusterState, String cluster, Supplier<String>
     }
     StateExchange.Builder answer = message().setStateFingerprint(clusterState.fingerprint());
     if (!request.getStateFingerprint().equals(answer.getStateFingerprint())) {
-      clusterState.digest().forEach(stamp -> answer.addDigest(stamp.toWire()));
+      answer.addAllDigest(clusterState.digest());
     }
     return answer.build();
   }
@@ -60,19 +62,18 @@ record StateMessages(ClusterState clusterState, String cluster, Supplier<String>
     clusterState.merge(digest(message), records);
   }
 
-  private static List<StateRecord.Stamp> digest(StateExchange message) {
-    List<StateRecord.Stamp> digest = new ArrayList<>();
+  private static Map<RecordKey, RecordStamp> digest(StateExchange message) {
+    Map<RecordKey, RecordStamp> digest = new HashMap<>();
     for (RecordStamp stamp : message.getDigestList()) {
       if (!stamp.getKind().isEmpty() && !stamp.getId().isEmpty()) {
-        digest.add(StateRecord.Stamp.ofWire(stamp));
+        digest.put(new RecordKey(stamp.getKind(), stamp.getId()), stamp);
       }
     }
     return digest;
   }
 
   private StateExchange.Builder full(StateExchange theirs) {
-    StateExchange.Builder message = message();
-    clusterState.digest().forEach(stamp -> message.addDigest(stamp.toWire()));
+    StateExchange.Builder message = message().addAllDigest(clusterState.digest());
     clusterState
         .lackedBy(digest(theirs), MAX_RECORD_BYTES)
         .forEach(r -> message.addRecords(r.toWire()));

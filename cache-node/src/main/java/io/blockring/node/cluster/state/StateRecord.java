@@ -10,7 +10,7 @@ import java.util.Comparator;
  * the order of arrival.
  *
  * @param version 1 for the first state, one more for each that replaces another
- * @param author who wrote this state: one process of one node, see {@link ClusterState#author}
+ * @param author who wrote this state: one process of one node
  * @param isTombstone whether the record is removed; tombstones travel like any state
  * @param body the message of its kind, at most {@link #MAX_BODY} bytes
  */
@@ -49,18 +49,12 @@ public record StateRecord(
     }
   }
 
-  /** The id of the node that wrote this state. */
-  public String writer() {
-    int end = author.lastIndexOf('~');
-    return end < 0 ? author : author.substring(0, end);
-  }
-
   /**
    * Estimates how much heap this state takes. The stamp counts twice, so the digest of a full
    * cluster state fits one message.
    */
   int bytes() {
-    return 256 + 2 * stamp().toWire().getSerializedSize() + body.size();
+    return 256 + 2 * stamp().getSerializedSize() + body.size();
   }
 
   /** Whether this state wins over the other. */
@@ -73,50 +67,36 @@ public record StateRecord(
     return new StateRecord(key, 1, "!", isTombstone, body);
   }
 
-  Stamp stamp() {
-    return new Stamp(key, version, author);
+  /** Returns this state's entry in a digest. */
+  RecordStamp stamp() {
+    return RecordStamp.newBuilder()
+        .setKind(key.kind())
+        .setId(key.id())
+        .setVersion(version)
+        .setAuthor(author)
+        .build();
+  }
+
+  /** Returns above 0 if this state is later than the stamped one, and 0 if it is that state. */
+  int compareWith(RecordStamp other) {
+    int byVersion = Long.compare(version, other.getVersion());
+    return byVersion != 0 ? byVersion : author.compareTo(other.getAuthor());
   }
 
   Record toWire() {
-    return Record.newBuilder()
-        .setStamp(stamp().toWire())
-        .setTombstone(isTombstone)
-        .setBody(body)
-        .build();
+    return Record.newBuilder().setStamp(stamp()).setTombstone(isTombstone).setBody(body).build();
   }
 
   /**
    * @throws IllegalArgumentException when it breaks the {@link RecordRules}
    */
   static StateRecord ofWire(Record wire) {
-    Stamp stamp = Stamp.ofWire(wire.getStamp());
+    RecordStamp stamp = wire.getStamp();
+    RecordKey key = new RecordKey(stamp.getKind(), stamp.getId());
     StateRecord record =
         new StateRecord(
-            stamp.key(), stamp.version(), stamp.author(), wire.getTombstone(), wire.getBody());
+            key, stamp.getVersion(), stamp.getAuthor(), wire.getTombstone(), wire.getBody());
     RecordRules.check(record);
     return record;
-  }
-
-  /** A record's entry in a digest. */
-  record Stamp(RecordKey key, long version, String author) {
-
-    RecordStamp toWire() {
-      return RecordStamp.newBuilder()
-          .setKind(key.kind())
-          .setId(key.id())
-          .setVersion(version)
-          .setAuthor(author)
-          .build();
-    }
-
-    static Stamp ofWire(RecordStamp wire) {
-      return new Stamp(
-          new RecordKey(wire.getKind(), wire.getId()), wire.getVersion(), wire.getAuthor());
-    }
-
-    boolean isOlderThan(StateRecord record) {
-      int byVersion = Long.compare(version, record.version());
-      return byVersion != 0 ? byVersion < 0 : author.compareTo(record.author()) < 0;
-    }
   }
 }

@@ -6,10 +6,12 @@ import com.google.protobuf.ByteString;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
+import io.blockring.wire.v1.RecordStamp;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -53,7 +55,9 @@ class ClearedStateTest {
       RecordKey key = new RecordKey("member", "gone-" + i);
       many.add(new StateRecord(key, 2, "a~1", true, ByteString.EMPTY));
     }
-    cluster.any().clusterState.merge(many);
+    ClusterState state = cluster.any().clusterState;
+    RecordStamp cleared = RecordStamp.newBuilder().setVersion(state.clearedEpochMillis()).build();
+    state.merge(Map.of(new RecordKey("cluster-state", "cleared"), cleared), many);
   }
 
   private static TreeMap<String, String> volumes(SimulatedCluster.Node node) {

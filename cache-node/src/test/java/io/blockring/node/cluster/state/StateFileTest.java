@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
@@ -40,7 +41,9 @@ class StateFileTest {
     assertThat(record.body().toStringUtf8()).isEqualTo("two");
     assertThat(clusterState.size()).isEqualTo(2);
     assertThat(clusterState.living("note")).hasSize(1);
-    assertThat(record.author()).startsWith("a~").isNotEqualTo(clusterState.author());
+    clusterState.put(KEY, ByteString.copyFromUtf8("three"));
+    String nextAuthor = Objects.requireNonNull(clusterState.get(KEY)).author();
+    assertThat(record.author()).startsWith("a~").isNotEqualTo(nextAuthor);
   }
 
   @Test
@@ -99,7 +102,7 @@ class StateFileTest {
     clusterState.put(KEY, ByteString.copyFromUtf8("three"));
     clusterState.edit(KEY, before -> null);
     StateRecord standing = Objects.requireNonNull(clusterState.get(KEY));
-    clusterState.merge(List.of(standing));
+    clusterState.merge(Map.of(), List.of(standing));
     assertThat(told).containsExactly(Set.of(KEY));
   }
 

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +30,7 @@ class StateMergeTest {
     Random random = new Random(seed);
     List<StateRecord> states = randomStates(random, 200);
     ClusterState inOrder = emptyState();
-    states.forEach(state -> inOrder.merge(List.of(state)));
+    states.forEach(state -> inOrder.merge(Map.of(), List.of(state)));
 
     ClusterState shuffled = emptyState();
     List<StateRecord> doubled = new ArrayList<>(states);
@@ -37,15 +38,15 @@ class StateMergeTest {
     Collections.shuffle(doubled, random);
     for (int at = 0; at < doubled.size(); ) {
       int next = Math.min(doubled.size(), at + 1 + random.nextInt(20));
-      shuffled.merge(doubled.subList(at, next));
+      shuffled.merge(Map.of(), doubled.subList(at, next));
       at = next;
     }
 
     assertThat(shuffled.fingerprint()).as("seed %s", seed).isEqualTo(inOrder.fingerprint());
-    for (StateRecord.Stamp stamp : inOrder.digest()) {
-      assertThat(shuffled.get(stamp.key())).isEqualTo(inOrder.get(stamp.key()));
+    for (StateRecord state : states) {
+      assertThat(shuffled.get(state.key())).isEqualTo(inOrder.get(state.key()));
     }
-    assertThat(shuffled.merge(states)).as("a second time").isEmpty();
+    assertThat(shuffled.merge(Map.of(), states)).as("a second time").isEmpty();
   }
 
   @ParameterizedTest(name = "seed {0}")
@@ -53,7 +54,7 @@ class StateMergeTest {
   void highest_version_and_author_stands(long seed) {
     List<StateRecord> states = randomStates(new Random(seed), 100);
     ClusterState clusterState = emptyState();
-    clusterState.merge(states);
+    clusterState.merge(Map.of(), states);
     for (StateRecord state : states) {
       StateRecord standing = clusterState.get(state.key());
       assertThat(standing).isNotNull();
@@ -130,7 +131,7 @@ class StateMergeTest {
     for (int i = 0; i < 300; i++) {
       all.add(new StateRecord(new RecordKey("note", "m" + i), 1, "a", false, large));
     }
-    full.merge(all);
+    full.merge(Map.of(), all);
     RecordKey more = new RecordKey("note", "more");
 
     assertThat(full.edit(more, before -> new ClusterState.Content(false, large))).isFalse();
