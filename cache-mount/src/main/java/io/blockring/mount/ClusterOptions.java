@@ -154,7 +154,7 @@ final class ClusterOptions {
     if (!context.readerTokenFile().isEmpty()) {
       return Path.of(context.readerTokenFile());
     }
-    Path file = Path.of(context.files().tokenFile());
+    Path file = Path.of(context.tokenFile());
     try {
       PeerCredentials.ofToken(file);
       return file;

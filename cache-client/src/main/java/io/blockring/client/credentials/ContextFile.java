@@ -30,20 +30,15 @@ public final class ContextFile {
       Set.of("addresses", "tokenFile", "caFile", "readerTokenFile");
 
   /**
-   * Where secrets and certificates lie; empty for none.
-   *
-   * @param tokenFile holds the token of a key
-   * @param caFile PEM of the nodes' certificate authority
-   */
-  public record LoginFiles(String tokenFile, String caFile) {}
-
-  /**
    * One cluster.
    *
    * @param addresses the addresses of the admin API, as {@code [http[s]://]HOST[:PORT]}
+   * @param tokenFile holds the token of a key; empty for none
+   * @param caFile PEM of the nodes' certificate authority; empty for none
    * @param readerTokenFile the token for mounts; empty for none
    */
-  public record Context(List<String> addresses, LoginFiles files, String readerTokenFile) {
+  public record Context(
+      List<String> addresses, String tokenFile, String caFile, String readerTokenFile) {
     /** The addresses without scheme and port; IPv6 in brackets. */
     public List<String> hosts() {
       return addresses.stream().map(one -> one.replaceAll("^https?://|(:\\d+)?/?$", "")).toList();
@@ -92,13 +87,11 @@ public final class ContextFile {
     for (var entry : map(path, "contexts", all, Set.of()).entrySet()) {
       String name = entry.getKey();
       Map<String, Object> context = map(path, name, entry.getValue(), KEYS);
-      LoginFiles files =
-          new LoginFiles(
-              String.valueOf(context.getOrDefault("tokenFile", "")),
-              String.valueOf(context.getOrDefault("caFile", "")));
+      List<String> addresses = texts(path, name, context.get("addresses"));
+      String token = String.valueOf(context.getOrDefault("tokenFile", ""));
+      String ca = String.valueOf(context.getOrDefault("caFile", ""));
       String readerToken = String.valueOf(context.getOrDefault("readerTokenFile", ""));
-      contexts.put(
-          name, new Context(texts(path, name, context.get("addresses")), files, readerToken));
+      contexts.put(name, new Context(addresses, token, ca, readerToken));
     }
     String current = String.valueOf(top.getOrDefault("current", ""));
     if (!current.isEmpty() && !contexts.containsKey(current)) {
@@ -201,15 +194,10 @@ public final class ContextFile {
   private static Map<String, Object> tree(Context context) {
     Map<String, Object> tree = new LinkedHashMap<>();
     tree.put("addresses", context.addresses);
-    if (!context.files.tokenFile.isEmpty()) {
-      tree.put("tokenFile", context.files.tokenFile);
-    }
-    if (!context.files.caFile.isEmpty()) {
-      tree.put("caFile", context.files.caFile);
-    }
-    if (!context.readerTokenFile.isEmpty()) {
-      tree.put("readerTokenFile", context.readerTokenFile);
-    }
+    tree.put("tokenFile", context.tokenFile);
+    tree.put("caFile", context.caFile);
+    tree.put("readerTokenFile", context.readerTokenFile);
+    tree.values().removeIf(""::equals);
     return tree;
   }
 }

@@ -55,25 +55,16 @@ final class PemFile {
               + " has no unencrypted PKCS #8 key (BEGIN PRIVATE KEY); openssl pkcs8 -topk8 -nocrypt"
               + " makes one of another kind");
     }
-    try {
-      byte[] encoded = Base64.getMimeDecoder().decode(matcher.group(1));
-      return privateKey(new PKCS8EncodedKeySpec(encoded));
-    } catch (GeneralSecurityException | IllegalArgumentException e) {
-      // The cause is left out, because it might quote the key.
-      throw new IOException(file + " has a private key that is not one of " + ALGORITHMS);
-    }
-  }
-
-  private static PrivateKey privateKey(PKCS8EncodedKeySpec encoded)
-      throws GeneralSecurityException {
     for (String algorithm : ALGORITHMS) {
       try {
-        return KeyFactory.getInstance(algorithm).generatePrivate(encoded);
-      } catch (GeneralSecurityException e) {
-        // The key is of another algorithm.
+        byte[] encoded = Base64.getMimeDecoder().decode(matcher.group(1));
+        return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
+      } catch (GeneralSecurityException | IllegalArgumentException e) {
+        // The key is damaged or of another algorithm. The cause is not shown: it might quote the
+        // key.
       }
     }
-    throw new GeneralSecurityException("none fits");
+    throw new IOException(file + " has a private key that is not one of " + ALGORITHMS);
   }
 
   /** Checks that a key belongs to a certificate. During a rotation it does not, for a moment. */

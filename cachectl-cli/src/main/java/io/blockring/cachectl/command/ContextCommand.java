@@ -81,7 +81,7 @@ record ContextCommand(Invocation invocation) {
       Address.parse(address);
     }
     ContextFile file = invocation.contexts();
-    file.set(name, new ContextFile.Context(addresses, invocation.files(), readerTokenFile));
+    file.set(name, invocation.newContext(addresses, readerTokenFile));
     file.write();
   }
 

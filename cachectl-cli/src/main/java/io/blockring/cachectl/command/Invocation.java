@@ -186,13 +186,13 @@ public final class Invocation {
     if (named.isEmpty()) {
       return new Login("", ca);
     }
-    ContextFile.LoginFiles files = contexts().context(named).files();
-    return Login.ofFiles(files.tokenFile(), ca.isEmpty() ? files.caFile() : ca);
+    ContextFile.Context context = contexts().context(named);
+    return Login.ofFiles(context.tokenFile(), ca.isEmpty() ? context.caFile() : ca);
   }
 
-  /** Returns {@code --token-file} and {@code --ca-file}, so that a context can keep them. */
-  public ContextFile.LoginFiles files() {
-    return new ContextFile.LoginFiles(tokenFile, caFile);
+  /** Returns a context that keeps {@code --token-file} and {@code --ca-file}. */
+  public ContextFile.Context newContext(List<String> addresses, String readerTokenFile) {
+    return new ContextFile.Context(addresses, tokenFile, caFile, readerTokenFile);
   }
 
   /** Returns the context's name; empty when addresses were given, or no context is chosen. */
