@@ -228,7 +228,8 @@ class ReplicatorTest {
   /** The source itself, without a cluster between. */
   private final class Reads implements Namespace {
     private final VolumeInfo volume =
-        new VolumeInfo("models", VolumeId.of("s3://far/", "", 1 << 20, "auto"), 1 << 20);
+        new VolumeInfo(
+            "models", VolumeId.of("s3://far/", "", 1 << 20, "auto"), 1 << 20, 1, Duration.ZERO);
 
     /** What opening a key throws, other than the declared; null for nothing. */
     private volatile Function<String, @Nullable Throwable> thrown = _ -> null;

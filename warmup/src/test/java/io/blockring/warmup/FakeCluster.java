@@ -14,6 +14,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.FillResult.Outcome;
 import io.blockring.wire.v1.WarmSet;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 class FakeCluster implements WarmupCluster {
   static final int BLOCK = 4096;
   private static final VolumeId VOLUME = VolumeId.of("file:///fake", "", BLOCK, "auto");
-  private static final VolumeInfo MODELS = new VolumeInfo("models", VOLUME, BLOCK);
+  private static final VolumeInfo MODELS =
+      new VolumeInfo("models", VOLUME, BLOCK, 1, Duration.ZERO);
 
   /** What a test does to calls; each method may be overridden. */
   static class Faults {

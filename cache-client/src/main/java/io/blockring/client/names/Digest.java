@@ -13,7 +13,7 @@ import javax.crypto.spec.SecretKeySpec;
  * The first 128 bits of a SHA-256 over length-prefixed fields. Collisions are so unlikely that
  * equal digests are taken to mean equal fields.
  */
-public record Digest(long high, long low) implements Comparable<Digest> {
+public record Digest(long high, long low) {
 
   /** Digest of the fields in this order. {@code ("ab", "c")} and {@code ("a", "bc")} differ. */
   public static Digest of(String... fields) {
@@ -55,12 +55,6 @@ public record Digest(long high, long low) implements Comparable<Digest> {
     }
     return new Digest(
         HexFormat.fromHexDigitsToLong(hex, 0, 16), HexFormat.fromHexDigitsToLong(hex, 16, 32));
-  }
-
-  @Override
-  public int compareTo(Digest other) {
-    int byHigh = Long.compareUnsigned(high, other.high);
-    return byHigh != 0 ? byHigh : Long.compareUnsigned(low, other.low);
   }
 
   /** 32 lower-case hex digits. */

@@ -10,15 +10,4 @@ import java.time.Duration;
  * @param freshness how long an answer of the origin counts; zero when every open must ask
  */
 public record VolumeInfo(
-    String name, VolumeId id, int blockBytes, int replicas, Duration freshness) {
-
-  /** Describes a volume whose versions nobody may cache. */
-  public VolumeInfo(String name, VolumeId id, int blockBytes, int replicas) {
-    this(name, id, blockBytes, replicas, Duration.ZERO);
-  }
-
-  /** Describes a volume with one replica, whose versions nobody may cache. */
-  public VolumeInfo(String name, VolumeId id, int blockBytes) {
-    this(name, id, blockBytes, 1);
-  }
-}
+    String name, VolumeId id, int blockBytes, int replicas, Duration freshness) {}

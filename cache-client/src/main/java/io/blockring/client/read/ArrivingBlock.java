@@ -43,11 +43,6 @@ public final class ArrivingBlock implements ByteSink {
   private volatile TierName deepest = TierName.MEMORY;
   private volatile @Nullable Answer outcome;
 
-  /** Creates a block that arrives from its first byte on. */
-  public ArrivingBlock(int length) {
-    this(length, 0);
-  }
-
   /**
    * @param first the byte that arrives first, below {@code length}
    */

@@ -2,12 +2,12 @@ package io.blockring.client.read;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import com.github.benmanes.caffeine.cache.RemovalCause;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Digest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +38,8 @@ public final class MemoryTier {
             // still holds.
             .maximumSize(pool.segments() - pool.segments() / 8)
             .executor(Runnable::run)
-            .removalListener(MemoryTier::onRemoval)
+            .<SegmentKey, SegmentPool.Segment>removalListener(
+                (key, segment, cause) -> Objects.requireNonNull(segment).release())
             .build();
   }
 
@@ -119,13 +120,6 @@ public final class MemoryTier {
       number++;
     }
     return number;
-  }
-
-  private static void onRemoval(
-      @Nullable SegmentKey key, SegmentPool.@Nullable Segment segment, RemovalCause cause) {
-    if (segment != null) {
-      segment.release();
-    }
   }
 
   /**

@@ -20,7 +20,7 @@ final class ReadAhead implements Prefetch {
   private ReadAhead(BlockRange range, ByteBudget.Loan loan) {
     this.range = range;
     this.loan = loan;
-    this.arriving = new ArrivingBlock(range.length());
+    this.arriving = new ArrivingBlock(range.length(), 0);
     arriving.begin(loan.buffer());
   }
 

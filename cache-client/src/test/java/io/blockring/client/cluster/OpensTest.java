@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 class OpensTest {
   private static final Duration SILENCE = Duration.ofMillis(300);
   private static final VolumeInfo VOLUME =
-      new VolumeInfo("models", VolumeId.of("s3://models", "", 1 << 20, "auto"), 1 << 20);
+      new VolumeInfo(
+          "models", VolumeId.of("s3://models", "", 1 << 20, "auto"), 1 << 20, 1, Duration.ZERO);
   private static final ObjectMetadata METADATA = new ObjectMetadata(null, 5, 0, "", "");
 
   /** Takes connections and never says anything. */

@@ -45,7 +45,7 @@ class ArrivingBlockTest {
   @Test
   @Timeout(60)
   void a_reader_gets_the_bytes_that_are_there_when_their_batch_never_fills() throws IOException {
-    ArrivingBlock block = new ArrivingBlock(100);
+    ArrivingBlock block = new ArrivingBlock(100, 0);
     block.begin(ByteBuffer.allocate(100));
     block.commit(30, TierName.ORIGIN);
 

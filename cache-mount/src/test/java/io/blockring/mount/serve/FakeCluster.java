@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class FakeCluster implements Namespace {
   static final int BLOCK = 1 << 20;
   static final VolumeInfo MODELS =
-      new VolumeInfo("models", VolumeId.parse("00112233445566778899aabbccddeeff"), BLOCK);
+      new VolumeInfo(
+          "models", VolumeId.parse("00112233445566778899aabbccddeeff"), BLOCK, 1, Duration.ZERO);
 
   record Stored(long size, String etag) {}
 

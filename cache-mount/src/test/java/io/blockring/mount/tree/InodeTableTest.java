@@ -8,6 +8,7 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.tree.Children.Child;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -60,14 +61,16 @@ class InodeTableTest {
     for (int i = 1; i < inodes.size(); i += 2) {
       assertThat(dead.forget(inodes.get(i).id(), 1)).isTrue();
     }
-    VolumeInfo volume = new VolumeInfo("models", VolumeId.parse("0".repeat(32)), 4096);
+    VolumeInfo volume =
+        new VolumeInfo("models", VolumeId.parse("0".repeat(32)), 4096, 1, Duration.ZERO);
     Inode.File file = (Inode.File) inodes.getFirst();
     OpenObject opened = FIRST.object(volume, file.key(), Identity.parse("v:7"));
     assertThat(dead.bind(file, opened)).isTrue();
 
     InodeTable next = new InodeTable("models", "", folder.resolve("inodes"));
     assertThat(next.bound(file, volume)).isEqualTo(opened);
-    VolumeInfo moved = new VolumeInfo("models", VolumeId.parse("1".repeat(32)), 4096);
+    VolumeInfo moved =
+        new VolumeInfo("models", VolumeId.parse("1".repeat(32)), 4096, 1, Duration.ZERO);
     assertThat(next.bind(file, FIRST.object(moved, file.key(), Identity.parse("v:7")))).isFalse();
     assertThat(next.bind(file, FIRST.object(volume, file.key(), Identity.parse("v:8")))).isFalse();
     for (int i = 0; i < inodes.size(); i++) {

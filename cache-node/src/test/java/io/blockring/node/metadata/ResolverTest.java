@@ -308,7 +308,7 @@ class ResolverTest {
   void readers_of_this_node_get_what_it_resolved_while_the_answer_is_fresh_and_the_ring_the_same()
       throws Exception {
     origin.put("k", "\"1\"", FakeOrigin.content(1, 10));
-    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK);
+    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK, 1, Duration.ZERO);
     Ring ring = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("a", 1, "")));
     Ring other = Ring.of(RingParameters.DEFAULT, List.of(new RingMember("b", 1, "")));
     ObjectMetadata found =
@@ -352,7 +352,7 @@ class ResolverTest {
   @ParameterizedTest
   @ValueSource(strings = {"time", "ring", "failed read", "purge", "write", "ended write", "event"})
   void a_member_stops_reusing_an_answer_at(String end) throws Exception {
-    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK);
+    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK, 1, Duration.ZERO);
     KnownVersions member = new KnownVersions(_ -> {}, clock::get);
     Runnable reuse = answerFor(member, volume);
     reuse.run();
@@ -376,7 +376,7 @@ class ResolverTest {
 
   @Test
   void a_member_does_not_reuse_an_answer_that_a_write_overtook() throws Exception {
-    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK);
+    VolumeInfo volume = new VolumeInfo("m", name.volume(), BLOCK, 1, Duration.ZERO);
     KnownVersions member = new KnownVersions(_ -> {}, clock::get);
     Runnable reuse = answerFor(member, volume);
 

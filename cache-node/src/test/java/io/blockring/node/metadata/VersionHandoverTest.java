@@ -50,7 +50,10 @@ class VersionHandoverTest {
   private final VolumeTable volumes =
       new VolumeTable(
           List.of(
-              TestVolumes.of(new VolumeInfo("m", VOLUME, BLOCK, 2), origin, Resolver.IMMUTABLE)));
+              TestVolumes.of(
+                  new VolumeInfo("m", VOLUME, BLOCK, 2, Duration.ZERO),
+                  origin,
+                  Resolver.IMMUTABLE)));
   private VersionHandover atA;
   private VersionHandover atB;
 

@@ -17,6 +17,7 @@ import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -43,7 +44,7 @@ class BlockTiersTest {
 
   private static VolumeInfo volume(int replicas) {
     VolumeId id = VolumeId.of("s3://b", "", BLOCK, "etag");
-    return new VolumeInfo("models", id, BLOCK, replicas);
+    return new VolumeInfo("models", id, BLOCK, replicas, Duration.ZERO);
   }
 
   private BlockRange block(int replicas) {

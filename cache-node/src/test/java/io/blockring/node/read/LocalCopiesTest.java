@@ -57,7 +57,7 @@ class LocalCopiesTest {
   private static final int BLOCK = 256 * 1024;
   private static final int PART = 10_000;
   private static final VolumeInfo VOLUME =
-      new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK);
+      new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK, 1, Duration.ZERO);
   private static final Routes.Member SELF =
       new Routes.Member("self", "127.0.0.1", 1, 1, true, true);
   private static final byte[] CONTENT = FakeOrigin.content(1, BLOCK);

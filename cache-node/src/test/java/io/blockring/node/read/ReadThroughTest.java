@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Objects without an identity. */
 class ReadThroughTest {
   private static final VolumeInfo VOLUME =
-      new VolumeInfo("m", VolumeId.of("file:///m", "", 4096, "none"), 4096);
+      new VolumeInfo("m", VolumeId.of("file:///m", "", 4096, "none"), 4096, 1, Duration.ZERO);
 
   @Test
   void counts_as_a_miss_and_never_answers_from_another_version(@TempDir Path folder)

@@ -27,7 +27,7 @@ class ReplicaCopiesTest {
   private static final int BLOCK = 1 << 20;
   private static final int BLOCKS = 20;
   private static final VolumeInfo VOLUME =
-      new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK, 2);
+      new VolumeInfo("models", VolumeId.of("s3://b", "", BLOCK, "etag"), BLOCK, 2, Duration.ZERO);
   private static final Version VERSION =
       new Version(
           new ObjectName(VOLUME.id(), "k"),

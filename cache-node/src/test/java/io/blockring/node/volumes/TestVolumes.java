@@ -74,7 +74,7 @@ public final class TestVolumes {
   }
 
   public static VolumeInfo info(int blockBytes) {
-    return new VolumeInfo("test", PLAIN.id(), blockBytes);
+    return new VolumeInfo("test", PLAIN.id(), blockBytes, 1, Duration.ZERO);
   }
 
   private static BucketHealth unwatched() {

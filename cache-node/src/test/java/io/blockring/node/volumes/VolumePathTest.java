@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class VolumePathTest {
   private static final VolumeInfo MODELS =
-      new VolumeInfo("models", VolumeId.of("s3://models", "", 4096, "auto"), 4096);
+      new VolumeInfo(
+          "models", VolumeId.of("s3://models", "", 4096, "auto"), 4096, 1, Duration.ZERO);
 
   @Test
   void holds_itself_and_what_is_below_and_not_what_begins_alike() {

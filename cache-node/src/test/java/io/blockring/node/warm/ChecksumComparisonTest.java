@@ -31,7 +31,8 @@ class ChecksumComparisonTest {
   private static final int SIZE = 80_000_000;
   private static final int BLOCK = 4 << 20;
   private static final VolumeInfo MODELS =
-      new VolumeInfo("models", VolumeId.of("file:///fake", "", BLOCK, "auto"), BLOCK);
+      new VolumeInfo(
+          "models", VolumeId.of("file:///fake", "", BLOCK, "auto"), BLOCK, 1, Duration.ZERO);
 
   private static WarmupResult compare(@Nullable ObjectChecksum ofBucket) throws Exception {
     Origin origin =

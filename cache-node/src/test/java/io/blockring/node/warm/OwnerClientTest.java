@@ -39,7 +39,7 @@ class OwnerClientTest {
 
   /** Two members keep each of its blocks. */
   private static final VolumeInfo MODELS =
-      new VolumeInfo("models", FakeMember.VOLUME.id(), BLOCK, 2);
+      new VolumeInfo("models", FakeMember.VOLUME.id(), BLOCK, 2, Duration.ZERO);
 
   private static final Namespace NAMESPACE =
       proxy(

@@ -27,9 +27,7 @@ public final class ClusterMeters {
         NodeMeter.MEMBERS_HELD,
         () -> cluster.view().members().stream().filter(Member::isHeld).count());
     metrics.gauge(NodeMeter.PEERS_UNREACHABLE, () -> cluster.unreachableSeeds().size());
-    metrics.gauge(
-        NodeMeter.WEIGHT,
-        () -> cluster.view().member(cluster.view().selfId()).map(Member::weight).orElse(0));
+    metrics.gauge(NodeMeter.WEIGHT, () -> cluster.view().self().map(Member::weight).orElse(0));
   }
 
   private static long count(Cluster cluster, Member.Liveness state) {

@@ -79,7 +79,7 @@ public final class Handoff implements AutoCloseable {
   private record Situation(
       long epoch, boolean isDraining, boolean isIsolated, Map<String, Integer> replicas) {
     static Situation of(ClusterView view, Volumes volumes) {
-      Member self = view.member(view.selfId()).orElse(null);
+      Member self = view.self().orElse(null);
       boolean ownsNothing =
           view.ring().owningMembers().stream().noneMatch(one -> one.id().equals(view.selfId()));
       return new Situation(
@@ -178,8 +178,7 @@ public final class Handoff implements AutoCloseable {
   }
 
   private double bytesPerSecond() {
-    ClusterView view = view();
-    long drainRate = view.member(view.selfId()).map(Member::drainRateBytes).orElse(0L);
+    long drainRate = view().self().map(Member::drainRateBytes).orElse(0L);
     return drainRate > 0 ? drainRate : limits.bytesPerSecond();
   }
 
@@ -253,9 +252,8 @@ public final class Handoff implements AutoCloseable {
   }
 
   /** An isolated member offers nothing, because nobody may read from it. */
-  private boolean isStopped() {
-    ClusterView view = view();
-    return isClosed || view.member(view.selfId()).map(Member::isIsolated).orElse(true);
+  boolean isStopped() {
+    return isClosed || view().self().map(Member::isIsolated).orElse(true);
   }
 
   private Phase handOver(Situation now) throws InterruptedException {
@@ -272,13 +270,13 @@ public final class Handoff implements AutoCloseable {
       RoaringBitmap held = cluster.heldSlots();
       walk = new HandoffWalk(this, held);
       account.begin(walk);
-      walk.run(store.walk(), this::isStopped);
+      walk.run();
       if (isClosed || !now.equals(Situation.of(view(), volumes))) {
         return Phase.MOVING;
       }
       // Readers with an old ring may have filled blocks behind the walk, so it is repeated. The
       // repeats are bounded, because full receivers evict one block for the next.
-      isLast = walk.movedBlocks() == 0 || ++walks == MAX_WALKS;
+      isLast = walk.movedBytes() == 0 || ++walks == MAX_WALKS;
       if (isLast && walk.knowsAll()) {
         settled = walk.leftBlocks() == 0 ? begun : settled;
         cluster.handedOver(walk.withoutLeft(held), now.epoch());

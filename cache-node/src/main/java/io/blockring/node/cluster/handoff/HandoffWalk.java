@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,16 +56,15 @@ final class HandoffWalk {
 
   private final AtomicLong doneBytes = new AtomicLong();
   private final AtomicLong movedBytes = new AtomicLong();
-  private final AtomicLong movedBlocks = new AtomicLong();
   private final AtomicLong leftBytes = new AtomicLong();
   private final AtomicLong leftBlocks = new AtomicLong();
-  private final AtomicLong retriableBlocks = new AtomicLong();
 
   /** The slots of the blocks that are left. */
   @GuardedBy("leftSlots")
   private final RoaringBitmap leftSlots = new RoaringBitmap();
 
   private volatile boolean isWhole;
+  private volatile boolean isAnyRetriable;
   private volatile String trouble = "";
 
   private static final class Batch {
@@ -89,9 +87,10 @@ final class HandoffWalk {
   }
 
   /** Offers the blocks. Returns early when the walk is stopped. */
-  void run(BlockWalk blocks, BooleanSupplier isStopped) throws InterruptedException {
+  void run() throws InterruptedException {
+    BlockWalk blocks = handoff.store.walk();
     for (BlockWalk.KeptBlock block = blocks.next();
-        block != null && !isStopped.getAsBoolean();
+        block != null && !handoff.isStopped();
         block = blocks.next()) {
       if (!block.isCopy()) {
         offer(block);
@@ -121,10 +120,6 @@ final class HandoffWalk {
     return movedBytes.get();
   }
 
-  long movedBlocks() {
-    return movedBlocks.get();
-  }
-
   long leftBytes() {
     return leftBytes.get();
   }
@@ -135,7 +130,7 @@ final class HandoffWalk {
 
   /** Whether another walk may find a taker for what is left. */
   boolean isWorthRetrying() {
-    return retriableBlocks.get() > 0 || !isWhole;
+    return isAnyRetriable || !isWhole;
   }
 
   String trouble() {
@@ -272,7 +267,6 @@ final class HandoffWalk {
   private void confirmed(OfferedBlock block, Outcome outcome) {
     doneBytes.addAndGet(block.getLength());
     if (outcome == Outcome.MOVED) {
-      movedBlocks.incrementAndGet();
       movedBytes.addAndGet(block.getLength());
       handoff.counters.givenBlocks.increment();
       handoff.counters.givenBytes.add(block.getLength());
@@ -300,7 +294,7 @@ final class HandoffWalk {
     leftBlocks.incrementAndGet();
     leftBytes.addAndGet(block.getLength());
     if (isRetriable) {
-      retriableBlocks.incrementAndGet();
+      isAnyRetriable = true;
       handoff.counters.failedBlocks.increment();
     } else {
       handoff.counters.refusedBlocks.increment();

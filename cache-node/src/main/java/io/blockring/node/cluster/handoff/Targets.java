@@ -47,7 +47,7 @@ final class Targets {
 
   /** Whether this node drains, so that its blocks may soon be gone. */
   static boolean isLeaving(ClusterView view) {
-    return view.member(view.selfId()).map(Member::isDraining).orElse(false);
+    return view.self().map(Member::isDraining).orElse(false);
   }
 
   /** This node's volumes. An offered block names its volume by the first 8 bytes of the id. */

@@ -15,7 +15,6 @@ import io.blockring.wire.v1.StateExchange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -121,11 +120,11 @@ public final class Cluster implements AutoCloseable {
             courier,
             callDeadline,
             nanoTime);
-    SortedMap<String, MemberRecord> living = records.living();
+    List<Member> members = observeMembers(nanoTime.getAsLong());
     this.held = new HeldRecords(clusterState, nodeId);
-    this.rings = new RingHistory(nodeId, parameters, ringMembers(living), nanoTime.getAsLong());
+    this.rings = new RingHistory(nodeId, parameters, ringMembers(members), nanoTime.getAsLong());
     this.heldUnder = held.ringBefore(rings.ring());
-    this.view = snapshot(living, updatePresence(living, nanoTime.getAsLong()));
+    this.view = snapshot(members);
   }
 
   /**
@@ -138,10 +137,10 @@ public final class Cluster implements AutoCloseable {
   public void start(IntSupplier weight, String zone, MemberAddress address) {
     join(weight, zone, address);
     clusterState.onChange(changed -> updates.wake());
-    membership.onChange(this::peersChanged);
     membership.start(
         nodeId,
-        () -> view.members().stream().collect(Collectors.toMap(Member::id, Member::address)));
+        () -> view.members().stream().collect(Collectors.toMap(Member::id, Member::address)),
+        this::peersChanged);
     exchanger.start();
     updates.start();
   }
@@ -300,7 +299,7 @@ public final class Cluster implements AutoCloseable {
             .filter(member -> member.isAlive() && !member.isSelf())
             .map(Member::control)
             .toList());
-    return ringMembers(records.living()).stream().allMatch(member -> member.weight() == 0)
+    return records.living().values().stream().allMatch(one -> MemberRecords.ringWeight(one) == 0)
         && edit(
             before.id(),
             member ->
@@ -360,7 +359,7 @@ public final class Cluster implements AutoCloseable {
     if (!records.living().containsKey(memberId)) {
       return false;
     }
-    records.edit(memberId, member -> change.apply(member.toBuilder()).build());
+    records.edit(memberId, change);
     update();
     return true;
   }
@@ -389,19 +388,17 @@ public final class Cluster implements AutoCloseable {
       if (ownRecord != null) {
         ownRecord.assertIt(now);
       }
-      SortedMap<String, MemberRecord> living = records.living();
-      Map<String, Presence.State> states = updatePresence(living, now);
-      if (removeGone(living, states)) {
-        living = records.living();
-        states = updatePresence(living, now);
+      List<Member> members = observeMembers(now);
+      if (removeGone(members)) {
+        members = observeMembers(now);
       }
       if (clusterState.tombstones() >= MAX_TOMBSTONES) {
-        clearState(living, states);
+        clearState(members);
       }
       // When it is too early for the next ring, the next tick makes it.
-      rings.follow(ringMembers(living), now);
+      rings.follow(ringMembers(members), now);
       publishHeldSlots();
-      ClusterView next = snapshot(living, states);
+      ClusterView next = snapshot(members);
       if (!next.saysTheSameAs(view)) {
         view = next;
         listeners.forEach(listener -> listener.accept(next));
@@ -422,25 +419,43 @@ public final class Cluster implements AutoCloseable {
     held.saveRing(now.members());
   }
 
-  private Map<String, Presence.State> updatePresence(
-      SortedMap<String, MemberRecord> living, long nowNanos) {
-    Set<String> present = new HashSet<>(Set.of(nodeId));
-    present.addAll(membership.present());
+  /** Decides who is alive now, and returns all members ordered by id. */
+  private List<Member> observeMembers(long nowNanos) {
+    SortedMap<String, MemberRecord> living = records.living();
+    Set<String> present = membership.present();
     List<Presence.Sighting> sightings = new ArrayList<>();
     living.forEach((id, record) -> sightings.add(sighting(id, record, present.contains(id))));
-    return presence.update(sightings, nowNanos);
+    presence.update(sightings, nowNanos);
+    List<Member> members = new ArrayList<>();
+    living.forEach((id, record) -> members.add(member(id, record, presence.of(id, nowNanos))));
+    return members;
   }
 
-  private Presence.Sighting sighting(String id, MemberRecord record, boolean isPresent) {
-    Long heard = exchanger.heardNanos(id);
+  private Presence.Sighting sighting(String id, MemberRecord record, boolean isInGroup) {
     return new Presence.Sighting(
         id,
-        MemberRecords.ringMember(id, record).weight(),
-        isPresent,
-        heard != null,
-        heard == null ? 0 : heard,
+        MemberRecords.ringWeight(record),
+        isInGroup || id.equals(nodeId),
+        exchanger.heardNanos(id),
         isExcused(record),
         !record.getNotAwaited());
+  }
+
+  private Member member(String id, MemberRecord record, Presence.State state) {
+    return new Member(
+        id,
+        record.getWeight(),
+        record.getWeightIsPinned(),
+        record.getDraining(),
+        record.getDrainRateBytes(),
+        record.getIsolated(),
+        record.getIsolatedBecause(),
+        record.getZone(),
+        MemberRecords.address(record),
+        record.getMaintenanceUntilEpochMillis(),
+        state.liveness(),
+        state.isHeld() && !isExcused(record),
+        id.equals(nodeId));
   }
 
   /** Maintenance ends by the wall clock, because an operator gave a time of day. */
@@ -449,14 +464,12 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** One node removes a gone member's record. If two do, both write the same. */
-  private boolean removeGone(
-      SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
+  private boolean removeGone(List<Member> members) {
     boolean isChanged = false;
-    for (String id : living.keySet()) {
-      Presence.State state = states.get(id);
-      if (state != null
-          && state.liveness() == Member.Liveness.GONE
-          && !state.isHeld()
+    for (Member member : members) {
+      String id = member.id();
+      if (member.liveness() == Member.Liveness.GONE
+          && !member.isHeld()
           && view.isOwner(Digest.of("record", id).high())) {
         LOG.warn("node {} is gone: its record is removed and its slots get other owners", id);
         isChanged |= records.remove(id, MemberRecords.GONE);
@@ -469,22 +482,18 @@ public final class Cluster implements AutoCloseable {
    * Deletes the tombstones once every member has them. A member that is away might have missed one,
    * and would bring the removed record back.
    */
-  private void clearState(
-      SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
+  private void clearState(List<Member> members) {
     String fingerprint = clusterState.fingerprint();
-    for (String id : living.keySet()) {
-      Presence.State state = states.get(id);
-      boolean isAlive = state != null && state.liveness() == Member.Liveness.ALIVE;
-      if (!id.equals(nodeId) && !(isAlive && exchanger.wasEqual(id, fingerprint))) {
+    for (Member member : members) {
+      if (!member.isSelf() && !(member.isAlive() && exchanger.wasEqual(member.id(), fingerprint))) {
         return;
       }
     }
     if (view.isOwner(Digest.of("record", "cluster-state").high())) {
+      Set<String> ids = members.stream().map(Member::id).collect(Collectors.toSet());
       int count =
           clusterState.clear(
-              fingerprint,
-              record -> MemberRecords.isDoneWith(record, living.keySet()),
-              wallMillis.getAsLong());
+              fingerprint, record -> MemberRecords.isDoneWith(record, ids), wallMillis.getAsLong());
       LOG.info(
           "{} records of what was removed are let go; the cluster state has {}",
           count,
@@ -492,28 +501,7 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  private ClusterView snapshot(
-      SortedMap<String, MemberRecord> living, Map<String, Presence.State> states) {
-    List<Member> members = new ArrayList<>();
-    living.forEach(
-        (id, record) -> {
-          Presence.State state = states.get(id);
-          members.add(
-              new Member(
-                  id,
-                  MemberRecords.weight(record),
-                  record.getWeightIsPinned(),
-                  record.getDraining(),
-                  record.getDrainRateBytes(),
-                  record.getIsolated(),
-                  record.getIsolatedBecause(),
-                  record.getZone(),
-                  MemberRecords.address(record),
-                  record.getMaintenanceUntilEpochMillis(),
-                  state == null ? Member.Liveness.AWAY : state.liveness(),
-                  state != null && state.isHeld() && !isExcused(record),
-                  id.equals(nodeId)));
-        });
+  private ClusterView snapshot(List<Member> members) {
     return new ClusterView(
         nodeId,
         rings.ring(),
@@ -524,10 +512,10 @@ public final class Cluster implements AutoCloseable {
         records.bypasses(wallMillis.getAsLong()));
   }
 
-  private static List<RingMember> ringMembers(SortedMap<String, MemberRecord> living) {
-    List<RingMember> members = new ArrayList<>();
-    living.forEach((id, record) -> members.add(MemberRecords.ringMember(id, record)));
-    return members;
+  private static List<RingMember> ringMembers(List<Member> members) {
+    return members.stream()
+        .map(member -> new RingMember(member.id(), member.ringWeight(), member.zone()))
+        .toList();
   }
 
   /** Returns the control addresses of all known members and of the seeds. */

@@ -77,6 +77,11 @@ public final class ClusterView {
     return Optional.ofNullable(members.get(id));
   }
 
+  /** Returns this node, unless it has no record. */
+  public Optional<Member> self() {
+    return member(selfId);
+  }
+
   /**
    * Returns the members to send a {@code read} to: the slot's owner, then its failover walk.
    * Members that are away or isolated are left out, so the list may be empty. It has at most {@link

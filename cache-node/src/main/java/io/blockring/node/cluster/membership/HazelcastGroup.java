@@ -94,7 +94,7 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
     config.setClusterName(cluster + "-hz" + minorVersion());
     config.setInstanceName(nodeId + "@" + port);
     PROPERTIES.forEach(config::setProperty);
-    config.setProperty("hazelcast.socket.bind.any", "" + isEveryInterface());
+    config.setProperty("hazelcast.socket.bind.any", "" + bindAddress().isAnyLocalAddress());
     // The endpoint's "interface" cannot be used for this. It accepts only addresses that the system
     // lists, which excludes 0.0.0.0 and most of 127.0.0.0/8.
     config.setProperty("hazelcast.local.localAddress", bindAddress().getHostAddress());
@@ -126,10 +126,6 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
     join.getMulticastConfig().setEnabled(false);
     join.getTcpIpConfig().setEnabled(false);
     join.getDiscoveryConfig().setDiscoveryServiceProvider(settings -> new Seeds(others));
-  }
-
-  private boolean isEveryInterface() {
-    return bindAddress().isAnyLocalAddress();
   }
 
   private InetAddress bindAddress() {

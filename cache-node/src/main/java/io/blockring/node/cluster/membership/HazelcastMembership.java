@@ -1,17 +1,14 @@
 package io.blockring.node.cluster.membership;
 
-import com.hazelcast.cluster.InitialMembershipEvent;
-import com.hazelcast.cluster.InitialMembershipListener;
 import com.hazelcast.cluster.Member;
 import com.hazelcast.cluster.MembershipEvent;
+import com.hazelcast.cluster.MembershipListener;
 import com.hazelcast.core.HazelcastInstance;
 import io.blockring.node.cluster.MemberClient;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +27,7 @@ public final class HazelcastMembership implements Membership {
   private final HazelcastGroup group;
   private final MemberClient control;
   private volatile @Nullable HazelcastGate gate;
-  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private volatile Runnable onChange = () -> {};
   private final Object lock = new Object();
   private @Nullable HazelcastInstance instance;
   private @Nullable Thread starter;
@@ -47,13 +44,15 @@ public final class HazelcastMembership implements Membership {
   }
 
   @Override
-  public void start(String nodeId, Supplier<Map<String, MemberAddress>> members) {
+  public void start(
+      String nodeId, Supplier<Map<String, MemberAddress>> members, Runnable onChange) {
     synchronized (lock) {
       if (isClosed || starter != null) {
         return;
       }
       HazelcastGate opened = new HazelcastGate(nodeId, members, control);
       gate = opened;
+      this.onChange = onChange;
       starter =
           Thread.ofPlatform().name("hazelcast-start").daemon().start(() -> join(nodeId, opened));
     }
@@ -114,7 +113,7 @@ public final class HazelcastMembership implements Membership {
             .map(member -> member.getAttribute(HazelcastGroup.NODE_ID))
             .filter(Objects::nonNull)
             .collect(Collectors.toUnmodifiableSet());
-    listeners.forEach(Runnable::run);
+    onChange.run();
   }
 
   @Override
@@ -126,11 +125,6 @@ public final class HazelcastMembership implements Membership {
   @Override
   public Set<String> present() {
     return present;
-  }
-
-  @Override
-  public void onChange(Runnable listener) {
-    listeners.add(listener);
   }
 
   /** Ends without Hazelcast's graceful hand-over: there is nothing to hand over. */
@@ -151,11 +145,7 @@ public final class HazelcastMembership implements Membership {
   }
 
   /** Hazelcast's events all mean the same here: read the members again. */
-  private record Listener(Runnable refresh) implements InitialMembershipListener {
-    @Override
-    public void init(InitialMembershipEvent event) {
-      refresh.run();
-    }
+  private record Listener(Runnable refresh) implements MembershipListener {
 
     @Override
     public void memberAdded(MembershipEvent event) {

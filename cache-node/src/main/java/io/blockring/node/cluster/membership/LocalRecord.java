@@ -51,11 +51,11 @@ final class LocalRecord {
 
   private ClusterState.@Nullable Content wanted(
       @Nullable StateRecord before, int units, long nowNanos) {
-    MemberRecord was = before == null ? null : MemberRecords.parse(before);
-    if (was == null) {
+    if (before == null) {
       return content(MemberRecord.getDefaultInstance(), units);
     }
-    if (before != null && before.isTombstone()) {
+    MemberRecord was = MemberRecords.parse(before);
+    if (before.isTombstone()) {
       LOG.info("this node was removed ({}): it returns", was.getRemovedBecause());
       if (was.getRemovedBecause().equals(MemberRecords.OPERATOR)) {
         // This may be another server: what operators decided about the old one does not apply.

@@ -6,7 +6,6 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
-import io.blockring.ring.RingMember;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.MemberRecord;
 import java.util.HashSet;
@@ -15,7 +14,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,12 +32,7 @@ record MemberRecords(ClusterState clusterState) {
   /** Returns the members that are not removed, by id. */
   SortedMap<String, MemberRecord> living() {
     SortedMap<String, MemberRecord> members = new TreeMap<>();
-    for (StateRecord record : clusterState.living(MEMBER)) {
-      MemberRecord member = parse(record);
-      if (member != null) {
-        members.put(record.key().id(), member);
-      }
-    }
+    clusterState.living(MEMBER).forEach(record -> members.put(record.key().id(), parse(record)));
     return members;
   }
 
@@ -48,7 +41,7 @@ record MemberRecords(ClusterState clusterState) {
     Set<ControlAddress> addresses = new HashSet<>();
     for (StateRecord record : clusterState.all(MEMBER)) {
       MemberRecord member = parse(record);
-      if (member != null && !member.getHost().isEmpty()) {
+      if (!member.getHost().isEmpty()) {
         addresses.add(address(member).control());
       }
     }
@@ -56,15 +49,15 @@ record MemberRecords(ClusterState clusterState) {
   }
 
   /** Changes a member's record in one step, if there is such a member. */
-  void edit(String id, UnaryOperator<MemberRecord> change) {
+  void edit(String id, UnaryOperator<MemberRecord.Builder> change) {
     clusterState.edit(
         key(id),
         before -> {
-          MemberRecord member = before == null || before.isTombstone() ? null : parse(before);
-          if (member == null) {
+          if (before == null || before.isTombstone()) {
             return null;
           }
-          MemberRecord after = change.apply(member);
+          MemberRecord member = parse(before);
+          MemberRecord after = change.apply(member.toBuilder()).build();
           return after.equals(member)
               ? null
               : new ClusterState.Content(false, after.toByteString());
@@ -79,11 +72,8 @@ record MemberRecords(ClusterState clusterState) {
           if (before == null || before.isTombstone()) {
             return null;
           }
-          MemberRecord member = parse(before);
-          MemberRecord.Builder last =
-              member == null ? MemberRecord.newBuilder() : member.toBuilder();
-          return new ClusterState.Content(
-              true, last.setRemovedBecause(reason).build().toByteString());
+          MemberRecord last = parse(before).toBuilder().setRemovedBecause(reason).build();
+          return new ClusterState.Content(true, last.toByteString());
         });
   }
 
@@ -123,23 +113,18 @@ record MemberRecords(ClusterState clusterState) {
     return new RecordKey(MEMBER, id);
   }
 
-  static @Nullable MemberRecord parse(StateRecord record) {
+  /** Reads a member's record. The cluster state has checked it, including its weight. */
+  static MemberRecord parse(StateRecord record) {
     try {
       return MemberRecord.parseFrom(record.body());
     } catch (InvalidProtocolBufferException e) {
-      LOG.warn("record {} by {} is not a member: ignored", record.key(), record.author());
-      return null;
+      throw new IllegalStateException("record " + record.key() + " was not checked", e);
     }
   }
 
-  /** Returns the part of a record that the ring is made of. */
-  static RingMember ringMember(String id, MemberRecord record) {
-    return new RingMember(id, record.getDraining() ? 0 : weight(record), record.getZone());
-  }
-
-  /** A weight beyond the ring's limit counts as the limit. */
-  static int weight(MemberRecord record) {
-    return Math.clamp(Integer.toUnsignedLong(record.getWeight()), 0, RingMember.MAX_WEIGHT);
+  /** Returns a member's weight in the ring, which is 0 during a drain. */
+  static int ringWeight(MemberRecord record) {
+    return record.getDraining() ? 0 : record.getWeight();
   }
 
   static MemberAddress address(MemberRecord record) {

@@ -14,17 +14,15 @@ public interface Membership extends AutoCloseable {
    * Joins in the background and keeps trying; returns at once.
    *
    * @param members the addresses in the cluster state, by node id; no others are used
+   * @param onChange is called after {@link #present} has changed; must not block
    */
-  void start(String nodeId, Supplier<Map<String, MemberAddress>> members);
+  void start(String nodeId, Supplier<Map<String, MemberAddress>> members, Runnable onChange);
 
   /** Returns the node ids in the group, including this node's once it has joined. Never blocks. */
   Set<String> present();
 
   /** Lets in the connection that a member vouched for; false when none has this challenge. */
   boolean admit(String challenge);
-
-  /** Calls back after {@link #present} has changed; must not block. */
-  void onChange(Runnable listener);
 
   /** Leaves the group. The others notice at once. */
   @Override

@@ -6,10 +6,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides who is alive, away or gone from what was last seen of each member. The caller gives all
@@ -32,7 +34,7 @@ final class Presence {
    * What is known of a member now.
    *
    * @param isPresent whether the group has it (or it is this node)
-   * @param heardNanos the time of its last exchange, which is valid only if {@code wasHeard}
+   * @param heardNanos the time of its last exchange, or null if it had none
    * @param isExcused whether it is in maintenance, and so never counts as gone
    * @param isAwaited whether it may be held, because no operator has given it up
    */
@@ -40,8 +42,7 @@ final class Presence {
       String id,
       int weight,
       boolean isPresent,
-      boolean wasHeard,
-      long heardNanos,
+      @Nullable Long heardNanos,
       boolean isExcused,
       boolean isAwaited) {}
 
@@ -63,7 +64,7 @@ final class Presence {
   }
 
   /** Decides about all these members, and forgets all others. */
-  Map<String, State> update(Collection<Sighting> sightings, long nowNanos) {
+  void update(Collection<Sighting> sightings, long nowNanos) {
     states.keySet().retainAll(sightings.stream().map(Sighting::id).collect(Collectors.toSet()));
     firstNanos.keySet().retainAll(states.keySet());
     releasedNanos.keySet().retainAll(states.keySet());
@@ -74,7 +75,6 @@ final class Presence {
       boolean isHeld = isHolding && lostTogether.contains(one.id()) && one.isAwaited();
       states.put(one.id(), new State(liveness(one, nowNanos), isHeld, seenNanos(one, nowNanos)));
     }
-    return Map.copyOf(states);
   }
 
   /** Returns the last decision about a member. Any thread may call it. */
@@ -102,8 +102,7 @@ final class Presence {
 
   /** A member that was never heard counts as heard when its record came: others may see it. */
   private long heardNanos(Sighting one, long nowNanos) {
-    long first = firstNanos(one, nowNanos);
-    return one.wasHeard() ? one.heardNanos() : first;
+    return Objects.requireNonNullElse(one.heardNanos(), firstNanos(one, nowNanos));
   }
 
   private long seenNanos(Sighting one, long nowNanos) {

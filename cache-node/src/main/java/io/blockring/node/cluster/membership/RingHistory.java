@@ -5,7 +5,6 @@ import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
@@ -50,18 +49,12 @@ final class RingHistory {
     this.builtNanos = nowNanos - APART.toNanos();
   }
 
-  /**
-   * Makes the ring of these members, unless it is the same or the last change was just now.
-   *
-   * @return whether the ring of these members is in use
-   */
-  boolean follow(Collection<RingMember> members, long nowNanos) {
-    List<RingMember> wanted = new ArrayList<>(members);
-    if (wanted.equals(ring.members()) || wanted.equals(refused)) {
-      return true;
-    }
-    if (nowNanos - builtNanos < APART.toNanos()) {
-      return false;
+  /** Makes the ring of these members, unless it is the same or the last change was just now. */
+  void follow(List<RingMember> wanted, long nowNanos) {
+    if (wanted.equals(ring.members())
+        || wanted.equals(refused)
+        || nowNanos - builtNanos < APART.toNanos()) {
+      return;
     }
     try {
       Ring next = ring.with(wanted);
@@ -74,7 +67,6 @@ final class RingHistory {
       refused = wanted;
       LOG.error("the ring stays as it is, the members' records make none: {}", e.getMessage());
     }
-    return true;
   }
 
   /** Whether the ring in use has no other member, as on a new node. */

@@ -12,7 +12,8 @@ import java.util.function.Supplier;
 public final class StateAlone implements Membership {
 
   @Override
-  public void start(String nodeId, Supplier<Map<String, MemberAddress>> members) {}
+  public void start(
+      String nodeId, Supplier<Map<String, MemberAddress>> members, Runnable onChange) {}
 
   @Override
   public boolean admit(String challenge) {
@@ -23,9 +24,6 @@ public final class StateAlone implements Membership {
   public Set<String> present() {
     return Set.of();
   }
-
-  @Override
-  public void onChange(Runnable listener) {}
 
   @Override
   public void close() {}

@@ -14,6 +14,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +25,8 @@ final class FakeNamespace implements Namespace {
   static final String KEY = "sd/unet.safetensors";
 
   private final VolumeInfo models =
-      new VolumeInfo("models", VolumeId.parse("0123456789abcdef0123456789abcdef"), 4 << 20);
+      new VolumeInfo(
+          "models", VolumeId.parse("0123456789abcdef0123456789abcdef"), 4 << 20, 1, Duration.ZERO);
 
   volatile long size = 10_485_760;
 

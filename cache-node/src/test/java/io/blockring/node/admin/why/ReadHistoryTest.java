@@ -16,6 +16,7 @@ import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledReads;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -30,7 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReadHistoryTest {
   private static final int BLOCK = 4096;
   private static final VolumeInfo VOLUME =
-      new VolumeInfo("models", VolumeId.of("s3://models", "", BLOCK, "auto"), BLOCK);
+      new VolumeInfo(
+          "models", VolumeId.of("s3://models", "", BLOCK, "auto"), BLOCK, 1, Duration.ZERO);
 
   private long now = 1_000_000;
   private int socketCalls;

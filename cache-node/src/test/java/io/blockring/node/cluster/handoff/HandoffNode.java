@@ -163,9 +163,9 @@ final class HandoffNode implements AutoCloseable {
 
   static List<VolumeInfo> volumes() {
     return List.of(
-        new VolumeInfo("plain", VOLUME, BLOCK_BYTES),
-        new VolumeInfo("packing", PACKING, BLOCK_BYTES),
-        new VolumeInfo("twice", TWICE, BLOCK_BYTES, 2));
+        new VolumeInfo("plain", VOLUME, BLOCK_BYTES, 1, Duration.ZERO),
+        new VolumeInfo("packing", PACKING, BLOCK_BYTES, 1, Duration.ZERO),
+        new VolumeInfo("twice", TWICE, BLOCK_BYTES, 2, Duration.ZERO));
   }
 
   String id() {

@@ -485,7 +485,8 @@ class HandoffTest {
     block.putInto(other);
     other.store.setCopy(block.version().block(0), true);
     other.volumes =
-        List.of(new VolumeInfo("plain", HandoffNode.VOLUME, HandoffNode.BLOCK_BYTES, 2));
+        List.of(
+            new VolumeInfo("plain", HandoffNode.VOLUME, HandoffNode.BLOCK_BYTES, 2, Duration.ZERO));
     eventually(() -> !block.isCopyAt(other));
   }
 

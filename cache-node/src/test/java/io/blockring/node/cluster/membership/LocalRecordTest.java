@@ -33,7 +33,7 @@ class LocalRecordTest {
 
   @Test
   void a_member_that_is_taken_for_gone_out_versions_its_removal() {
-    records.edit("a", member -> member.toBuilder().setWeight(40).setWeightIsPinned(true).build());
+    records.edit("a", member -> member.setWeight(40).setWeightIsPinned(true));
     long version = standing().version();
     records.remove("a", MemberRecords.GONE);
     own.assertIt(0);
@@ -48,13 +48,7 @@ class LocalRecordTest {
     MemberRecord fresh = record();
     records.edit(
         "a",
-        member ->
-            member.toBuilder()
-                .setDraining(true)
-                .setIsolated(true)
-                .setWeight(0)
-                .setWeightIsPinned(true)
-                .build());
+        member -> member.setDraining(true).setIsolated(true).setWeight(0).setWeightIsPinned(true));
     records.remove("a", MemberRecords.OPERATOR);
     own.assertIt(0);
     assertThat(standing().isTombstone()).isFalse();
@@ -66,13 +60,12 @@ class LocalRecordTest {
     records.edit(
         "a",
         member ->
-            member.toBuilder()
+            member
                 .setDraining(true)
                 .setIsolated(true)
                 .setIsolatedBecause("slow")
                 .setMaintenanceUntilEpochMillis(1L << 50)
-                .setNotAwaited(true)
-                .build());
+                .setNotAwaited(true));
     MemberRecord before = record();
     started().assertIt(0);
     assertThat(record()).isEqualTo(before.toBuilder().clearNotAwaited().build());
@@ -83,6 +76,6 @@ class LocalRecordTest {
   }
 
   private MemberRecord record() {
-    return Objects.requireNonNull(MemberRecords.parse(standing()));
+    return MemberRecords.parse(standing());
   }
 }

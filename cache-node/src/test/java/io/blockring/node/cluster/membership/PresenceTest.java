@@ -60,7 +60,7 @@ class PresenceTest {
 
   @Test
   void drained_nodes_and_those_in_maintenance_make_no_mass_loss_of_one_death() {
-    Presence.Sighting drained = new Presence.Sighting("c", 0, false, true, at(0), false, true);
+    Presence.Sighting drained = new Presence.Sighting("c", 0, false, at(0), false, true);
     update(10, List.of(heard("a", 0), excused("b"), drained, present("d")));
     assertThat(presence.of("a", at(10)).isHeld()).isFalse();
   }
@@ -99,7 +99,8 @@ class PresenceTest {
         .mapToObj(
             i ->
                 i < 3
-                    ? new Presence.Sighting("n" + i, 1, false, wasHeard, at(-60), false, i == 2)
+                    ? new Presence.Sighting(
+                        "n" + i, 1, false, wasHeard ? Long.valueOf(at(-60)) : null, false, i == 2)
                     : present("n" + i))
         .toList();
   }
@@ -133,15 +134,14 @@ class PresenceTest {
             i ->
                 sightings.add(
                     i < lost
-                        ? new Presence.Sighting("n" + i, 1, false, true, at(-60), false, true)
+                        ? new Presence.Sighting("n" + i, 1, false, at(-60), false, true)
                         : present("n" + i)));
     update(second, sightings);
     return presence.of("n0", at(second));
   }
 
   private Presence.State state(int second, Presence.Sighting sighting) {
-    update(
-        second, List.of(sighting, new Presence.Sighting("self", 100, true, false, 0, false, true)));
+    update(second, List.of(sighting, new Presence.Sighting("self", 100, true, null, false, true)));
     return Objects.requireNonNull(presence.of("a", at(second)));
   }
 
@@ -150,19 +150,19 @@ class PresenceTest {
   }
 
   private static Presence.Sighting present(String id) {
-    return new Presence.Sighting(id, 1, true, false, 0, false, true);
+    return new Presence.Sighting(id, 1, true, null, false, true);
   }
 
   private static Presence.Sighting heard(String id, int second) {
-    return new Presence.Sighting(id, 1, false, true, at(second), false, true);
+    return new Presence.Sighting(id, 1, false, at(second), false, true);
   }
 
   private static Presence.Sighting excused(String id) {
-    return new Presence.Sighting(id, 1, false, true, at(0), true, true);
+    return new Presence.Sighting(id, 1, false, at(0), true, true);
   }
 
   private static Presence.Sighting unseen(String id) {
-    return new Presence.Sighting(id, 1, false, false, 0, false, true);
+    return new Presence.Sighting(id, 1, false, null, false, true);
   }
 
   private static long at(int second) {

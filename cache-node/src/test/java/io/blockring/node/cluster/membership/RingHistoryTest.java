@@ -16,7 +16,8 @@ class RingHistoryTest {
   @Test
   void a_newcomer_takes_the_ring_without_it_for_the_one_before() {
     RingHistory history = new RingHistory("d", PARAMETERS, members("d"), 0);
-    assertThat(history.follow(members("a", "b", "c", "d"), LATER)).isTrue();
+    history.follow(members("a", "b", "c", "d"), LATER);
+    assertThat(history.ring().members()).isEqualTo(members("a", "b", "c", "d"));
     assertThat(history.previous(LATER))
         .extracting(Ring::fingerprint)
         .containsExactly(Ring.of(PARAMETERS, members("a", "b", "c")).fingerprint());

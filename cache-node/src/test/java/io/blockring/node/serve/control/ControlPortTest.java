@@ -96,7 +96,8 @@ class ControlPortTest {
   private static final VolumeInfo VOLUME = FakeMember.VOLUME;
 
   /** Another name of the same bytes. */
-  private static final VolumeInfo ALIAS = new VolumeInfo("alias", VOLUME.id(), VOLUME.blockBytes());
+  private static final VolumeInfo ALIAS =
+      new VolumeInfo("alias", VOLUME.id(), VOLUME.blockBytes(), 1, Duration.ZERO);
 
   @TempDir Path directory;
   private final FakeOrigin origin = new FakeOrigin();

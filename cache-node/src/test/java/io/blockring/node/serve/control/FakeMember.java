@@ -28,6 +28,7 @@ import io.blockring.wire.v1.VersionOffer;
 import io.blockring.wire.v1.VersionOfferReply;
 import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -39,7 +40,8 @@ import org.roaringbitmap.RoaringBitmap;
  */
 public class FakeMember {
   public static final VolumeInfo VOLUME =
-      new VolumeInfo("models", VolumeId.of("s3://b", "", 4 << 20, "auto"), 4 << 20);
+      new VolumeInfo(
+          "models", VolumeId.of("s3://b", "", 4 << 20, "auto"), 4 << 20, 1, Duration.ZERO);
 
   /** What becomes of offered blocks; by default all are taken. */
   public volatile BiFunction<String, List<OfferedBlock>, BlockOfferReply> taking =

@@ -8,6 +8,7 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.OpenObject;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +17,7 @@ class ObjectResponseTest {
   private static final VolumeId VOLUME = VolumeId.parse("0123456789abcdef0123456789abcdef");
   private static final OpenObject OBJECT =
       new OpenObject(
-          new VolumeInfo("m", VOLUME, 4 << 20),
+          new VolumeInfo("m", VOLUME, 4 << 20, 1, Duration.ZERO),
           new ObjectName(VOLUME, "k"),
           null,
           10,

@@ -19,6 +19,7 @@ import io.blockring.origin.s3.BucketDetails;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -80,7 +81,9 @@ final class FakeNamespace implements ServedObjects {
         new VolumeInfo(
             name,
             VolumeId.of("s3://bucket/" + name, "", Blocks.DEFAULT_BLOCK_BYTES, "etag"),
-            Blocks.DEFAULT_BLOCK_BYTES);
+            Blocks.DEFAULT_BLOCK_BYTES,
+            1,
+            Duration.ZERO);
     volumes.put(name, volume);
     objects.put(volume, new TreeMap<>(FakeNamespace::compareUtf8));
     return volume;
