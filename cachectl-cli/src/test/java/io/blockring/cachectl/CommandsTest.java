@@ -191,6 +191,17 @@ class CommandsTest {
     assertThat(cli.run("--help").out()).doesNotContain("  mounts ");
   }
 
+  @ParameterizedTest
+  @CsvSource({"--mount data, 1", "--mount=data, 1", "--volume data, 0"})
+  void init_warns_of_the_old_name_of_its_volume_option(String option, int warnings) {
+    String line = "init --bucket file:///bucket --no-check --dir " + directory + " " + option;
+    Cli.Run run = cli.run(line.split(" "));
+    assertThat(run.code()).isZero();
+    assertThat(run.out()).contains("blockring-mount@data");
+    assertThat(run.err())
+        .isEqualTo("cachectl: '--mount' is called '--volume' now\n".repeat(warnings));
+  }
+
   @Test
   void nodes_and_volumes_are_tables() {
     assertThat(cli.run("nodes").out())

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 @Command(
     name = "init",
@@ -32,6 +34,8 @@ import picocli.CommandLine.Option;
     })
 final class InitCommand implements Callable<Integer> {
   private final Invocation invocation;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
       names = "--bucket",
@@ -108,6 +112,11 @@ final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
+    List<String> arguments = spec.commandLine().getParseResult().expandedArgs();
+    if (arguments.stream()
+        .anyMatch(word -> word.equals("--mount") || word.startsWith("--mount="))) {
+      invocation.err().println("cachectl: '--mount' is called '--volume' now");
+    }
     if (!namespace.isEmpty() && !members.isEmpty()) {
       throw new CommandFailure(
           ExitCode.USAGE,
