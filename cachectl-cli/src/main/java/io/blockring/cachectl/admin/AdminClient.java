@@ -3,11 +3,11 @@ package io.blockring.cachectl.admin;
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
@@ -45,13 +45,7 @@ public final class AdminClient {
 
   /** Asks and reads the whole answer. */
   public Json ask(Request request) throws CommandFailure {
-    return first(
-        request,
-        response -> {
-          String text = response.text();
-          response.close();
-          return Json.parse(text);
-        });
+    return first(request, response -> Json.parse(response.text()));
   }
 
   /** Asks for bytes; the caller reads and closes. */
@@ -70,16 +64,11 @@ public final class AdminClient {
       Address address = addresses.get(index);
       boolean isSent = false;
       try {
-        Socket socket =
-            Response.connect(
-                login.resolve(address), Collections.min(List.of(timeout, MAX_CONNECT)));
-        Socket connection = address.isTls() ? encrypted(socket, address) : socket;
+        Socket socket = connect(address);
         isSent = true;
-        Response response = exchange(connection, address, request);
+        Response response = exchange(socket, address, request);
         if (response.status() >= 300) {
-          String text = response.text();
-          response.close();
-          throw failureOf(response, text);
+          throw failureOf(response);
         }
         T answer = reader.read(response);
         current = index;
@@ -105,6 +94,22 @@ public final class AdminClient {
             + " --help).");
   }
 
+  /** Opens a connection. When this fails, no request has been sent. */
+  private Socket connect(Address address) throws IOException, CommandFailure {
+    InetSocketAddress target = login.resolve(address);
+    if (target.isUnresolved()) {
+      throw new IOException("no such host");
+    }
+    Socket socket = new Socket();
+    try {
+      socket.connect(target, (int) Math.min(timeout.toMillis(), MAX_CONNECT.toMillis()));
+      return address.isTls() ? encrypted(socket, address) : socket;
+    } catch (IOException | CommandFailure e) {
+      socket.close();
+      throw e;
+    }
+  }
+
   /**
    * Starts TLS. A wrong certificate or scheme ends the command; after any other failure the next
    * node is tried.
@@ -114,7 +119,6 @@ public final class AdminClient {
       socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
       return login.encrypted(socket, address);
     } catch (SSLHandshakeException e) {
-      socket.close();
       if (e.getCause() instanceof CertificateException) {
         throw new CommandFailure(
             ExitCode.PROTOCOL,
@@ -123,13 +127,9 @@ public final class AdminClient {
       }
       throw new IOException("the TLS handshake failed: " + e.getMessage(), e);
     } catch (SSLException e) {
-      socket.close();
       throw new CommandFailure(
           ExitCode.PROTOCOL,
           address + " does not speak TLS (" + e.getMessage() + "): write http:// in its address");
-    } catch (IOException | CommandFailure e) {
-      socket.close();
-      throw e;
     }
   }
 
@@ -149,8 +149,8 @@ public final class AdminClient {
         : message;
   }
 
-  private static CommandFailure failureOf(Response response, String text) throws CommandFailure {
-    Json error = Json.parse(text).object("error");
+  private static CommandFailure failureOf(Response response) throws IOException, CommandFailure {
+    Json error = Json.parse(response.text()).object("error");
     String code = error.text("code");
     ExitCode exitCode =
         switch (code) {

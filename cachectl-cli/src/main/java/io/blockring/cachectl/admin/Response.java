@@ -5,7 +5,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -28,32 +27,32 @@ public final class Response implements AutoCloseable {
   private final Socket socket;
   private final InputStream in;
   private final int status;
-  private final Map<String, String> headers;
+  private final Map<String, String> headers = new HashMap<>();
   private final long length;
+  private int headBytes;
   private long position;
 
-  private Response(Socket socket, InputStream in, int status, Map<String, String> headers)
-      throws IOException {
+  /** Reads the head of the answer. */
+  private Response(Socket socket) throws IOException {
     this.socket = socket;
-    this.in = in;
-    this.status = status;
-    this.headers = headers;
-    this.length = contentLength(headers);
-  }
-
-  /** Opens a connection. When this fails, nothing has been sent. */
-  static Socket connect(InetSocketAddress target, Duration timeout) throws IOException {
-    Socket socket = new Socket();
-    try {
-      if (target.isUnresolved()) {
-        throw new IOException("no such host");
-      }
-      socket.connect(target, Math.toIntExact(timeout.toMillis()));
-      return socket;
-    } catch (IOException e) {
-      socket.close();
-      throw e;
+    this.in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
+    String statusLine = readLine();
+    if (!statusLine.matches("HTTP/1\\.[01] [1-5][0-9][0-9].*")) {
+      // A TLS port answers plain HTTP with an alert: record type 21, then its major version, 3.
+      throw new NotHttpException(
+          statusLine.startsWith("\u0015\u0003")
+              ? "speaks TLS: write https:// in its address"
+              : "does not speak HTTP/1.1: it sent '" + statusLine + "'");
     }
+    this.status = Integer.parseInt(statusLine.substring(9, 12));
+    for (String line = readLine(); !line.isEmpty(); line = readLine()) {
+      int colon = line.indexOf(':');
+      if (colon > 0) {
+        headers.put(
+            line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
+      }
+    }
+    this.length = contentLength(headers);
   }
 
   /**
@@ -84,32 +83,10 @@ public final class Response implements AutoCloseable {
     message.writeBytes(head.toString().getBytes(StandardCharsets.US_ASCII));
     message.writeBytes(body);
     message.writeTo(socket.getOutputStream());
-    InputStream in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
-    return readHead(socket, in);
+    return new Response(socket);
   }
 
-  private static Response readHead(Socket socket, InputStream in) throws IOException {
-    int[] budget = {MAX_HEAD_BYTES};
-    String statusLine = readLine(in, budget);
-    if (!statusLine.matches("HTTP/1\\.[01] [1-5][0-9][0-9].*")) {
-      // A TLS port answers plain HTTP with an alert: record type 21, then its major version, 3.
-      throw new NotHttpException(
-          statusLine.startsWith("\u0015\u0003")
-              ? "speaks TLS: write https:// in its address"
-              : "does not speak HTTP/1.1: it sent '" + statusLine + "'");
-    }
-    Map<String, String> headers = new HashMap<>();
-    for (String line = readLine(in, budget); !line.isEmpty(); line = readLine(in, budget)) {
-      int colon = line.indexOf(':');
-      if (colon > 0) {
-        headers.put(
-            line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
-      }
-    }
-    return new Response(socket, in, Integer.parseInt(statusLine.substring(9, 12)), headers);
-  }
-
-  private static String readLine(InputStream in, int[] budget) throws IOException {
+  private String readLine() throws IOException {
     StringBuilder line = new StringBuilder();
     for (int next = in.read(); next != '\n'; next = in.read()) {
       if (next < 0) {
@@ -118,7 +95,7 @@ public final class Response implements AutoCloseable {
         }
         throw new EOFException("the connection closed before an answer");
       }
-      if (--budget[0] < 0) {
+      if (++headBytes > MAX_HEAD_BYTES) {
         throw new NotHttpException("the head of the answer is longer than " + MAX_HEAD_BYTES);
       }
       if (next != '\r') {
@@ -179,7 +156,7 @@ public final class Response implements AutoCloseable {
     return " after " + position + " of " + length + " bytes";
   }
 
-  /** Reads the whole body as text. */
+  /** Reads the whole body as text, and closes the connection. */
   String text() throws IOException {
     if (length > MAX_JSON_BYTES) {
       throw new NotHttpException(
@@ -190,6 +167,7 @@ public final class Response implements AutoCloseable {
     for (int count = read(part); count > 0; count = read(part)) {
       body.write(part, 0, count);
     }
+    close();
     return body.toString(StandardCharsets.UTF_8);
   }
 
