@@ -14,6 +14,11 @@ public final class CommandFailure extends Exception {
     this.exitCode = exitCode;
   }
 
+  /** Returns the failure for an option's value that breaks a rule, such as {@code at least 1}. */
+  public static CommandFailure mustBe(String option, Object value, String rule) {
+    return new CommandFailure(ExitCode.USAGE, option + " is " + value + ", but must be " + rule);
+  }
+
   public ExitCode exitCode() {
     return exitCode;
   }

@@ -46,10 +46,7 @@ final class ApplyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    Changes changes =
-        isDryRun
-            ? Changes.wouldBe(invocation.client(), file, isPruning, invocation.err())
-            : Changes.of(invocation.client(), file, isPruning, invocation.err());
+    Changes changes = Changes.of(invocation.client(), file, isDryRun, isPruning, invocation.err());
     changes.show(invocation.out(), invocation.isJson());
     return 0;
   }
@@ -79,7 +76,13 @@ final class ApplyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandFailure {
-      Changes changes = Changes.wouldBe(invocation.client(), file, true, invocation.err());
+      Changes changes =
+          Changes.of(
+              invocation.client(),
+              file,
+              /* isDryRun= */ true,
+              /* isPruning= */ true,
+              invocation.err());
       changes.show(invocation.out(), invocation.isJson());
       return (changes.isNone() ? ExitCode.OK : ExitCode.DEGRADED).code();
     }

@@ -79,8 +79,6 @@ public final class Cachectl {
     COMMANDS.put("completion", CompletionCommand::new);
   }
 
-  private final Environment environment;
-
   @Mixin private final Invocation invocation;
 
   // Read by picocli, which prints the version.
@@ -89,7 +87,6 @@ public final class Cachectl {
   private boolean isVersionWanted;
 
   private Cachectl(Environment environment) {
-    this.environment = environment;
     this.invocation = new Invocation(environment);
   }
 
@@ -164,17 +161,17 @@ public final class Cachectl {
   }
 
   private int refuse(ParameterException failure) {
-    environment.err().println("cachectl: " + failure.getMessage());
-    UnmatchedArgumentException.printSuggestions(failure, environment.err());
+    invocation.err().println("cachectl: " + failure.getMessage());
+    UnmatchedArgumentException.printSuggestions(failure, invocation.err());
     String command = failure.getCommandLine().getCommandSpec().qualifiedName();
-    environment.err().println("See " + command + " --help");
+    invocation.err().println("See " + command + " --help");
     return ExitCode.USAGE.code();
   }
 
   private int fail(Exception failure) {
-    environment.out().flush();
+    invocation.out().flush();
     if (failure instanceof CommandFailure expected) {
-      environment.err().println("cachectl: " + expected.getMessage());
+      invocation.err().println("cachectl: " + expected.getMessage());
       return expected.exitCode().code();
     }
     if (failure instanceof ContextException context) {
@@ -186,8 +183,8 @@ public final class Cachectl {
           };
       return fail(new CommandFailure(code, String.valueOf(context.getMessage())));
     }
-    environment.err().println("cachectl: a fault of cachectl itself; please report it:");
-    failure.printStackTrace(environment.err());
+    invocation.err().println("cachectl: a fault of cachectl itself; please report it:");
+    failure.printStackTrace(invocation.err());
     return ExitCode.INTERNAL.code();
   }
 }

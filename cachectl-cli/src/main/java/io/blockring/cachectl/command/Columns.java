@@ -34,8 +34,9 @@ final class Columns {
 
   /** Prints an empty line and a table of the first objects; nothing when there are none. */
   void printSection(PrintStream out, List<Json> objects, int maxRows) throws CommandFailure {
-    Table table = table(objects.stream().limit(maxRows).toList());
-    if (!table.isEmpty()) {
+    List<Json> first = objects.stream().limit(maxRows).toList();
+    if (!first.isEmpty()) {
+      Table table = table(first);
       out.println();
       table.print(out);
     }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,7 +68,7 @@ abstract class CredentialsCommand {
     }
 
     String name() {
-      return name != null ? name : isMember() ? "node" : "reader";
+      return Objects.requireNonNullElse(name, isMember() ? "node" : "reader");
     }
 
     Instant expiry() throws CommandFailure {
@@ -170,10 +171,8 @@ abstract class CredentialsCommand {
 
   static Instant expiryAfter(Duration validity) throws CommandFailure {
     if (validity.toSeconds() < 1 || validity.compareTo(MAX_VALIDITY) > 0) {
-      throw new CommandFailure(
-          ExitCode.USAGE,
-          "--valid-for is %ds, but must be from 1s to %dd"
-              .formatted(validity.toSeconds(), MAX_VALIDITY.toDays()));
+      throw CommandFailure.mustBe(
+          "--valid-for", validity.toSeconds() + "s", "from 1s to " + MAX_VALIDITY.toDays() + "d");
     }
     return Instant.now().plus(validity).truncatedTo(ChronoUnit.SECONDS);
   }

@@ -15,7 +15,6 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     name = "du",
@@ -30,10 +29,7 @@ final class DuCommand implements Callable<Integer> {
 
   private final Invocation invocation;
 
-  @Mixin private NamesFrom from = new NamesFrom();
-
-  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
-  private String path = "";
+  @Mixin private Listing listing = new Listing();
 
   @Option(
       names = {"-d", "--depth"},
@@ -53,7 +49,7 @@ final class DuCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    String directory = path.endsWith("/") ? path : path + "/";
+    String directory = listing.directory();
     Map<String, Sum> sums = new LinkedHashMap<>();
     Sum all = add(directory, sums);
     if (all.objects() == 0 && directory.indexOf('/', 1) < directory.length() - 1) {
@@ -82,10 +78,10 @@ final class DuCommand implements Callable<Integer> {
     String startAfter = "";
     do {
       Request request =
-          from.asked(Request.get("usage").with("path", directory).with("depth", "" + depth));
+          listing.asked(Request.get("usage").with("path", directory).with("depth", "" + depth));
       Json part =
           client.ask(startAfter.isEmpty() ? request : request.with("start-after", startAfter));
-      from.printAge(invocation, part);
+      listing.printAge(invocation, part);
       all = all.plus(new Sum(part.number("objects"), part.number("sizeBytes")));
       for (Json below : part.objects("directories")) {
         Sum more = new Sum(below.number("objects"), below.number("sizeBytes"));

@@ -1,31 +1,23 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import java.util.Locale;
 import java.util.function.Function;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
  * Fetches and prints the entries of {@code ls} and {@code find}, and holds the options that both
  * have.
  */
-final class Entries {
+final class Entries extends Listing {
   private static final int PAGE = 1000;
-
-  @Mixin private NamesFrom from = new NamesFrom();
 
   @Option(names = "--limit", paramLabel = "N", description = "Stop after N entries. Default: all.")
   private long limit = Long.MAX_VALUE;
-
-  NamesFrom from() {
-    return from;
-  }
 
   /**
    * Prints all entries, one on each line, and returns their number.
@@ -35,7 +27,7 @@ final class Entries {
   long print(Invocation invocation, AdminClient client, Function<String, Request> page)
       throws CommandFailure {
     if (limit < 1) {
-      throw new CommandFailure(ExitCode.USAGE, "--limit is " + limit + ", but must be at least 1");
+      throw CommandFailure.mustBe("--limit", limit, "at least 1");
     }
     long shown = 0;
     String startAfter = "";
@@ -43,7 +35,7 @@ final class Entries {
       Request request = page.apply(Long.toString(Math.min(PAGE, limit - shown)));
       Json answer =
           client.ask(startAfter.isEmpty() ? request : request.with("start-after", startAfter));
-      from.printAge(invocation, answer);
+      printAge(invocation, answer);
       for (Json entry : answer.objects("entries")) {
         print(invocation, entry);
         shown++;

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     name = "find",
@@ -28,9 +27,6 @@ final class FindCommand implements Callable<Integer> {
   private final Invocation invocation;
 
   @Mixin private Entries entries = new Entries();
-
-  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
-  private String path = "";
 
   @Option(
       names = "--name",
@@ -57,24 +53,20 @@ final class FindCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure {
     long size = size();
-    entries.print(
-        invocation, invocation.client(TIMEOUT), limit -> request(entries.from(), size, limit));
+    entries.print(invocation, invocation.client(TIMEOUT), limit -> request(size, limit));
     return 0;
   }
 
-  private Request request(NamesFrom from, long size, String limit) {
+  private Request request(long size, String limit) {
     Request request =
-        from.asked(Request.get("find").with("path", directory()).with("name", name))
+        entries
+            .asked(Request.get("find").with("path", entries.directory()).with("name", name))
             .with("larger", Long.toString(size));
     if (newer != null) {
       long since = System.currentTimeMillis() - newer.toMillis();
       request = request.with("newer", Long.toString(since));
     }
     return request.with("limit", limit);
-  }
-
-  private String directory() {
-    return path.endsWith("/") ? path : path + "/";
   }
 
   private long size() throws CommandFailure {

@@ -2,7 +2,6 @@ package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.Environment;
-import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
@@ -147,8 +146,7 @@ public final class Invocation {
   public AdminClient client(Duration otherwise) throws CommandFailure {
     Duration chosen = timeout == null ? otherwise : timeout;
     if (chosen.isZero() || chosen.compareTo(MAX_TIMEOUT) > 0) {
-      throw new CommandFailure(
-          ExitCode.USAGE, "--timeout is " + chosen.toMillis() + " ms, but must be from 1ms to 5m");
+      throw CommandFailure.mustBe("--timeout", chosen.toMillis() + " ms", "from 1ms to 5m");
     }
     return clientWithin(chosen);
   }

@@ -22,12 +22,12 @@ abstract sealed class KeepCommand implements Callable<Integer> {
   /** The timeout of one page. Each of its objects may cost a request to the bucket. */
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  private final Invocation invocation;
+  final Invocation invocation;
   private final String action;
   private final String done;
 
   @Parameters(arity = "1..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
-  private List<String> paths = List.of();
+  List<String> paths = List.of();
 
   private long objects;
   private long absentBlocks;
@@ -48,22 +48,8 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     }
   }
 
-  /** Whether the output has a line for each node. */
-  boolean isShownByNode() {
-    return false;
-  }
-
-  /** Whether blocks that are not cached make the result incomplete. */
-  boolean needsEveryBlock() {
-    return false;
-  }
-
-  /** Asks the user where that is needed, and throws unless the user agrees. */
-  void confirm(Invocation at, List<String> all) throws CommandFailure {}
-
   @Override
   public Integer call() throws CommandFailure {
-    confirm(invocation, paths);
     AdminClient client = invocation.client(TIMEOUT);
     for (String path : paths) {
       keep(client, path);
@@ -119,11 +105,11 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     out.printf(
         "%s: %s %d blocks, %s, of %d objects%n",
         named(), done, all.blocks(), Human.bytes(all.bytes()), objects);
-    if (needsEveryBlock() && absentBlocks > 0) {
+    if (isPinIncomplete()) {
       out.printf(
           "%d blocks are on no owner: cachectl warmup %s, then again%n", absentBlocks, named());
     }
-    if (isShownByNode()) {
+    if (this instanceof Purge) {
       byNode.forEach(
           (node, one) ->
               out.printf("  %s: %d blocks, %s%n", node, one.blocks(), Human.bytes(one.bytes())));
@@ -132,11 +118,16 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     unanswered.forEach((node, why) -> out.printf("without %s: %s%n", node, why));
   }
 
+  /** Only a pin needs every block to be cached. */
+  private boolean isPinIncomplete() {
+    return this instanceof Pin && absentBlocks > 0;
+  }
+
   private ExitCode code() {
     if (!refused.isEmpty()) {
       return ExitCode.DOES_NOT_FIT;
     }
-    boolean isIncomplete = !unanswered.isEmpty() || (needsEveryBlock() && absentBlocks > 0);
+    boolean isIncomplete = !unanswered.isEmpty() || isPinIncomplete();
     return isIncomplete ? ExitCode.INCOMPLETE : ExitCode.OK;
   }
 
@@ -153,11 +144,6 @@ abstract sealed class KeepCommand implements Callable<Integer> {
   static final class Pin extends KeepCommand {
     Pin(Invocation invocation) {
       super(invocation, "pin", "pinned");
-    }
-
-    @Override
-    boolean needsEveryBlock() {
-      return true;
     }
   }
 
@@ -212,19 +198,19 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     }
 
     @Override
-    boolean isShownByNode() {
-      return true;
+    public Integer call() throws CommandFailure {
+      if (!isCertain) {
+        confirm();
+      }
+      return super.call();
     }
 
-    @Override
-    void confirm(Invocation at, List<String> all) throws CommandFailure {
-      if (isCertain) {
-        return;
-      }
-      String warning = PURGE_WARNING.formatted(String.join(", ", all));
+    /** Asks the user, and throws unless the user agrees. */
+    private void confirm() throws CommandFailure {
+      String warning = PURGE_WARNING.formatted(String.join(", ", paths));
       String answer;
       try {
-        answer = at.environment().ask(warning + "\nPurge? [y/N]");
+        answer = invocation.environment().ask(warning + "\nPurge? [y/N]");
       } catch (IOException e) {
         answer = null; // A broken terminal is as good as none.
       }

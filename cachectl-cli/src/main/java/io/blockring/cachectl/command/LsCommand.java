@@ -9,7 +9,6 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
     name = "ls",
@@ -27,9 +26,6 @@ final class LsCommand implements Callable<Integer> {
 
   @Mixin private Entries entries = new Entries();
 
-  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
-  private String path = "";
-
   @Option(
       names = {"-r", "--recursive"},
       description = "Everything below, not only the next level.")
@@ -42,9 +38,9 @@ final class LsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure {
     AdminClient client = invocation.client();
-    String directory = path.endsWith("/") ? path : path + "/";
-    long shown =
-        entries.print(invocation, client, limit -> request(entries.from(), directory, limit));
+    String path = entries.path;
+    String directory = entries.directory();
+    long shown = entries.print(invocation, client, limit -> request(directory, limit));
     boolean isVolume = directory.indexOf('/', 1) == directory.length() - 1;
     if (shown == 0 && !path.endsWith("/") && !isVolume) {
       shown = listObject(client);
@@ -55,16 +51,16 @@ final class LsCommand implements Callable<Integer> {
     return 0;
   }
 
-  private Request request(NamesFrom from, String listed, String limit) {
-    Request request = from.asked(Request.get("list").with("path", listed).with("limit", limit));
+  private Request request(String listed, String limit) {
+    Request request = entries.asked(Request.get("list").with("path", listed).with("limit", limit));
     return isRecursive ? request : request.with("delimiter", "/");
   }
 
   /** The path itself sorts first among the names that begin with it. */
   private long listObject(AdminClient client) throws CommandFailure {
-    Json page = client.ask(request(entries.from(), path, "1"));
+    Json page = client.ask(request(entries.path, "1"));
     for (Json entry : page.objects("entries")) {
-      if (entry.text("path").equals(path)) {
+      if (entry.text("path").equals(entries.path)) {
         Entries.print(invocation, entry);
         return 1;
       }

@@ -1,7 +1,6 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -26,8 +25,7 @@ final class NodeLabel implements AutoCloseable {
 
   NodeLabel(KubernetesNode node, String key, PrintStream log) throws CommandFailure {
     if (!key.matches("([a-z0-9.-]+/)?[\\w.-]{1,63}")) {
-      throw new CommandFailure(
-          ExitCode.USAGE, "--label is '" + key + "', but must be a key, as blockring.io/sd");
+      throw CommandFailure.mustBe("--label", "'" + key + "'", "a key, as blockring.io/sd");
     }
     this.node = node;
     this.key = key;

@@ -59,18 +59,12 @@ final class StatCommand implements Callable<Integer> {
       facts.add("listed", listed(listed));
     }
     facts.printRows(out);
-    Table nodes = new Table("NODE", ">BLOCKS", ">SIZE", ">SHARE");
-    for (Json node : object.objects("nodes")) {
-      nodes.add(
-          node.text("node"),
-          Long.toString(node.number("blocks")),
-          Human.bytes(node.number("bytes")),
-          Human.percent(node.decimal("percent")));
-    }
-    if (!nodes.isEmpty()) {
-      out.println();
-      nodes.print(out);
-    }
+    new Columns()
+        .add("NODE", node -> node.text("node"))
+        .add(">BLOCKS", node -> node.number("blocks"))
+        .add(">SIZE", node -> Human.bytes(node.number("bytes")))
+        .add(">SHARE", node -> Human.percent(node.decimal("percent")))
+        .printSection(out, object.objects("nodes"), Integer.MAX_VALUE);
     for (Json silent : object.objects("unanswered")) {
       out.println("not counted: " + silent.text("node") + " (" + silent.text("reason") + ")");
     }

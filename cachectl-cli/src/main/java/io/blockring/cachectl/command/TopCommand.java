@@ -56,11 +56,10 @@ final class TopCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
     if (interval.compareTo(MIN_INTERVAL) < 0) {
-      throw new CommandFailure(
-          ExitCode.USAGE, "--interval is " + interval.toMillis() + " ms, but must be at least 1s");
+      throw CommandFailure.mustBe("--interval", interval.toMillis() + " ms", "at least 1s");
     }
     if (count != null && count < 1) {
-      throw new CommandFailure(ExitCode.USAGE, "--count is " + count + ", but must be at least 1");
+      throw CommandFailure.mustBe("--count", count, "at least 1");
     }
     AdminClient client = invocation.client();
     for (int shown = 1; ; shown++) {

@@ -43,9 +43,10 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
     if (!volume.has("writable")) {
       return "-"; // An older node does not say.
     }
-    return volume.flag("cacheOnWrite")
-        ? "cached"
-        : volume.flag("writable") ? "passed on" : "refused";
+    if (volume.flag("cacheOnWrite")) {
+      return "cached";
+    }
+    return volume.flag("writable") ? "passed on" : "refused";
   }
 
   private static String bypass(long untilEpochMillis) {
@@ -228,11 +229,8 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
               .add("CHECK", one -> one.text("check"))
               .add("VERDICT", one -> one.text("verdict"))
               .add("FOUND", one -> one.text("message")));
-      ExitCode code = ExitCode.OK;
-      for (Json finding : findings) {
-        code = finding.text("verdict").equals("fail") ? ExitCode.READERS_AFFECTED : code;
-      }
-      return code.code();
+      boolean hasFailed = Json.textsOf(findings, "verdict").contains("fail");
+      return (hasFailed ? ExitCode.READERS_AFFECTED : ExitCode.OK).code();
     }
   }
 }

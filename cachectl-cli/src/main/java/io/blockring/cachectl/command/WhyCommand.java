@@ -50,8 +50,7 @@ final class WhyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure {
     if (blocks < 0 || blocks > MAX_BLOCKS) {
-      throw new CommandFailure(
-          ExitCode.USAGE, "--blocks is " + blocks + ", but must be from 0 to " + MAX_BLOCKS);
+      throw CommandFailure.mustBe("--blocks", blocks, "from 0 to " + MAX_BLOCKS);
     }
     Request request = Request.get("reads").with("path", path).with("client", client);
     invocation.print(invocation.client().ask(request), this::print);
@@ -74,8 +73,8 @@ final class WhyCommand implements Callable<Integer> {
     }
     report.texts("evidence").forEach(line -> out.println("  " + Human.oneLine(line)));
     for (Json node : report.objects("unanswered")) {
-      String reason =
-          node.text("reason").split(": ", 2)[0]; // The reason is cut before the details of gRPC.
+      // The reason is cut before the details of gRPC.
+      String reason = node.text("reason").split(": ", 2)[0];
       out.println("  No answer from " + node.text("node") + ": " + reason);
     }
     if (!report.text("nextStep").isEmpty()) {

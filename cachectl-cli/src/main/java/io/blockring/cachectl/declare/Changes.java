@@ -28,31 +28,22 @@ public final class Changes {
   }
 
   /**
-   * Checks a file and returns what it would change, without changing anything.
-   *
-   * @param file {@code -} for standard input
-   * @param isPruning whether to include what the owners declared earlier and the file no longer has
-   */
-  public static Changes wouldBe(
-      AdminClient client, String file, boolean isPruning, PrintStream warnings)
-      throws CommandFailure {
-    Changes changes = new Changes(client, Document.read(file, warnings));
-    changes.ask(true, isPruning);
-    return changes;
-  }
-
-  /**
    * Applies a file. Nothing is changed when any declaration is wrong. After an interruption, a
    * second run does the rest.
    *
-   * @param isPruning also removes what the owners declared and the file does not have
+   * @param file {@code -} for standard input
+   * @param isDryRun only checks the file, and returns what it would change
+   * @param isPruning also removes what the owners declared earlier and the file no longer has
    */
-  public static Changes of(AdminClient client, String file, boolean isPruning, PrintStream warnings)
+  public static Changes of(
+      AdminClient client, String file, boolean isDryRun, boolean isPruning, PrintStream warnings)
       throws CommandFailure {
     List<Document> documents = Document.read(file, warnings);
-    new Changes(client, documents).ask(true, false);
+    if (!isDryRun) {
+      new Changes(client, documents).ask(true, false);
+    }
     Changes changes = new Changes(client, documents);
-    changes.ask(false, isPruning);
+    changes.ask(isDryRun, isPruning);
     return changes;
   }
 
@@ -103,12 +94,7 @@ public final class Changes {
 
   /** Whether the cluster already matches the documents. */
   public boolean isNone() throws CommandFailure {
-    for (Json answer : answers) {
-      if (!answer.text("change").equals("unchanged")) {
-        return false;
-      }
-    }
-    return true;
+    return Json.textsOf(answers, "change").stream().allMatch("unchanged"::equals);
   }
 
   /** Prints each declaration with its changed keys. */

@@ -31,11 +31,6 @@ public final class Table {
     rows.add(Arrays.stream(cells).map(Human::oneLine).toArray(String[]::new));
   }
 
-  /** Whether it has titles only. */
-  public boolean isEmpty() {
-    return rows.size() == 1;
-  }
-
   /** Prints the titles and the rows. */
   public void print(PrintStream out) {
     print(out, rows);

@@ -5,12 +5,10 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/**
- * The option {@code --from}, which says whether names come from the listing index or from the
- * bucket.
- */
-final class NamesFrom {
+/** What {@code ls}, {@code find} and {@code du} share: a path, and where its names come from. */
+class Listing {
 
   /** The constants have the names that the admin API uses. */
   enum Place {
@@ -18,6 +16,9 @@ final class NamesFrom {
     index,
     bucket
   }
+
+  @Parameters(index = "0", paramLabel = "PATH", description = "/VOLUME or /VOLUME/DIRECTORY.")
+  String path = "";
 
   @Option(
       names = "--from",
@@ -28,6 +29,10 @@ final class NamesFrom {
   private Place place = Place.index;
 
   private boolean isPrinted;
+
+  String directory() {
+    return path.endsWith("/") ? path : path + "/";
+  }
 
   Request asked(Request request) {
     return request.with("from", place.name());
