@@ -49,7 +49,13 @@ class ArchitectureTest {
       Map.of(
           "ring", List.of(),
           "client", List.of("ring", "wire"),
-          "store", List.of("client.names", "client.flow", "client.units", "client.credentials"),
+          "store",
+              List.of(
+                  "client.names",
+                  "client.read.StoredBytes",
+                  "client.flow",
+                  "client.units",
+                  "client.credentials"),
           "origin", List.of("client", "ring"),
           "mirror", List.of("origin", "client", "ring", "wire"),
           "warmup", List.of("origin", "store.compression", "client", "ring", "wire"),

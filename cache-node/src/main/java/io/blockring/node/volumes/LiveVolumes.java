@@ -220,6 +220,7 @@ public final class LiveVolumes implements AutoCloseable {
   }
 
   @GuardedBy("this")
+  @SuppressWarnings("ReferenceEquality") // It asks whether the origin was opened anew.
   private void put(Volume volume) {
     Volume before = table.byName(volume.name());
     table.put(volume);

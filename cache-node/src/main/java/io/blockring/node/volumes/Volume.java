@@ -129,6 +129,7 @@ public final class Volume implements AutoCloseable {
   }
 
   /** Whether both volumes show the same bucket, or parts of it. */
+  @SuppressWarnings("ReferenceEquality") // Each provider exists once.
   public boolean sharesBucket(Volume other) {
     return location().provider() == other.location().provider()
         && location().bucket().equals(other.location().bucket())
