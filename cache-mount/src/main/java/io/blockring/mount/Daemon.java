@@ -15,6 +15,7 @@ import io.blockring.mount.kernel.ThisProcess;
 import io.blockring.mount.serve.BackingFiles;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
+import io.blockring.mount.serve.Timing;
 import io.blockring.ring.Ring;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -81,11 +82,7 @@ final class Daemon {
       if (!options.allowsOthers && options.ownership().userId() != ThisProcess.userId()) {
         warn("the user of --uid cannot enter " + target + " without --allow-other");
       }
-      log.info(
-          "mounted {} at {}, pid {}",
-          options.source().substring("blockring:".length()),
-          target,
-          ProcessHandle.current().pid());
+      log.info("mounted {} at {}, pid {}", options.path, target, ProcessHandle.current().pid());
       if (options.isInBackground) {
         System.out.println(Supervisor.READY);
       }
@@ -133,12 +130,13 @@ final class Daemon {
               .formatted(
                   options.volume(), cluster.volumes().stream().map(VolumeInfo::name).toList()));
     }
+    if (options.prefix().isEmpty()) {
+      return;
+    }
+    ReadScope scope = ReadScope.forReader(options.timeout.toMillis());
     try {
-      if (!options.prefix().isEmpty()
-          && cluster
-              .list(volume, options.prefix(), ListPage.ANY_NAME, "", 1, scope())
-              .entries()
-              .isEmpty()) {
+      ListPage first = cluster.list(volume, options.prefix(), ListPage.ANY_NAME, "", 1, scope);
+      if (first.entries().isEmpty()) {
         throw new MountFailure(
             MountFailure.NOT_FOUND,
             "/" + options.volume() + "/" + options.prefix() + ": no such directory");
@@ -151,15 +149,12 @@ final class Daemon {
     }
   }
 
-  private ReadScope scope() {
-    return ReadScope.forReader(options.timeout.toMillis());
-  }
-
   private FuseDevice mountDevice(Target target) throws MountFailure {
     try {
       FuseDevice device =
           state == null ? FuseDevice.open() : FuseDevice.inherit(Supervisor.DESCRIPTOR);
-      device.mount(options.source(), target.toString(), options.allowsOthers);
+      device.mount(
+          MountPoint.SOURCE_PREFIX + options.path, target.toString(), options.allowsOthers);
       device.handshake(MAX_READ_BYTES, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS);
       return device;
     } catch (SystemCallException e) {
@@ -175,7 +170,7 @@ final class Daemon {
       MountState.Mounted mounted,
       @Nullable BackingFiles backing)
       throws IOException {
-    FileSystem files = new FileSystem(cluster, settings(), backing);
+    FileSystem files = new FileSystem(cluster, settings(), backing, Timing.REAL);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
     while (channels.size() < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors())) {
       channels.add(device.another());

@@ -47,7 +47,7 @@ final class MountCommand implements Callable<Integer> {
   private void start() throws MountFailure, IOException, InterruptedException {
     List<String> forDaemons = new ArrayList<>(options.cluster.fillIn(System.getenv()));
     forDaemons.addAll(arguments.subList(1, arguments.size()));
-    Target target = Target.of(options.target());
+    Target target = Target.of(options.target);
     if (target.clear()) {
       System.out.println("a dead mount at " + target + " was taken away");
     }
@@ -68,7 +68,7 @@ final class MountCommand implements Callable<Integer> {
     } else if (state.isResumable()) {
       new Daemon(options, state).takeOver();
     } else {
-      new Daemon(options, state).mount(Target.of(options.target()));
+      new Daemon(options, state).mount(Target.of(options.target));
     }
   }
 }

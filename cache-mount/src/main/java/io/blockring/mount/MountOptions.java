@@ -21,13 +21,13 @@ final class MountOptions {
       index = "0",
       paramLabel = "PATH",
       description = "What to mount: /models, a directory below it as /models/sd, or / for all.")
-  private String path = "";
+  String path = "";
 
   @Parameters(
       index = "1",
       paramLabel = "DIRECTORY",
       description = "Where: a directory that exists.")
-  private Path target = Path.of("");
+  Path target = Path.of("");
 
   @Mixin final ClusterOptions cluster = new ClusterOptions();
   @Mixin final FileCacheOptions fileCache = new FileCacheOptions();
@@ -119,10 +119,6 @@ final class MountOptions {
   @Option(names = "--in-background", hidden = true)
   boolean isInBackground;
 
-  Path target() {
-    return target;
-  }
-
   /** Returns the name of the volume to mount; empty for all volumes. */
   String volume() {
     int slash = path.indexOf('/', 1);
@@ -134,11 +130,6 @@ final class MountOptions {
     int slash = path.indexOf('/', 1);
     String below = slash < 0 ? "" : path.substring(slash + 1);
     return below.isEmpty() || below.endsWith("/") ? below : below + "/";
-  }
-
-  /** Returns the source that the kernel's table of mounts shows. */
-  String source() {
-    return "blockring:" + path;
   }
 
   Ownership ownership() throws IOException {

@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.ThisProcess;
 import java.io.BufferedReader;
 import java.io.File;
@@ -53,7 +54,7 @@ record Supervisor(List<String> options, Target target) {
       boolean isOwnStatus = code >= MountFailure.USAGE && code <= MountFailure.CONFIG;
       throw new MountFailure(isOwnStatus ? code : MountFailure.INTERNAL, reason(log, before));
     }
-    String source = target.source().substring("blockring:".length());
+    String source = target.source().substring(MountPoint.SOURCE_PREFIX.length());
     System.out.printf(
         "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
   }

@@ -8,15 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** The directory on which a mount is made. Turns what is found there into messages for the user. */
-final class Target {
-  private final Path path;
-  private final MountPoint point;
-
-  private Target(Path path) {
-    this.path = path;
-    this.point = new MountPoint(path);
-  }
-
+record Target(MountPoint point) {
   /**
    * Resolves links only in the parent directories, because the directory itself may be a dead
    * mount.
@@ -30,14 +22,10 @@ final class Target {
     }
     try {
       Path real = above.toRealPath().resolve(name.toString());
-      return new Target(Files.isSymbolicLink(real) ? real.toRealPath() : real);
+      return new Target(new MountPoint(Files.isSymbolicLink(real) ? real.toRealPath() : real));
     } catch (IOException e) {
       throw new MountFailure(MountFailure.NOT_FOUND, absolute + ": no such directory", e);
     }
-  }
-
-  MountPoint point() {
-    return point;
   }
 
   MountPoint.State probe() throws MountFailure, InterruptedException {
@@ -66,15 +54,15 @@ final class Target {
           throw new MountFailure(
               MountFailure.CONFLICT,
               "%s is mounted at %s already; cachectl umount %s ends it"
-                  .formatted(source(), path, path));
+                  .formatted(source(), this, this));
       case SILENT ->
           throw new MountFailure(
               MountFailure.CONFLICT,
               "%s is mounted at %s and does not answer; cachectl umount --lazy %s takes it away"
-                  .formatted(source(), path, path));
+                  .formatted(source(), this, this));
       case FREE, STALE -> {
-        if (!Files.isDirectory(path)) {
-          throw new MountFailure(MountFailure.NOT_FOUND, path + ": no such directory");
+        if (!Files.isDirectory(point.target())) {
+          throw new MountFailure(MountFailure.NOT_FOUND, this + ": no such directory");
         }
       }
     }
@@ -117,6 +105,6 @@ final class Target {
 
   @Override
   public String toString() {
-    return path.toString();
+    return point.target().toString();
   }
 }

@@ -31,23 +31,19 @@ final class UmountCommand implements Callable<Integer> {
     Target target = Target.of(written);
     MountPoint.State state = target.probe();
     String source = target.source();
-    switch (state) {
-      case FREE ->
-          throw new MountFailure(
-              MountFailure.NOT_FOUND, "nothing of Blockring is mounted at " + target);
-      case STALE -> target.detach();
-      case ALIVE, SILENT -> {
-        if (isLazy) {
-          target.detach();
-        } else {
-          unmount(target);
-        }
-      }
+    if (state == MountPoint.State.FREE) {
+      throw new MountFailure(
+          MountFailure.NOT_FOUND, "nothing of Blockring is mounted at " + target);
+    }
+    if (isLazy || state == MountPoint.State.STALE) {
+      target.detach();
+    } else {
+      unmount(target);
     }
     System.out.println(
         "%s is no longer mounted at %s%s"
             .formatted(
-                source.substring("blockring:".length()),
+                source.substring(MountPoint.SOURCE_PREFIX.length()),
                 target,
                 state == MountPoint.State.STALE ? " (its process had died)" : ""));
     return 0;

@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -32,15 +32,11 @@ final class DiskCalls implements AutoCloseable {
   }
 
   /** The call's result; null when the call is late or was not started. */
-  <T> @Nullable T within(long millis, Callable<@Nullable T> call) {
-    try {
-      return isHanging() ? null : await(workers.submit(call), millis);
-    } catch (RejectedExecutionException e) {
+  <T> @Nullable T within(long millis, Callable<@Nullable T> work) {
+    FutureTask<@Nullable T> call = new FutureTask<@Nullable T>(work);
+    if (isHanging() || !workers.tryExecute(call)) {
       return null;
     }
-  }
-
-  private <T> @Nullable T await(Future<@Nullable T> call, long millis) {
     try {
       return call.get(millis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {

@@ -97,17 +97,14 @@ final class Fetcher implements AutoCloseable {
   private void prefetchUntilClosed(boolean followsReaders) {
     try {
       for (Job job = next(followsReaders); job != null; job = next(followsReaders)) {
-        if (!fetchAndRelease(job.cached(), job.block(), scopeAhead(deadline))) {
+        ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, deadline);
+        if (!fetchAndRelease(job.cached(), job.block(), scope)) {
           pause();
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  static ReadScope scopeAhead(Duration deadline) {
-    return ReadScope.of(TrafficClass.READ_AHEAD, deadline);
   }
 
   private synchronized void pause() throws InterruptedException {

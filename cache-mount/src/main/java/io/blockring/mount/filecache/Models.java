@@ -10,6 +10,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -77,7 +78,7 @@ final class Models implements AutoCloseable {
   }
 
   private void lookAt(OpenObject object) {
-    ReadScope scope = Fetcher.scopeAhead(deadline);
+    ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, deadline);
     try {
       List<String> next = following.getIfPresent(object.name());
       if (object.name().key().endsWith(INDEX)) {

@@ -80,15 +80,6 @@ public sealed interface FuseRequest {
   /** The last request of a mount. */
   record Destroy(Header header) implements FuseRequest {}
 
-  /** Anything that would change the file system. */
-  record Change(Header header) implements FuseRequest {}
-
-  /** An ioctl on a file. */
-  record DeviceControl(Header header) implements FuseRequest {}
-
-  /** Asks for the target of a symbolic link. A mount has none. */
-  record ReadLink(Header header) implements FuseRequest {}
-
-  /** A request that the kernel can handle itself. After one ENOSYS it does not ask again. */
-  record LeftToKernel(Header header) implements FuseRequest {}
+  /** A request that always gets the same error, such as one that would change something. */
+  record Unsupported(Header header, int errno) implements FuseRequest {}
 }

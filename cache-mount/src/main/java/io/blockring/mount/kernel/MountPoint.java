@@ -25,6 +25,9 @@ public record MountPoint(Path target) {
   /** The file system type of all Blockring mounts. */
   static final String TYPE = "fuse.blockring";
 
+  /** In the table of mounts, this stands before the path of the cluster that is mounted. */
+  public static final String SOURCE_PREFIX = "blockring:";
+
   /**
    * One mount.
    *
@@ -39,7 +42,7 @@ public record MountPoint(Path target) {
 
     /** The path of the cluster that a Blockring mount shows. */
     public Path path() {
-      return Path.of("/", source.replaceFirst("^blockring:", ""), root.replace(DELETED, ""));
+      return Path.of("/", source.replaceFirst("^" + SOURCE_PREFIX, ""), root.replace(DELETED, ""));
     }
 
     public boolean shows(Path path) {

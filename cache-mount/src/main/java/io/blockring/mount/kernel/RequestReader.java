@@ -16,11 +16,9 @@ final class RequestReader {
   static final int LOOKUP = 1;
   static final int FORGET = 2;
   static final int GETATTR = 3;
-  static final int SETATTR = 4;
   static final int READLINK = 5;
   static final int OPEN = 14;
   static final int READ = 15;
-  static final int WRITE = 16;
   static final int STATFS = 17;
   static final int RELEASE = 18;
   static final int GETXATTR = 22;
@@ -35,11 +33,11 @@ final class RequestReader {
   static final int READDIRPLUS = 44;
 
   /**
-   * SYMLINK, MKNOD, MKDIR, UNLINK, RMDIR, RENAME, LINK, SETXATTR, REMOVEXATTR, CREATE, FALLOCATE,
-   * RENAME2, COPY_FILE_RANGE, TMPFILE.
+   * SETATTR, SYMLINK, MKNOD, MKDIR, UNLINK, RMDIR, RENAME, LINK, WRITE, SETXATTR, REMOVEXATTR,
+   * CREATE, FALLOCATE, RENAME2, COPY_FILE_RANGE, TMPFILE.
    */
-  private static final List<Integer> OTHER_CHANGES =
-      List.of(6, 8, 9, 10, 11, 12, 13, 21, 24, 35, 43, 45, 47, 51);
+  private static final List<Integer> CHANGES =
+      List.of(4, 6, 8, 9, 10, 11, 12, 13, 16, 21, 24, 35, 43, 45, 47, 51);
 
   private RequestReader() {}
 
@@ -91,13 +89,16 @@ final class RequestReader {
       case STATFS -> new FuseRequest.StatFs(header);
       case INTERRUPT -> new FuseRequest.Interrupt(header, body.getLong(0));
       case DESTROY -> new FuseRequest.Destroy(header);
-      case SETATTR, WRITE -> new FuseRequest.Change(header);
-      case IOCTL -> new FuseRequest.DeviceControl(header);
-      case READLINK -> new FuseRequest.ReadLink(header);
-      default ->
-          OTHER_CHANGES.contains(opcode)
-              ? new FuseRequest.Change(header)
-              : new FuseRequest.LeftToKernel(header);
+      default -> new FuseRequest.Unsupported(header, refusal(opcode));
+    };
+  }
+
+  private static int refusal(int opcode) {
+    return switch (opcode) {
+      case IOCTL -> Errno.ENOTTY;
+      case READLINK -> Errno.EINVAL; // A mount has no symbolic links.
+      // After one ENOSYS, the kernel handles such requests itself.
+      default -> CHANGES.contains(opcode) ? Errno.EROFS : Errno.ENOSYS;
     };
   }
 

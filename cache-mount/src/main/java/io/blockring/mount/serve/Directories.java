@@ -79,7 +79,7 @@ final class Directories {
         given.add(
             asked.isWithEntries()
                 ? counted(directory, child, valid)
-                : shown(directory.attributesOf(child)));
+                : shown(directory.child(child).attributes()));
         names.add(
             child.name(), DirectoryStream.cookieAfter(position++, child.name()), given.getLast());
       }

@@ -21,20 +21,15 @@ final class ErrnoException extends Exception {
     this.errno = errno;
   }
 
-  private ErrnoException(int errno, ReadException cause) {
+  ErrnoException(ReadException cause) {
     super(cause.getMessage(), cause);
-    this.errno = errno;
-  }
-
-  static ErrnoException of(ReadException e) {
-    int errno =
-        switch (e.kind()) {
+    this.errno =
+        switch (cause.kind()) {
           case NOT_FOUND -> Errno.ENOENT;
           case CHANGED -> Errno.ESTALE;
           case DENIED, ARCHIVED -> Errno.EACCES;
           case THROTTLED, BUSY, UNAVAILABLE -> Errno.EIO;
         };
-    return new ErrnoException(errno, e);
   }
 
   int errno() {
@@ -72,7 +67,7 @@ final class ErrnoException extends Exception {
               case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
             };
         if (!mayHelp || !retry.pause(e.retryAfter())) {
-          throw of(e);
+          throw new ErrnoException(e);
         }
       }
     }

@@ -39,11 +39,8 @@ public final class FileSystem {
   /**
    * @param backing null for a mount without a file cache
    */
-  public FileSystem(Namespace cluster, Options settings, @Nullable BackingFiles backing) {
-    this(cluster, settings, backing, Timing.REAL);
-  }
-
-  FileSystem(Namespace cluster, Options settings, @Nullable BackingFiles backing, Timing timing) {
+  public FileSystem(
+      Namespace cluster, Options settings, @Nullable BackingFiles backing, Timing timing) {
     this.backing = backing;
     this.settings = settings;
     this.replies = new Replies(settings.owner());
@@ -78,10 +75,7 @@ public final class FileSystem {
           FuseRequest.StatFs _,
           FuseRequest.Interrupt _,
           FuseRequest.Destroy _,
-          FuseRequest.Change _,
-          FuseRequest.DeviceControl _,
-          FuseRequest.ReadLink _,
-          FuseRequest.LeftToKernel _ ->
+          FuseRequest.Unsupported _ ->
           true;
     };
   }
@@ -119,11 +113,8 @@ public final class FileSystem {
       }
       case FuseRequest.StatFs _ -> pending.answer(Replies.fileSystem());
       case FuseRequest.Destroy _ -> pending.answer();
-      case FuseRequest.Change _ -> pending.refuse(Errno.EROFS);
-      case FuseRequest.DeviceControl _ -> pending.refuse(Errno.ENOTTY);
-      case FuseRequest.ReadLink _ -> pending.refuse(Errno.EINVAL);
-      case FuseRequest.Init _, FuseRequest.Interrupt _, FuseRequest.LeftToKernel _ ->
-          pending.refuse(Errno.ENOSYS);
+      case FuseRequest.Unsupported asked -> pending.refuse(asked.errno());
+      case FuseRequest.Init _, FuseRequest.Interrupt _ -> pending.refuse(Errno.ENOSYS);
     }
   }
 

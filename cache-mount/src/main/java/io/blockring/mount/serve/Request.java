@@ -98,7 +98,7 @@ final class Request<T> {
         throw failure;
       }
       if (e.getCause() instanceof ReadException failure) {
-        throw ErrnoException.of(failure);
+        throw new ErrnoException(failure);
       }
       throw new IllegalStateException("the request for " + subject + " broke", e);
     } catch (TimeoutException e) {

@@ -91,7 +91,6 @@ final class SmallFiles {
       throws ErrnoException {
     Page page = pageOf(volume, file);
     if (page == null || file.stamp().size() == 0 || inodes.bound(file, volume) != null) {
-
       return null;
     }
     ObjectName name = new ObjectName(volume.id(), file.key());

@@ -9,6 +9,6 @@ import java.util.function.LongSupplier;
  * @param nanoTime the clock by which names expire
  * @param timeout after this time the bucket may hang, and a look-up tries its next source
  */
-record Timing(LongSupplier nanoTime, Duration timeout) {
-  static final Timing REAL = new Timing(System::nanoTime, Duration.ofSeconds(2));
+public record Timing(LongSupplier nanoTime, Duration timeout) {
+  public static final Timing REAL = new Timing(System::nanoTime, Duration.ofSeconds(2));
 }

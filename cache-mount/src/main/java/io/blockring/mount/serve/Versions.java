@@ -55,8 +55,9 @@ final class Versions {
   OpenObject resolve(VolumeInfo volume, String key, Namespace.Intent intent, ReadScope scope)
       throws ReadException {
     Page page = listings.before(volume, key);
-    if (page != null) {
-      OpenObject last = asListed(volume, key, page.stampOf(key));
+    Stamp stamp = page == null ? null : page.stampOf(key);
+    if (page != null && stamp != null) {
+      OpenObject last = asListed(volume, key, stamp);
       if (last != null) {
         cluster.noteLastKnown(last, page.asOfNanos());
       }
@@ -110,12 +111,12 @@ final class Versions {
     return replaced.getIfPresent(new ObjectName(volume.id(), key)) != null;
   }
 
-  private @Nullable OpenObject asListed(VolumeInfo volume, String key, @Nullable Stamp stamp) {
+  private @Nullable OpenObject asListed(VolumeInfo volume, String key, Stamp stamp) {
     Resolved last = lastResolved.get(volume.id());
-    Identity identity = stamp == null ? null : stamp.identity();
-    boolean isKindOfOpens = identity != null && last != null && identity.kind() == last.kind();
-    return stamp == null || identity == null || !isKindOfOpens || isReplaced(volume, key)
-        ? null
-        : stamp.object(volume, key, identity);
+    Identity identity = stamp.identity();
+    if (identity == null || last == null || identity.kind() != last.kind()) {
+      return null;
+    }
+    return isReplaced(volume, key) ? null : stamp.object(volume, key, identity);
   }
 }

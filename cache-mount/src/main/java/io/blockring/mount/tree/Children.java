@@ -97,10 +97,5 @@ public final class Children {
    *
    * @param stamp null for a directory
    */
-  public record Child(String name, @Nullable Stamp stamp) {
-
-    public boolean isDirectory() {
-      return stamp == null;
-    }
-  }
+  public record Child(String name, @Nullable Stamp stamp) {}
 }

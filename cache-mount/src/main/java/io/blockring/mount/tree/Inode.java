@@ -31,16 +31,16 @@ public sealed interface Inode {
       return new Attributes(number(volume, prefix), true, 0, 0);
     }
 
-    /** Returns what {@code stat} and listings show for a name in this directory. */
-    public Attributes attributesOf(Children.Child child) {
+    /** Returns what a name in this directory stands for. The id is 0 until a table gives one. */
+    public Inode child(Children.Child child) {
+      if (isListOfVolumes()) {
+        return new Directory(0, child.name(), "");
+      }
       Stamp stamp = child.stamp();
       String path = prefix + child.name();
-      if (isListOfVolumes()) {
-        return new Attributes(number(child.name(), ""), true, 0, 0);
-      }
       return stamp == null
-          ? new Attributes(number(volume, path + "/"), true, 0, 0)
-          : File.attributes(volume, path, stamp);
+          ? new Directory(0, volume, path + "/")
+          : new File(0, volume, path, stamp);
     }
   }
 
@@ -49,13 +49,8 @@ public sealed interface Inode {
 
     @Override
     public Attributes attributes() {
-      return attributes(volume, key, stamp);
-    }
-
-    private static Attributes attributes(String volume, String key, Stamp stamp) {
       long number =
-          Inode.number(
-              volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
+          number(volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
       return new Attributes(number, false, stamp.size(), stamp.modifiedEpochMillis());
     }
   }

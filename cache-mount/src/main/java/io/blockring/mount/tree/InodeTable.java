@@ -90,13 +90,11 @@ public final class InodeTable {
 
   /** Returns the inode of a name in a directory, and counts one more look-up of it. */
   public Inode lookUp(Inode.Directory parent, Children.Child child) {
-    Stamp stamp = child.stamp();
-    if (parent.isListOfVolumes()) {
-      return lookUp(child.name(), "", OF_DIRECTORY);
-    }
-    return stamp == null
-        ? lookUp(parent.volume(), parent.prefix() + child.name() + "/", OF_DIRECTORY)
-        : lookUp(parent.volume(), parent.prefix() + child.name(), stamp);
+    return switch (parent.child(child)) {
+      case Inode.Directory directory ->
+          lookUp(directory.volume(), directory.prefix(), OF_DIRECTORY);
+      case Inode.File file -> lookUp(file.volume(), file.key(), file.stamp());
+    };
   }
 
   private synchronized Inode lookUp(String volume, String key, Stamp stamp) {

@@ -62,12 +62,17 @@ class ProtocolTest {
   @Test
   void whatever_changes_something_is_a_change_and_the_unknown_is_left_to_the_kernel() {
     for (int opcode : List.of(4, 6, 8, 9, 10, 11, 12, 13, 16, 21, 24, 35, 43, 45, 47, 51)) {
-      assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(FuseRequest.Change.class);
+      assertThat(refusal(opcode)).isEqualTo(Errno.EROFS);
     }
     for (int opcode : List.of(20, 23, 25, 31, 34, 40, 46, 50, 52, 99)) {
-      assertThat(RequestReader.read(message(opcode, 64)))
-          .isInstanceOf(FuseRequest.LeftToKernel.class);
+      assertThat(refusal(opcode)).isEqualTo(Errno.ENOSYS);
     }
+    assertThat(refusal(RequestReader.IOCTL)).isEqualTo(Errno.ENOTTY);
+    assertThat(refusal(RequestReader.READLINK)).isEqualTo(Errno.EINVAL);
+  }
+
+  private static int refusal(int opcode) {
+    return ((FuseRequest.Unsupported) RequestReader.read(message(opcode, 64))).errno();
   }
 
   @Test

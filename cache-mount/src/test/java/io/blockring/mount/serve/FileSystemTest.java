@@ -255,14 +255,10 @@ class FileSystemTest {
 
   @Test
   void changes_are_refused_and_what_the_kernel_does_better_is_left_to_it() throws Exception {
-    assertThat(kernel.ask(new FuseRequest.Change(kernel.header(ROOT))).errno())
-        .isEqualTo(Errno.EROFS);
-    assertThat(kernel.ask(new FuseRequest.LeftToKernel(kernel.header(ROOT))).errno())
-        .isEqualTo(Errno.ENOSYS);
-    assertThat(kernel.ask(new FuseRequest.DeviceControl(kernel.header(ROOT))).errno())
-        .isEqualTo(Errno.ENOTTY);
-    assertThat(kernel.ask(new FuseRequest.ReadLink(kernel.header(ROOT))).errno())
-        .isEqualTo(Errno.EINVAL);
+    for (int errno : List.of(Errno.EROFS, Errno.ENOSYS, Errno.ENOTTY, Errno.EINVAL)) {
+      assertThat(kernel.ask(new FuseRequest.Unsupported(kernel.header(ROOT), errno)).errno())
+          .isEqualTo(errno);
+    }
     assertThat(kernel.open(ROOT).errno()).isEqualTo(Errno.EISDIR);
     assertThat(kernel.ask(new FuseRequest.StatFs(kernel.header(ROOT))).bytes().getInt(44))
         .isEqualTo(255);

@@ -19,7 +19,7 @@ class ChildrenTest {
 
   private static List<String> shown(Children children, ListPage page) {
     return children.of(page.entries()).stream()
-        .map(child -> child.name() + (child.isDirectory() ? "/" : ""))
+        .map(child -> child.name() + (child.stamp() == null ? "/" : ""))
         .toList();
   }
 

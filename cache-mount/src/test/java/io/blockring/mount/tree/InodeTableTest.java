@@ -39,7 +39,7 @@ class InodeTableTest {
     other.lookUp(root, new Child("b", FIRST));
     assertThat(other.lookUp(root, new Child("a", FIRST)).attributes())
         .isEqualTo(inode.attributes());
-    assertThat(root.attributesOf(new Child("a", FIRST))).isEqualTo(inode.attributes());
+    assertThat(root.child(new Child("a", FIRST)).attributes()).isEqualTo(inode.attributes());
   }
 
   @Test
