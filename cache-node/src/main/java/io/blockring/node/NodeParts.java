@@ -147,7 +147,7 @@ final class NodeParts {
     store = closing(LocalStore.open(withDeclared));
     buffers = new ByteBudget(memoryPlan.inFlightBytes(), largestBlock);
     memory = new MemoryTier(memoryPlan.keptBytes(), (int) settings.memory().segment().bytes());
-    background = new Background(settings.limits().threads(Pool.BACKGROUND)).threads();
+    background = Background.threads(settings.limits().threads(Pool.BACKGROUND));
 
     // Know the other members.
     control = closing(new MemberClient(security.credentials(), settings.timeouts().peer()));

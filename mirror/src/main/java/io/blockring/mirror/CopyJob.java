@@ -4,6 +4,8 @@ import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.Version;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -30,7 +32,7 @@ final class CopyJob {
   /** Each worker keeps a part in memory. An object that needs larger parts is not copied. */
   private static final long MAX_PART_BYTES = 64L << 20;
 
-  private final SourceReads source;
+  private final Replicator.Source source;
   private final Copies own;
   private final TokenBucket rate;
   private final Duration callTimeout;
@@ -41,7 +43,7 @@ final class CopyJob {
    * @param onBytes receives the size of each stored part
    */
   CopyJob(
-      SourceReads source,
+      Replicator.Source source,
       Copies own,
       TokenBucket rate,
       Duration callTimeout,
@@ -59,7 +61,8 @@ final class CopyJob {
    * @return the number of bytes that were stored; 0 when there was nothing to do
    */
   long copy(String key) throws ReadException, OriginException, InterruptedException, IOException {
-    OpenObject object = source.open(key, scope());
+    // This fetches no bytes. They come block by block, from the nearest tier that has them.
+    OpenObject object = source.cluster().open(source.volume(), key, Namespace.Intent.STAT, scope());
     Version version = object.version();
     if (version == null) {
       throw new IOException(
@@ -113,14 +116,14 @@ final class CopyJob {
   }
 
   private ByteBuffer read(OpenObject object, long offset, int length)
-      throws ReadException, InterruptedException {
+      throws ReadException, InterruptedException, IOException {
     rate.await(length);
     if (part.capacity() < length) {
       part = ByteBuffer.allocate(length);
     }
     part.clear().limit(length);
     if (length > 0) {
-      source.read(object, offset, part, scope());
+      source.cluster().read(object, offset, length, new ByteSink.IntoBuffer(part), scope());
     }
     return part.flip();
   }
@@ -144,12 +147,12 @@ final class CopyJob {
           "%s: %d bytes are more than %d parts of %d bytes, it is not copied"
               .formatted(key, size, MAX_PARTS, MAX_PART_BYTES));
     }
-    long least = (size + MAX_PARTS - 1) / MAX_PARTS;
-    return (int) Math.max(PART, (least + (1 << 20) - 1) >> 20 << 20);
+    long least = Math.ceilDiv(size, MAX_PARTS);
+    return (int) Math.max(PART, Math.ceilDiv(least, 1 << 20) << 20);
   }
 
   private ReadScope scope() {
-    return new ReadScope(ReadScope.newTraceId(), TrafficClass.MIRROR, deadline());
+    return ReadScope.of(TrafficClass.MIRROR, callTimeout);
   }
 
   private long deadline() {

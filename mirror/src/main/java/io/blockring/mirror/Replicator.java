@@ -5,9 +5,12 @@ import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.origin.Copies;
+import io.blockring.origin.Origin;
 import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.MirrorStatus.Copied;
 import io.blockring.wire.v1.MirrorStatus.Lag;
@@ -42,8 +45,14 @@ public final class Replicator implements AutoCloseable {
   public record Limits(
       long bytesPerSecond, Duration interval, Duration settling, Duration callTimeout) {}
 
+  /**
+   * The source region. Names come from its bucket. Versions and bytes come through the cluster, so
+   * that a block crosses the link once for readers and replicator together.
+   */
+  public record Source(Origin origin, Namespace cluster, VolumeInfo volume) {}
+
   private final String volume;
-  private final SourceReads source;
+  private final Source source;
   private final Copies own;
   private final Limits limits;
   private final BooleanSupplier isRunner;
@@ -59,20 +68,18 @@ public final class Replicator implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
-   * @param volume the volume's name, for messages
    * @param own the mirror's bucket, with timeouts for large requests; the replicator closes it
    * @param isRunner whether this node is the one that copies now
    * @param listener receives a report, at least with every change of state
    */
   public Replicator(
-      String volume,
       String node,
-      SourceReads source,
+      Source source,
       Copies own,
       Limits limits,
       BooleanSupplier isRunner,
       Consumer<MirrorStatus> listener) {
-    this.volume = volume;
+    this.volume = source.volume().name();
     this.source = source;
     this.own = own;
     this.limits = limits;
@@ -108,12 +115,9 @@ public final class Replicator implements AutoCloseable {
     try {
       progress.comparing();
       publish();
-      BucketDiff.Walk walk = comparison.walk();
-      for (ListPage.Entry object; !isClosed && (object = walk.next()) != null; ) {
-        progress.lacks(object);
-      }
-      progress.compared();
-      if (progress.report().getLag().getObjects() > 0) {
+      Lag lag = compare();
+      progress.compared(lag);
+      if (lag.getObjects() > 0) {
         progress.copying();
         publish();
         copyAll();
@@ -127,6 +131,20 @@ public final class Replicator implements AutoCloseable {
       log.error("mirror of {}: a run broke; tried again in {}", volume, limits.interval(), e);
     }
     publish();
+  }
+
+  /** Walks both buckets, and counts what is missing. */
+  private Lag compare() throws OriginException {
+    Lag.Builder lag = Lag.newBuilder();
+    BucketDiff.Walk walk = comparison.walk();
+    for (ListPage.Entry object; !isClosed && (object = walk.next()) != null; ) {
+      long written = object.lastModifiedEpochMillis();
+      long oldest = lag.getOldestEpochMillis();
+      lag.setObjects(lag.getObjects() + 1);
+      lag.setBytes(lag.getBytes() + object.size());
+      lag.setOldestEpochMillis(oldest == 0 ? written : Math.min(oldest, written));
+    }
+    return lag.build();
   }
 
   /** Walks both buckets again. Each worker takes the next missing object from that walk. */
@@ -188,9 +206,6 @@ public final class Replicator implements AutoCloseable {
     private final Copied.Builder copied = Copied.newBuilder();
 
     @GuardedBy("this")
-    private final Lag.Builder found = Lag.newBuilder(); // The running comparison counts here.
-
-    @GuardedBy("this")
     private long copyingSinceNanos;
 
     @GuardedBy("this")
@@ -202,18 +217,9 @@ public final class Replicator implements AutoCloseable {
 
     synchronized void comparing() {
       status.setState(State.COMPARING);
-      found.clear();
     }
 
-    synchronized void lacks(ListPage.Entry object) {
-      found.setObjects(found.getObjects() + 1);
-      found.setBytes(found.getBytes() + object.size());
-      long written = object.lastModifiedEpochMillis();
-      long oldest = found.getOldestEpochMillis();
-      found.setOldestEpochMillis(oldest == 0 ? written : Math.min(oldest, written));
-    }
-
-    synchronized void compared() {
+    synchronized void compared(Lag found) {
       status.setLag(found).setComparedEpochMillis(System.currentTimeMillis()).clearTrouble();
     }
 

@@ -44,9 +44,8 @@ class ReplicatorTest {
   private final Reads reads = new Reads();
   private final Replicator replicator =
       new Replicator(
-          "models",
           "gpu-01",
-          new SourceReads(source, reads, reads.volume),
+          new Replicator.Source(source, reads, reads.volume),
           bucket.copies(),
           new Replicator.Limits(
               1L << 40, Duration.ofDays(1), Duration.ZERO, Duration.ofSeconds(10)),

@@ -8,7 +8,6 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
 import io.blockring.mirror.LocalBucket;
 import io.blockring.mirror.Replicator;
-import io.blockring.mirror.SourceReads;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.cluster.state.ClusterState;
@@ -108,9 +107,8 @@ public final class Mirrors implements AutoCloseable {
     VolumeSettings settings = volume.settings();
     RecordKey key = key(volume);
     return new Replicator(
-        volume.name(),
         cluster.view().selfId(),
-        new SourceReads(volume.origin(), namespace, volume.info()),
+        new Replicator.Source(volume.origin(), namespace, volume.info()),
         writer,
         new Replicator.Limits(
             settings.mirror().rate().bytes(),

@@ -27,18 +27,15 @@ public final class Background {
   /** This gives a thread a tenth of the usual weight. */
   private static final int NICE = 10;
 
-  private final ThreadFactory threads;
+  private Background() {}
 
   /**
+   * Returns a factory with carriers of its own. It is safe for many threads.
+   *
    * @param carriers the most threads that run at the same time
    */
-  public Background(int carriers) {
-    this.threads = builder(carriers).name("background-", 0).factory();
-  }
-
-  /** Safe for many threads. */
-  public ThreadFactory threads() {
-    return threads;
+  public static ThreadFactory threads(int carriers) {
+    return builder(carriers).name("background-", 0).factory();
   }
 
   private static Thread.Builder.OfVirtual builder(int carriers) {

@@ -339,9 +339,7 @@ public record OwnerClient(
     for (int index : ask(member, address -> control.heldObjects(address, versions, scope))) {
       held.set(index);
     }
-    held.clear(
-        versions.size(), Math.max(versions.size(), held.length())); // A member may name too many.
-    return held;
+    return held.get(0, versions.size()); // A member may name too many.
   }
 
   /** A call to a member's control port. */
@@ -376,13 +374,10 @@ public record OwnerClient(
     return new ReadException(kind, member + ": " + e.getMessage(), Duration.ZERO, e);
   }
 
-  private ControlAddress address(String id) throws ControlException {
+  private ControlAddress address(String id) throws ReadException {
     Member member = cluster.view().member(id).orElse(null);
     if (member == null) {
-      throw new ControlException(
-          ControlException.Kind.UNAVAILABLE,
-          "member " + id + " left",
-          new IllegalStateException("no record"));
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, id + ": member " + id + " left");
     }
     return member.control();
   }

@@ -217,7 +217,7 @@ public final class Warmups implements AutoCloseable {
               .setBytes(WarmupAmount.getDefaultInstance())
               .build();
     } else if (!WarmSets.isEnd(last.getState())) {
-      last = progress(entry, last, running.computeIfAbsent(last.getNode(), this::running));
+      last = progress(entry, last, running);
     } else {
       lastHeard.remove(entry.id());
       last = Objects.requireNonNullElse(lastEnd(entry), last);
@@ -229,12 +229,14 @@ public final class Warmups implements AutoCloseable {
    * Returns the progress of a run. If its runner is alive but does not answer in time, its last
    * answer is shown. If its runner is away, the run waits for another.
    */
-  private Warmup progress(WarmSetEntry entry, Warmup begun, List<Warmup> running) {
-    if (cluster.view().member(begun.getNode()).filter(Member::isAlive).isEmpty()) {
+  private Warmup progress(WarmSetEntry entry, Warmup begun, Map<String, List<Warmup>> running) {
+    Member member = cluster.view().member(begun.getNode()).orElse(null);
+    if (member == null || !member.isAlive()) {
       return begun.toBuilder().setState(State.WAITING).build();
     }
+    List<Warmup> runs = running.computeIfAbsent(member.id(), _ -> running(member));
     Warmup now =
-        Stream.concat(running.stream(), Stream.ofNullable(lastHeard.get(entry.id())))
+        Stream.concat(runs.stream(), Stream.ofNullable(lastHeard.get(entry.id())))
             .filter(run -> run.getSet().equals(entry.set()))
             .filter(run -> run.getStartedEpochMillis() == begun.getStartedEpochMillis())
             .findFirst()
@@ -266,11 +268,7 @@ public final class Warmups implements AutoCloseable {
   }
 
   /** Returns the runs of a member; an empty list if it does not answer. */
-  private List<Warmup> running(String node) {
-    Member member = cluster.view().member(node).orElse(null);
-    if (member == null || !member.isAlive()) {
-      return List.of();
-    }
+  private List<Warmup> running(Member member) {
     if (member.isSelf()) {
       return runningHere();
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadFactory;
 import org.junit.jupiter.api.Test;
 
 class BackgroundTest {
-  private final ThreadFactory background = new Background(1).threads();
+  private final ThreadFactory background = Background.threads(1);
 
   /** The nice value of the thread that carries this one. */
   private static int nice() throws Exception {
