@@ -45,6 +45,7 @@ final class BlockTable {
   private final FingerprintMap map = new FingerprintMap(this::fingerprintOf);
   private final Eviction eviction;
   private final Tenants tenants;
+  private final StoreCounters counters;
 
   /** The regions that new small blocks go to, by {@link #regionIndex}. */
   private final int[] openRegions = new int[2 * Eviction.MAX_SHARES];
@@ -54,24 +55,15 @@ final class BlockTable {
   /** The capacity, or less when the file system cannot give that much. */
   private long limitBytes;
 
-  private int largeBlocks;
+  private int blocks;
   private boolean isClosed;
 
-  // These counts are in the bytes that readers see.
+  /** The size of all blocks as readers see them. */
   @GuardedBy("this")
   long bytes;
 
   @GuardedBy("this")
   long copyBlocks;
-
-  @GuardedBy("this")
-  long evictedBlocks;
-
-  @GuardedBy("this")
-  long evictedBytes;
-
-  @GuardedBy("this")
-  long expiredBlocks;
 
   BlockTable(
       long capacityBytes,
@@ -79,6 +71,7 @@ final class BlockTable {
       int maxBlocks,
       double copyFraction,
       Tenants tenants,
+      StoreCounters counters,
       Consumer<IndexRecord> changes) {
     int extentRoom = ExtentFiles.room(extentBytes, extentBytes);
     int fullExtents = (int) (capacityBytes / extentRoom);
@@ -88,6 +81,7 @@ final class BlockTable {
     this.maxBlocks = maxBlocks;
     this.changes = changes;
     this.tenants = tenants;
+    this.counters = counters;
     this.eviction =
         new Eviction(fullExtents, extentRoom, tenants.shares(), copyFraction, this::identity);
     this.extents = new ExtentTable(fullExtents, extentBytes, eviction::growTo);
@@ -100,7 +94,7 @@ final class BlockTable {
   }
 
   synchronized int blocks() {
-    return largeBlocks + small.count();
+    return blocks;
   }
 
   /** The room taken on the SSD, reservations included. */
@@ -114,7 +108,7 @@ final class BlockTable {
         0,
         Math.min(
             limitBytes - usedBytes(),
-            (long) (maxBlocks - blocks()) * ExtentFiles.room(extentBytes, extentBytes)));
+            (long) (maxBlocks - blocks) * ExtentFiles.room(extentBytes, extentBytes)));
   }
 
   /** See {@link BlockStore#roomFor}. */
@@ -318,7 +312,7 @@ final class BlockTable {
   /** The index record of a resident block. */
   private IndexRecord record(long fingerprint, Place place, boolean isCopy) {
     int share = eviction.share(place.extent());
-    int filled = tenants.filledSeconds(share, eviction.mark(place.extent()));
+    int filled = tenants.filledSeconds(tenants.ttl(share), eviction.mark(place.extent()));
     int regionBytes = place.isSmall() ? extents.room(place.extent()) : 0;
     return IndexRecord.added(fingerprint, place, regionBytes, isCopy, tenants.tag(share), filled);
   }
@@ -334,9 +328,9 @@ final class BlockTable {
       return 0;
     }
     int end = (int) Math.min((long) firstExtent + most, extents.highWater());
-    long expiredBefore = expiredBlocks;
+    int blocksBefore = blocks;
     for (int extent = firstExtent; extent < end; extent++) {
-      if (expiredBlocks - expiredBefore >= EXPIRED_PER_BATCH) {
+      if (blocksBefore - blocks >= EXPIRED_PER_BATCH) {
         return extent;
       }
       if (isFilled(extent) && tenants.isExpired(eviction.share(extent), eviction.mark(extent))) {
@@ -578,19 +572,16 @@ final class BlockTable {
   /** Current readers of the extent finish; the extent is free after them. */
   @GuardedBy("this")
   private void expire(int extent) {
-    int before = blocks();
+    int before = blocks;
     if (extents.state(extent) == State.REGION) {
-      if (isOpen(extent)) {
-        Arrays.setAll(
-            openRegions, i -> openRegions[i] == extent ? ExtentTable.NONE : openRegions[i]);
-      }
+      Arrays.setAll(openRegions, i -> openRegions[i] == extent ? ExtentTable.NONE : openRegions[i]);
       forget(extent);
       changes.accept(IndexRecord.freed(extent));
     } else {
       empty(extent);
       extents.setState(extent, State.DYING);
     }
-    expiredBlocks += before - blocks();
+    counters.expiredBlocks.add(before - blocks);
     settle(extent);
   }
 
@@ -643,7 +634,7 @@ final class BlockTable {
       // A store above its limit only stops growing here. Upkeep shrinks it.
       boolean isFull =
           extents.usedBytes() + room > Math.max(limitBytes, before)
-              || blocks() >= maxBlocks
+              || blocks >= maxBlocks
               || (needsExtent && !extents.hasEmpty());
       // A share above a lowered ceiling gives twice what it takes.
       boolean mustGive =
@@ -678,12 +669,12 @@ final class BlockTable {
     if (extent == Eviction.NONE) {
       return false;
     }
-    int blocksBefore = blocks();
+    int blocksBefore = blocks;
     long bytesBefore = bytes;
     empty(extent);
     extents.giveBack(extent, true);
-    evictedBlocks += blocksBefore - blocks();
-    evictedBytes += bytesBefore - bytes;
+    counters.evictedBlocks.add(blocksBefore - blocks);
+    counters.evictedBytes.add(bytesBefore - bytes);
     return true;
   }
 
@@ -714,7 +705,7 @@ final class BlockTable {
     if (extents.state(extent) == State.BLOCK) {
       map.remove(extents.word(extent));
       bytes -= extents.length(extent);
-      largeBlocks--;
+      blocks--;
       copyBlocks -= eviction.isCopy(extent) ? 1 : 0;
     } else {
       int entry = extents.first(extent);
@@ -730,6 +721,7 @@ final class BlockTable {
   @GuardedBy("this")
   private void forgetSmall(int entry, int extent) {
     map.remove(small.fingerprint(entry));
+    blocks--;
     bytes -= small.place(entry).length();
     if (small.isCopy(entry)) {
       copyBlocks--;
@@ -752,9 +744,9 @@ final class BlockTable {
     } else {
       extents.setState(extent, State.BLOCK);
       extents.setWord(extent, fingerprint);
-      largeBlocks++;
       map.put(fingerprint, extent + 1);
     }
+    blocks++;
     bytes += place.length();
     copyBlocks += isCopy ? 1 : 0;
   }
@@ -803,7 +795,7 @@ final class BlockTable {
     } else if (known != null) {
       restoreEmpty(known.extent());
     }
-    if (blocks() >= maxBlocks) {
+    if (blocks >= maxBlocks) {
       return;
     }
     int extent = place.extent();

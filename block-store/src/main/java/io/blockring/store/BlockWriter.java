@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Takes room on a disk for blocks, and puts them there on the disk's write threads. Safe for many
- * threads; what is counted here is guarded by the table's monitor.
+ * threads.
  */
 final class BlockWriter {
 
@@ -50,13 +50,8 @@ final class BlockWriter {
   /** Each write thread's buffer for compressing, allocated on first use. */
   private final ThreadLocal<ByteBuffer> packingRoom;
 
-  /** The regions that are being filled, by {@link BlockTable#regionIndex}. */
+  /** The open regions, by {@link BlockTable#regionIndex}. The table's monitor guards them. */
   private final @Nullable Region[] openRegions = new Region[2 * Eviction.MAX_SHARES];
-
-  long refusedBlocks;
-  long writtenBytes;
-  long packedBytes;
-  long packedFromBytes;
 
   BlockWriter(Disk disk) {
     this.disk = disk;
@@ -69,7 +64,7 @@ final class BlockWriter {
   BlockStore.@Nullable Reservation reserve(Incoming block) {
     synchronized (table) {
       if (table.isClosed() || isBehind() || (block.isCopy && isHalfBusy())) {
-        refusedBlocks++;
+        disk.counters.refusedBlocks.increment();
         return null;
       }
       // The size of a block that may be compressed is known only after compressing it.
@@ -91,7 +86,7 @@ final class BlockWriter {
   /** Copies arrive at network speed. They leave half of the disk's backlog to owned blocks. */
   private boolean isHalfBusy() {
     return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes() / 2
-        || disk.threads.queued() > disk.settings.queueBound() / 2;
+        || disk.queuedTasks() > disk.settings.queueBound() / 2;
   }
 
   /** Whether so many bytes wait for their flush that new blocks are refused. */
@@ -131,7 +126,7 @@ final class BlockWriter {
             refuse(room, false);
             isKept.complete(false);
           };
-      if (!disk.threads.tryWrite(() -> write(block, isKept), refused)) {
+      if (!disk.writers.tryRun(() -> write(block, isKept), refused)) {
         refused.run();
       }
       return isKept;
@@ -185,7 +180,7 @@ final class BlockWriter {
     synchronized (table) {
       Place place = table.take(block.share, block.isCopy, block.length, storedBytes);
       if (place == null) {
-        refusedBlocks++;
+        disk.counters.refusedBlocks.increment();
         return null;
       }
       return new Room(place, regionOf(place, BlockTable.regionIndex(block.share, block.isCopy)));
@@ -261,10 +256,10 @@ final class BlockWriter {
       }
       table.publish(block.fingerprint, place, block.share, block.isCopy);
       disk.commits.written(block.fingerprint, place);
-      writtenBytes += storedBytes;
+      disk.counters.writtenBytes.add(storedBytes);
       if (place.encoding() == Encoding.LZ4) {
-        packedBytes += storedBytes;
-        packedFromBytes += place.length();
+        disk.counters.packedBytes.add(storedBytes);
+        disk.counters.packedFromBytes.add(place.length());
       }
       disk.upkeep.wakeIfDue();
       return true;
@@ -273,11 +268,9 @@ final class BlockWriter {
 
   /** Counts a block that is not kept, and gives its room back if it had some. */
   private void refuse(@Nullable Room room, boolean isWritten) {
-    synchronized (table) {
-      refusedBlocks++;
-      if (room != null) {
-        table.abandon(room.place, isWritten);
-      }
+    disk.counters.refusedBlocks.increment();
+    if (room != null) {
+      table.abandon(room.place, isWritten);
     }
   }
 }

@@ -1,13 +1,12 @@
 package io.blockring.store;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
-import io.blockring.store.disk.DiskExecutor;
+import io.blockring.store.disk.DiskQueue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
@@ -32,6 +31,7 @@ final class Disk implements AutoCloseable {
   private static final Duration CLOSE_TIMEOUT_IN_TROUBLE = Duration.ofSeconds(1);
 
   final StoreSettings settings;
+  final StoreCounters counters;
   final Directory directory;
   final Capacity capacity;
 
@@ -41,7 +41,10 @@ final class Disk implements AutoCloseable {
   final GroupCommit commits;
   final ExtentFiles files;
 
-  final DiskExecutor threads;
+  // Reads and writes have their own threads, so that neither starves the other.
+  final DiskQueue readers;
+  final DiskQueue writers;
+
   final DiskHealth health;
   final DiskWatch watch;
   final ScratchBuffers buffers = new ScratchBuffers();
@@ -59,9 +62,6 @@ final class Disk implements AutoCloseable {
   /** Whether the files are closed. Only the closing thread uses this field. */
   private boolean isLeft;
 
-  @GuardedBy("table")
-  private long corruptBlocks;
-
   /**
    * Reads the index of a directory.
    *
@@ -72,6 +72,7 @@ final class Disk implements AutoCloseable {
   Disk(
       DiskSettings disk,
       StoreSettings settings,
+      StoreCounters counters,
       Directory directory,
       FileStore fileStore,
       LongSupplier nanoTime,
@@ -79,6 +80,7 @@ final class Disk implements AutoCloseable {
       throws IOException {
     int extentBytes = settings.extentBytes();
     this.settings = settings;
+    this.counters = counters;
     this.volumes = settings.volumes();
     this.directory = directory;
     this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
@@ -99,6 +101,7 @@ final class Disk implements AutoCloseable {
             capacity.maxBlocks(),
             settings.localCopies(),
             tenants,
+            counters,
             this::changed);
     table.expect(IndexLog.maxBlocks(directory));
     this.log = IndexLog.open(directory, format, table, table::restore);
@@ -106,9 +109,8 @@ final class Disk implements AutoCloseable {
     table.restored();
     files.open(table.highWater());
     this.commits = new GroupCommit(table, files, log);
-    this.threads =
-        new DiskExecutor(
-            name, settings.readThreads(), settings.writeThreads(), settings.queueBound());
+    this.readers = new DiskQueue(name + "-read-", settings.readThreads(), settings.queueBound());
+    this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), settings.queueBound());
     this.watch = new DiskWatch(this);
     this.writer = new BlockWriter(this);
     this.pins = new DiskPins(this);
@@ -124,13 +126,18 @@ final class Disk implements AutoCloseable {
    * @param name the prefix of the names of the disk's threads
    * @param nanoTime a monotonic clock
    */
-  static Disk open(DiskSettings disk, StoreSettings settings, String name, LongSupplier nanoTime)
+  static Disk open(
+      DiskSettings disk,
+      StoreSettings settings,
+      StoreCounters counters,
+      String name,
+      LongSupplier nanoTime)
       throws IOException {
     long start = System.nanoTime();
     Directory directory = Directory.take(disk.path());
     try {
       FileStore fileStore = Files.getFileStore(directory.path());
-      Disk opened = new Disk(disk, settings, directory, fileStore, nanoTime, name);
+      Disk opened = new Disk(disk, settings, counters, directory, fileStore, nanoTime, name);
       LOG.info(
           "{}: {} blocks, {} of {} bytes used; index read in {} ms",
           disk.path(),
@@ -202,7 +209,7 @@ final class Disk implements AutoCloseable {
   void dropCorrupt(long fingerprint, Place place) {
     verifiedCells.forget(place);
     synchronized (table) {
-      corruptBlocks += table.remove(fingerprint, place) ? 1 : 0;
+      counters.corruptBlocks.add(table.remove(fingerprint, place) ? 1 : 0);
     }
   }
 
@@ -210,6 +217,10 @@ final class Disk implements AutoCloseable {
   void keep(Map<VolumeId, VolumeKeeping> other) {
     table.keep(other);
     volumes = Map.copyOf(other);
+  }
+
+  int queuedTasks() {
+    return readers.queued() + writers.queued();
   }
 
   StoreStatistics statistics() {
@@ -224,22 +235,13 @@ final class Disk implements AutoCloseable {
               upkeep.freeBytes,
               upkeep.floorBytes,
               upkeep.isFull(),
-              threads.queued(),
-              threads.shed());
+              queuedTasks(),
+              readers.shed() + writers.shed());
       return new StoreStatistics(
           table.blocks(),
           table.bytes,
           capacity.budgetBytes(),
-          table.evictedBlocks,
-          table.evictedBytes,
-          table.expiredBlocks,
-          corruptBlocks,
-          writer.refusedBlocks,
           table.bytesOf(Tenants.PINNED),
-          writer.writtenBytes,
-          writer.packedBytes,
-          writer.packedFromBytes,
-          scrub.scrubbedBytes,
           table.leases(),
           table.usedBytes() + table.leftBytes(),
           table.usedBytes(),
@@ -252,7 +254,7 @@ final class Disk implements AutoCloseable {
   /** Gives the disk up without waiting for it: all its blocks are misses from now on. */
   void abandon() {
     if (beginClosing()) {
-      threads.refuseWaitingWrites();
+      writers.refuseWaiting();
     }
   }
 
@@ -294,7 +296,11 @@ final class Disk implements AutoCloseable {
   }
 
   private boolean isIdle(Duration timeout) {
-    return threads.finish(timeout)
+    readers.shutdown();
+    writers.shutdown();
+    long deadline = System.nanoTime() + timeout.toNanos();
+    return writers.awaitEnd(timeout)
+        && readers.awaitEnd(Duration.ofNanos(deadline - System.nanoTime()))
         && scrub.thread.awaitEnd(timeout)
         && upkeep.thread.awaitEnd(timeout)
         && table.leases() == 0;

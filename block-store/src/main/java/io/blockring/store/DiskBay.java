@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.LongSupplier;
@@ -31,6 +30,7 @@ final class DiskBay implements AutoCloseable {
 
   private final DiskSettings settings;
   private volatile StoreSettings storeSettings;
+  private final StoreCounters counters;
   private final String name;
   private final LongSupplier nanoTime;
   private final Runnable changed;
@@ -40,9 +40,6 @@ final class DiskBay implements AutoCloseable {
   private volatile @Nullable Disk disk;
 
   private String trouble = "";
-
-  /** The counters from before the disk was last given up. */
-  private StoreStatistics past = StoreStatistics.empty(List.of());
 
   // Only the attendant uses the fields below, and before its start the opening thread.
 
@@ -62,11 +59,13 @@ final class DiskBay implements AutoCloseable {
   DiskBay(
       DiskSettings settings,
       StoreSettings storeSettings,
+      StoreCounters counters,
       String name,
       LongSupplier nanoTime,
       Runnable changed) {
     this.settings = settings;
     this.storeSettings = storeSettings;
+    this.counters = counters;
     this.name = name;
     this.nanoTime = nanoTime;
     this.changed = changed;
@@ -76,7 +75,7 @@ final class DiskBay implements AutoCloseable {
 
   /** Opens the disk for the first time. */
   void open() throws IOException {
-    Disk opened = Disk.open(settings, storeSettings, name, nanoTime);
+    Disk opened = Disk.open(settings, storeSettings, counters, name, nanoTime);
     device = device();
     synchronized (this) {
       opened.keep(storeSettings.volumes());
@@ -131,22 +130,9 @@ final class DiskBay implements AutoCloseable {
 
   synchronized StoreStatistics statistics() {
     Disk open = disk;
-    if (open != null) {
-      return past.plus(open.statistics());
-    }
-    StoreStatistics.Disk down =
-        new StoreStatistics.Disk(
-            settings.path().toString(),
-            StoreStatistics.DiskState.DOWN,
-            trouble,
-            0,
-            0,
-            0,
-            0,
-            false,
-            0,
-            0);
-    return past.plus(StoreStatistics.empty(List.of(down)));
+    return open == null
+        ? StoreStatistics.ofDiskThatIsDown(settings.path().toString(), trouble)
+        : open.statistics();
   }
 
   @Override
@@ -169,7 +155,6 @@ final class DiskBay implements AutoCloseable {
     lost.abandon();
     leaving = lost;
     synchronized (this) {
-      past = past.plus(lost.statistics().counters());
       trouble = why;
       disk = null;
     }

@@ -29,7 +29,7 @@ final class DiskWatch {
   static final Duration INTERVAL = Duration.ofMillis(100);
 
   /** The loads that readers wait for. */
-  final Set<BlockLoads.Load> loads = ConcurrentHashMap.newKeySet();
+  final Set<BlockLoad> loads = ConcurrentHashMap.newKeySet();
 
   private final Disk disk;
   private final DiskTrial trial;
@@ -56,13 +56,13 @@ final class DiskWatch {
 
   /** Advances the device clocks and enforces their limits. Touches no disk, so it never hangs. */
   void look() {
-    DeviceCalls reads = disk.threads.reads();
-    for (DeviceCalls calls : List.of(reads, disk.threads.writes(), disk.upkeep.flushes, trials)) {
+    DeviceCalls reads = disk.readers.calls;
+    for (DeviceCalls calls : List.of(reads, disk.writers.calls, disk.upkeep.flushes, trials)) {
       if (calls.isWaitingForDevice()) {
         calls.advance(INTERVAL);
       }
     }
-    loads.forEach(BlockLoads.Load::failIfLate);
+    loads.forEach(BlockLoad::failIfLate);
     Duration deadline = disk.settings.readDeadline();
     Duration longer = deadline.multipliedBy(WRITE_DEADLINES);
     Duration slow = disk.settings.slowReadLimit();
@@ -75,10 +75,10 @@ final class DiskWatch {
       disk.health.writes.suspect("a write has not returned for " + longer.toMillis() + " ms");
     }
     if (!disk.health.isReadable()) {
-      disk.threads.refuseWaitingReads();
+      disk.readers.refuseWaiting();
     }
     if (!disk.health.isWritable()) {
-      disk.threads.refuseWaitingWrites();
+      disk.writers.refuseWaiting();
     }
   }
 
@@ -116,7 +116,7 @@ final class DiskWatch {
       lastFailedRead.compareAndSet(failed, null);
     } else if (disk.health.reads.isTrialDue()) {
       trial.readWithin(trialLimit(disk.settings), trials::waitedNanos, failed);
-      if (!isLonger(disk.threads.reads().longest(), disk.settings.readDeadline())) {
+      if (!isLonger(disk.readers.calls.longest(), disk.settings.readDeadline())) {
         lastFailedRead.compareAndSet(failed, null);
         disk.health.reads.recovered();
       }
@@ -153,7 +153,7 @@ final class DiskWatch {
 
   private boolean areWritesHanging() {
     Duration timeout = disk.settings.readDeadline().multipliedBy(WRITE_DEADLINES);
-    return isLonger(disk.threads.writes().longest(), timeout)
+    return isLonger(disk.writers.calls.longest(), timeout)
         || isLonger(disk.upkeep.flushes.longest(), timeout);
   }
 

@@ -1,11 +1,11 @@
 package io.blockring.store;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Makes what was written durable, in batches: first the blocks' bytes, then the index that names
@@ -13,7 +13,6 @@ import java.util.Set;
  * what waits for it is guarded by the table's monitor.
  */
 final class GroupCommit {
-  private record Written(long fingerprint, Place place) {}
 
   private final BlockTable table;
   private final ExtentFiles files;
@@ -22,12 +21,9 @@ final class GroupCommit {
   /** The index records that are added in one hold of the monitor, in some hundred microseconds. */
   private static final int ADDED_PER_BATCH = 1024;
 
-  private List<Written> batch = new ArrayList<>();
+  /** The blocks that were written since the last flush began, by fingerprint, oldest first. */
+  private SequencedMap<Long, Place> batch = new LinkedHashMap<>();
 
-  /** The blocks that were written during the running flush, which therefore does not cover them. */
-  private final Set<Long> writtenSinceFlushBegan = new HashSet<>();
-
-  private boolean isFlushing;
   private final BitSet touchedSegments = new BitSet();
   private long dirtyBytes;
 
@@ -39,10 +35,7 @@ final class GroupCommit {
 
   /** Notes a block that was written and published. The caller holds the table's monitor. */
   void written(long fingerprint, Place place) {
-    batch.add(new Written(fingerprint, place));
-    if (isFlushing) {
-      writtenSinceFlushBegan.add(fingerprint);
-    }
+    batch.putLast(fingerprint, place);
     touchedSegments.set(ExtentFiles.segment(place.extent()));
     dirtyBytes += place.length();
   }
@@ -60,33 +53,28 @@ final class GroupCommit {
    *     forgotten: after a failed flush the kernel may call pages clean that it never wrote
    */
   synchronized boolean flush() throws IOException {
-    List<Written> flushed;
+    Map<Long, Place> flushed;
     BitSet segments;
     synchronized (table) {
       flushed = batch;
       segments = (BitSet) touchedSegments.clone();
-      batch = new ArrayList<>();
+      batch = new LinkedHashMap<>();
       touchedSegments.clear();
       dirtyBytes = 0;
-      isFlushing = true;
     }
     try {
       for (int s = segments.nextSetBit(0); s >= 0; s = segments.nextSetBit(s + 1)) {
         files.sync(s);
       }
-      for (int i = 0; i < flushed.size(); i += ADDED_PER_BATCH) {
-        addToIndex(flushed.subList(i, Math.min(flushed.size(), i + ADDED_PER_BATCH)));
+      Iterator<Map.Entry<Long, Place>> blocks = flushed.entrySet().iterator();
+      while (blocks.hasNext()) {
+        addSomeToIndex(blocks);
       }
     } catch (IOException e) {
       synchronized (table) {
-        flushed.forEach(block -> table.remove(block.fingerprint, block.place));
+        flushed.forEach(table::remove);
       }
       throw e;
-    } finally {
-      synchronized (table) {
-        isFlushing = false;
-        writtenSinceFlushBegan.clear();
-      }
     }
     boolean isAnythingAdded = log.write();
     if (isAnythingAdded) {
@@ -95,12 +83,13 @@ final class GroupCommit {
     return isAnythingAdded;
   }
 
-  private void addToIndex(List<Written> flushed) {
+  private void addSomeToIndex(Iterator<Map.Entry<Long, Place>> flushed) {
     synchronized (table) {
-      for (Written block : flushed) {
+      for (int i = 0; i < ADDED_PER_BATCH && flushed.hasNext(); i++) {
+        Map.Entry<Long, Place> block = flushed.next();
         // A block that was evicted and written again during the flush is not durable yet.
-        if (!writtenSinceFlushBegan.contains(block.fingerprint)) {
-          table.commit(block.fingerprint, block.place);
+        if (!batch.containsKey(block.getKey())) {
+          table.commit(block.getKey(), block.getValue());
         }
       }
     }

@@ -26,9 +26,6 @@ final class Scrub {
   private final Disk disk;
   final PeriodicTask thread;
 
-  /** Bytes verified since the start. Written in {@link #step} only. */
-  volatile long scrubbedBytes;
-
   private int nextExtent;
 
   /** False once the file system has refused a direct read. */
@@ -49,7 +46,7 @@ final class Scrub {
     if (!isPossible) {
       LOG.warn("{}: its file system refuses direct reads, so blocks are not scrubbed", disk);
       thread.stop();
-    } else if (disk.threads.queued() == 0 && disk.health.isReadable()) {
+    } else if (disk.queuedTasks() == 0 && disk.health.isReadable()) {
       // Short blocks make more extents than the pause was computed for.
       int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.extents());
       for (int i = 0; i < steps; i++) {
@@ -84,7 +81,6 @@ final class Scrub {
     }
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the scrub's thread writes.
   private void verify(IndexRecord block, DiskFile file) {
     Place place = block.place();
     try {
@@ -92,7 +88,7 @@ final class Scrub {
       new StoredBlock(disk, key, block.fingerprint(), place, file, /* usesRecentHeaders= */ false)
           .verify();
       disk.health.reads.succeeded();
-      scrubbedBytes = scrubbedBytes + place.length();
+      disk.counters.scrubbedBytes.add(place.length());
     } catch (IOException e) {
       if (e instanceof KernelException kernel && kernel.isInvalidArgument()) {
         isPossible = false;

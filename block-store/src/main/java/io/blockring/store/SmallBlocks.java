@@ -45,11 +45,6 @@ final class SmallBlocks {
   private final List<int[]> nexts = new ArrayList<>();
   private int freeHead = NONE;
   private int used;
-  private int count;
-
-  int count() {
-    return count;
-  }
 
   int add(long fingerprint, Place place, int next) {
     int entry = freeHead;
@@ -72,14 +67,12 @@ final class SmallBlocks {
     int above = place.length() >>> LENGTH_BITS << NEXT_BITS;
     setLink(entry, above | (place.encoding() == Encoding.LZ4 ? PACKED : 0));
     setNext(entry, next);
-    count++;
     return entry;
   }
 
   void remove(int entry) {
     setNext(entry, freeHead);
     freeHead = entry;
-    count--;
   }
 
   long fingerprint(int entry) {

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class SsdBlockStore implements BlockStore {
   private final int extentBytes;
   private final boolean keepsCopies;
+  private final StoreCounters counters = new StoreCounters();
   private final List<DiskBay> bays;
   private final PeriodicTask watch;
 
@@ -31,7 +32,8 @@ public final class SsdBlockStore implements BlockStore {
   private SsdBlockStore(StoreSettings settings, LongSupplier nanoTime) {
     List<DiskBay> all = new ArrayList<>();
     for (DiskSettings disk : settings.disks()) {
-      all.add(new DiskBay(disk, settings, "disk-" + all.size(), nanoTime, this::findDisks));
+      String name = "disk-" + all.size();
+      all.add(new DiskBay(disk, settings, counters, name, nanoTime, this::findDisks));
     }
     this.extentBytes = settings.extentBytes();
     this.keepsCopies = settings.localCopies() > 0;
@@ -57,7 +59,15 @@ public final class SsdBlockStore implements BlockStore {
     try {
       int failures = 0;
       for (DiskBay bay : store.bays) {
-        failures += open(bay, failures + 1 == store.bays.size()) ? 0 : 1;
+        try {
+          bay.open();
+        } catch (IOException e) {
+          failures++;
+          if (e instanceof Directory.DirectoryInUseException || failures == store.bays.size()) {
+            throw e;
+          }
+          bay.failedToOpen(e);
+        }
       }
       store.bays.forEach(DiskBay::start);
       store.watch.start();
@@ -65,21 +75,6 @@ public final class SsdBlockStore implements BlockStore {
     } catch (IOException | RuntimeException e) {
       store.bays.forEach(DiskBay::close);
       throw e;
-    }
-  }
-
-  private static boolean open(DiskBay bay, boolean isLastDisk) throws IOException {
-    try {
-      bay.open();
-      return true;
-    } catch (Directory.DirectoryInUseException e) {
-      throw e;
-    } catch (IOException e) {
-      if (isLastDisk) {
-        throw e;
-      }
-      bay.failedToOpen(e);
-      return false;
     }
   }
 
@@ -258,6 +253,10 @@ public final class SsdBlockStore implements BlockStore {
   @Override
   public StoreStatistics statistics() {
     return bays.stream().map(DiskBay::statistics).reduce(StoreStatistics::plus).orElseThrow();
+  }
+
+  public StoreCounters counters() {
+    return counters;
   }
 
   /** Makes everything written so far durable now, not within the next interval. */

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The store at one moment. Counters only grow while the process lives.
+ * What the store holds at one moment. {@link StoreCounters} has what it has done so far.
  *
  * @param bytes the size of all blocks as readers see them, local copies included
  * @param capacityBytes the room for blocks: the budget less the index, and less what the file
@@ -13,26 +13,12 @@ import java.util.List;
  * @param usedBytes the room that blocks take on the SSDs
  * @param copyBytes the part of that room that holds only local copies
  * @param pinnedBytes the room that pinned blocks take
- * @param packedBytes the bytes that were written for compressed blocks
- * @param packedFromBytes the size of the same blocks before compression
- * @param expiredBlocks the blocks that outlived their volume's TTL
- * @param scrubbedBytes the bytes that the scrub has verified
- * @param refusedBlocks the blocks that were not kept: no room could be taken, or the disk failed
  */
 public record StoreStatistics(
     long blocks,
     long bytes,
     long budgetBytes,
-    long evictedBlocks,
-    long evictedBytes,
-    long expiredBlocks,
-    long corruptBlocks,
-    long refusedBlocks,
     long pinnedBytes,
-    long writtenBytes,
-    long packedBytes,
-    long packedFromBytes,
-    long scrubbedBytes,
     long activeLeases,
     long capacityBytes,
     long usedBytes,
@@ -67,16 +53,6 @@ public record StoreStatistics(
     }
   }
 
-  /** The room that new blocks can take before anything is evicted. */
-  public long leftBytes() {
-    return capacityBytes - usedBytes;
-  }
-
-  /** The room of owned blocks, pinned ones included. */
-  public long ownedBytes() {
-    return usedBytes - copyBytes;
-  }
-
   /** How much of {@link #capacityBytes} an uncompressed block of this length needs at most. */
   public static long roomOf(int length) {
     if (!Place.isSmall(length, StoreSettings.EXTENT_BYTES)) {
@@ -87,33 +63,10 @@ public record StoreStatistics(
     return Math.max(Capacity.MIN_ROOM, record + record / 512);
   }
 
-  /** Returns the statistics of a store without blocks. */
-  public static StoreStatistics empty(List<Disk> disks) {
-    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, disks);
-  }
-
-  /** Returns only the counters, with every gauge at zero. */
-  StoreStatistics counters() {
-    return new StoreStatistics(
-        0,
-        0,
-        0,
-        evictedBlocks,
-        evictedBytes,
-        expiredBlocks,
-        corruptBlocks,
-        refusedBlocks,
-        0,
-        writtenBytes,
-        packedBytes,
-        packedFromBytes,
-        scrubbedBytes,
-        0,
-        0,
-        0,
-        0,
-        0,
-        List.of());
+  /** Returns the statistics of one disk that is down, and so has no blocks and no room. */
+  static StoreStatistics ofDiskThatIsDown(String path, String trouble) {
+    Disk down = new Disk(path, DiskState.DOWN, trouble, 0, 0, 0, 0, false, 0, 0);
+    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, List.of(down));
   }
 
   /** Returns the sum of both statistics. */
@@ -124,16 +77,7 @@ public record StoreStatistics(
         blocks + other.blocks,
         bytes + other.bytes,
         budgetBytes + other.budgetBytes,
-        evictedBlocks + other.evictedBlocks,
-        evictedBytes + other.evictedBytes,
-        expiredBlocks + other.expiredBlocks,
-        corruptBlocks + other.corruptBlocks,
-        refusedBlocks + other.refusedBlocks,
         pinnedBytes + other.pinnedBytes,
-        writtenBytes + other.writtenBytes,
-        packedBytes + other.packedBytes,
-        packedFromBytes + other.packedFromBytes,
-        scrubbedBytes + other.scrubbedBytes,
         activeLeases + other.activeLeases,
         capacityBytes + other.capacityBytes,
         usedBytes + other.usedBytes,

@@ -28,7 +28,7 @@ final class StoredBlock implements BlockLease {
   private final BlockKey key;
   private final long fingerprint;
   private final Place place;
-  private final DiskFile file;
+  final DiskFile file;
   private final long position;
   private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -40,8 +40,8 @@ final class StoredBlock implements BlockLease {
   /** The table of a compressed block's pieces; null until it has been read. */
   private volatile @Nullable Pieces pieces;
 
-  /** Created when the lease first needs the disk. */
-  private @Nullable BlockLoads loads;
+  /** How long the finished loads of this lease waited for the device. */
+  private long waitedNanos;
 
   /** Creates a lease on an extent that the caller holds already. */
   StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
@@ -398,16 +398,15 @@ final class StoredBlock implements BlockLease {
   public CompletableFuture<Void> load(int offset, int length) {
     Objects.checkFromIndexSize(offset, length, length());
     requireOpen();
-    return loads().load(offset, length);
+    return new BlockLoad(disk, this, place).start(offset, length);
   }
 
-  private synchronized BlockLoads loads() {
-    BlockLoads known = loads;
-    if (known == null) {
-      known = new BlockLoads(disk, this, place, file);
-      loads = known;
-    }
-    return known;
+  synchronized long waitedNanos() {
+    return waitedNanos;
+  }
+
+  synchronized void addWait(long nanos) {
+    waitedNanos += nanos;
   }
 
   @Override

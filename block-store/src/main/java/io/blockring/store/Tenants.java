@@ -7,7 +7,7 @@ import io.blockring.store.eviction.Eviction.Share;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -35,20 +35,14 @@ final class Tenants {
   /** A TTL has this many ticks. A block expires at most one tick late. */
   private static final int TICKS = Eviction.MARKS / 2;
 
-  /**
-   * The current limits, tags and TTLs, each by the number of the share.
-   *
-   * @param numbers the share of each volume with settings, which never changes
-   */
-  private record Rules(
-      Map<VolumeId, Integer> numbers, List<Share> shares, List<Integer> tags, List<Duration> ttls) {
+  /** The current limits of a share, its tag and its TTL. */
+  private record Tenant(Share limits, int tag, Duration ttl) {}
 
-    private void add(Share share, int tag, Duration ttl) {
-      shares.add(share);
-      tags.add(tag);
-      ttls.add(ttl);
-    }
-  }
+  /**
+   * @param numbers the share of each volume with settings, in their order; it never changes
+   * @param tenants by the number of the share
+   */
+  private record Rules(Map<VolumeId, Integer> numbers, List<Tenant> tenants) {}
 
   private final int extents;
   private final long extentRoom;
@@ -79,48 +73,40 @@ final class Tenants {
   }
 
   private Rules rules(Map<VolumeId, VolumeKeeping> volumes, Map<VolumeId, Integer> before) {
-    int floors = (int) volumes.values().stream().mapToLong(volume -> floor(volume, extents)).sum();
+    int floors = (int) volumes.values().stream().mapToLong(this::floor).sum();
     int pinnable =
         Math.max(0, extents - Math.max(floors, extents / KeepAction.MIN_UNPINNED_SHARE) - 1);
-    Rules now =
-        new Rules(new HashMap<>(before), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-    now.add(Share.UNLIMITED, OTHERS_TAG, Duration.ZERO);
-    now.add(
-        new Share(0, pinnable * extentRoom, rank(VolumeKeeping.Priority.HIGH) + 1, false),
-        PINNED_TAG,
-        Duration.ZERO);
-    List<VolumeId> inOrder = new ArrayList<>(before.keySet());
-    inOrder.sort(Comparator.comparing(before::get));
+    Share pinned =
+        new Share(0, pinnable * extentRoom, rank(VolumeKeeping.Priority.HIGH) + 1, false);
+    Map<VolumeId, Integer> numbers = new LinkedHashMap<>(before);
     volumes.entrySet().stream()
-        .filter(one -> one.getValue().hasShare() && !before.containsKey(one.getKey()))
+        .filter(one -> one.getValue().hasShare())
         .map(Map.Entry::getKey)
         .sorted(Comparator.comparing(VolumeId::toString))
-        .forEach(inOrder::add);
-    for (VolumeId volume : inOrder) {
-      VolumeKeeping keeping = volumes.getOrDefault(volume, VolumeKeeping.DEFAULT);
-      now.numbers().put(volume, now.shares().size());
-      int ceiling = Math.max(MIN_EXTENTS, (int) Math.ceil(keeping.ceiling() * extents));
-      now.add(
-          new Share(
-              floor(keeping, extents) * extentRoom,
-              ceiling * extentRoom,
-              rank(keeping.priority()),
-              true),
-          tag(volume),
-          keeping.ttl());
-    }
-    if (now.shares().size() > Eviction.MAX_SHARES) {
+        .forEach(volume -> numbers.putIfAbsent(volume, FIRST_VOLUME + numbers.size()));
+    if (FIRST_VOLUME + numbers.size() > Eviction.MAX_SHARES) {
       throw new IllegalArgumentException(
           "store: "
-              + (now.shares().size() - FIRST_VOLUME)
+              + numbers.size()
               + " volumes have had settings of their own since the start, must be at most "
               + (Eviction.MAX_SHARES - FIRST_VOLUME));
     }
-    return now;
+    List<Tenant> tenants = new ArrayList<>();
+    tenants.add(new Tenant(Share.UNLIMITED, OTHERS_TAG, Duration.ZERO));
+    tenants.add(new Tenant(pinned, PINNED_TAG, Duration.ZERO));
+    for (VolumeId volume : numbers.keySet()) {
+      VolumeKeeping keeping = volumes.getOrDefault(volume, VolumeKeeping.DEFAULT);
+      long floor = floor(keeping) * extentRoom;
+      long ceiling =
+          Math.max(MIN_EXTENTS, (int) Math.ceil(keeping.ceiling() * extents)) * extentRoom;
+      Share limits = new Share(floor, ceiling, rank(keeping.priority()), true);
+      tenants.add(new Tenant(limits, tag(volume), keeping.ttl()));
+    }
+    return new Rules(numbers, tenants);
   }
 
   List<Share> shares() {
-    return List.copyOf(rules.shares());
+    return rules.tenants().stream().map(Tenant::limits).toList();
   }
 
   int shareOf(VolumeId volume) {
@@ -129,8 +115,13 @@ final class Tenants {
 
   /** Returns the share of a block that has this tag in the index. */
   int shareOf(int tag) {
-    int share = rules.tags().indexOf(tag);
-    return share < 0 ? OTHERS : share;
+    List<Tenant> tenants = rules.tenants();
+    for (int share = 0; share < tenants.size(); share++) {
+      if (tenants.get(share).tag() == tag) {
+        return share;
+      }
+    }
+    return OTHERS;
   }
 
   static boolean isPinned(int tag) {
@@ -138,17 +129,17 @@ final class Tenants {
   }
 
   int tag(int share) {
-    return rules.tags().get(share);
+    return rules.tenants().get(share).tag();
   }
 
   /** How long blocks of a share stay; zero: for ever. */
   Duration ttl(int share) {
-    return rules.ttls().get(share);
+    return rules.tenants().get(share).ttl();
   }
 
   /** Whether anything ever expires. */
   boolean hasTtl() {
-    return rules.ttls().stream().anyMatch(Duration::isPositive);
+    return rules.tenants().stream().anyMatch(tenant -> tenant.ttl().isPositive());
   }
 
   /** The mark of a block that is filled now. */
@@ -170,11 +161,6 @@ final class Tenants {
     long filled = filledSeconds == 0 ? now : Integer.toUnsignedLong(filledSeconds);
     long age = Math.clamp(tick(ttl, now) - tick(ttl, filled), 0, TICKS + 1);
     return (int) Math.floorMod(tick(ttl, now) - age, Eviction.MARKS);
-  }
-
-  /** Returns roughly when a block with this mark was filled, for the index. */
-  int filledSeconds(int share, int mark) {
-    return filledSeconds(ttl(share), mark);
   }
 
   /** Returns roughly when a block was filled whose mark was made under this TTL. */
@@ -200,7 +186,7 @@ final class Tenants {
     return seconds * TICKS / Math.max(1, ttl.toSeconds());
   }
 
-  private static int floor(VolumeKeeping keeping, int extents) {
+  private int floor(VolumeKeeping keeping) {
     return (int) Math.ceil(keeping.floor() * extents);
   }
 

@@ -26,6 +26,7 @@ class BlockTableTest {
         maxBlocks,
         0.25,
         new Tenants(Map.of(), extents, room, () -> 0),
+        new StoreCounters(),
         record -> {});
   }
 

@@ -81,7 +81,7 @@ class CapacityTest {
       System.out.printf("%10.3f  %13.3f  %s%n", ssd, budget, Arrays.toString(sizes));
       assertThat(ssd).isBetween(1.0, 1.1);
       assertThat(budget).isBetween(1.0, 1.1);
-      assertThat(now.leftBytes()).isLessThan(StoreStatistics.roomOf(BLOCK));
+      assertThat(leftBytes(now)).isLessThan(StoreStatistics.roomOf(BLOCK));
     }
   }
 
@@ -89,7 +89,7 @@ class CapacityTest {
   @ValueSource(ints = {10_000, MIB - 1, MIB, 21 * MIB / 10, BLOCK})
   void what_is_reported_as_left_can_be_filled(int length) throws IOException {
     try (SsdBlockStore store = open()) {
-      long left = store.statistics().leftBytes();
+      long left = leftBytes(store.statistics());
       // Open reservations cannot be evicted, and need no writing.
       List<Reservation> held = new ArrayList<>();
       Reservation next;
@@ -100,12 +100,16 @@ class CapacityTest {
       held.forEach(Reservation::close);
       long forecast = left / StoreStatistics.roomOf(length);
       assertThat((long) held.size()).isBetween(forecast, forecast + forecast / 100 + 1);
-      assertThat(store.statistics().leftBytes()).isEqualTo(left);
+      assertThat(leftBytes(store.statistics())).isEqualTo(left);
     }
   }
 
   private SsdBlockStore open() throws IOException {
     return SsdBlockStore.open(
         TestBlocks.settings(BLOCK, 0.25, new DiskSettings(directory, new Budget.Bytes(BUDGET), 0)));
+  }
+
+  private static long leftBytes(StoreStatistics store) {
+    return store.capacityBytes() - store.usedBytes();
   }
 }

@@ -46,9 +46,9 @@ class ConcurrentStoreTest {
         sum += each.get(120, TimeUnit.SECONDS);
       }
       assertThat(sum).isPositive();
-      assertThat(store.statistics().corruptBlocks()).isZero();
+      assertThat(store.counters().corruptBlocks.sum()).isZero();
       assertThat(store.statistics().activeLeases()).isZero();
-      assertThat(store.statistics().evictedBlocks()).isPositive();
+      assertThat(store.counters().evictedBlocks.sum()).isPositive();
     }
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       for (int i = 0; i < KEYS; i++) {
@@ -66,11 +66,18 @@ class ConcurrentStoreTest {
     BlockKey key = TestBlocks.key(1);
     BlockKey other = TestBlocks.key(2);
     CountDownLatch mayGoOn = new CountDownLatch(1);
-    try (Disk disk = Disk.open(settings.disks().get(0), settings, "disk-test", System::nanoTime)) {
+    try (Disk disk =
+        Disk.open(
+            settings.disks().get(0),
+            settings,
+            new StoreCounters(),
+            "disk-test",
+            System::nanoTime)) {
       Reservation first = reserve(disk, key, 1000);
       assertThat(TestBlocks.commit(first, TestBlocks.bytes(key, 1000))).isTrue();
-      occupy(READ_THREADS, task -> disk.threads.tryRead(task, () -> {}), mayGoOn);
-      occupy(WRITE_THREADS, task -> disk.threads.tryWrite(task, () -> {}), mayGoOn);
+      occupy(READ_THREADS, task -> disk.readers.tryRun(task, () -> {}), mayGoOn);
+      // This needs free writing threads and room in their queue, although the reads fill theirs.
+      occupy(WRITE_THREADS, task -> disk.writers.tryRun(task, () -> {}), mayGoOn);
 
       try (BlockLease lease = Objects.requireNonNull(disk.lease(key, FingerprintMap.of(key)))) {
         assertThat(lease.load(0, 1000))
@@ -82,10 +89,11 @@ class ConcurrentStoreTest {
       Reservation second = reserve(disk, other, 1000);
       assertThat(second.commit(TestBlocks.bytes(other, 1000))).isCompletedWithValue(false);
       StoreStatistics statistics = disk.statistics();
+      long refusedBlocks = disk.counters.refusedBlocks.sum();
       assertThat(disk.reserve(other, TestBlocks.VOLUME, 0, 1000, true)).as("a copy").isNull();
       mayGoOn.countDown();
 
-      assertThat(statistics.refusedBlocks()).isEqualTo(1);
+      assertThat(refusedBlocks).isEqualTo(1);
       assertThat(statistics.disks().get(0).queuedTasks()).isEqualTo(2 * QUEUE_BOUND);
       assertThat(statistics.disks().get(0).shedTasks()).isEqualTo(4);
       assertThat(statistics.activeLeases()).isZero();

@@ -40,7 +40,7 @@ class CopyMarkTest {
     try (SsdBlockStore store = open(0.25)) {
       putCopy(store, copy, length);
       putCopy(store, promoted, length);
-      assertThat(store.statistics().ownedBytes()).isZero();
+      assertThat(store.statistics().copyBytes()).isEqualTo(store.statistics().usedBytes());
       TestBlocks.put(store, owned, length);
       TestBlocks.put(store, demoted, length);
       store.flush();

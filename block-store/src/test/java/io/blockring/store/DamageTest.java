@@ -64,7 +64,7 @@ class DamageTest {
 
       assertThat(TestBlocks.read(store, key)).isNull();
       assertThat(store.contains(key)).isFalse();
-      assertThat(store.statistics().corruptBlocks()).isEqualTo(1);
+      assertThat(store.counters().corruptBlocks.sum()).isEqualTo(1);
     }
   }
 

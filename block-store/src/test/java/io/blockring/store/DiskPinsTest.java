@@ -87,7 +87,7 @@ class DiskPinsTest {
       // Those with an extent to themselves: a region's blocks were all used often.
       assertThat(store.contains(pinned(0))).isFalse();
       assertThat(store.contains(pinned(3))).isFalse();
-      assertThat(store.statistics().corruptBlocks()).isZero();
+      assertThat(store.counters().corruptBlocks.sum()).isZero();
     }
   }
 

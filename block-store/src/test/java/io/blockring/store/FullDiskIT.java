@@ -53,7 +53,7 @@ class FullDiskIT {
         kept += TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES) ? 1 : 0;
       }
       assertThat(kept).isGreaterThan(50);
-      assertThat(store.statistics().evictedBlocks()).isPositive();
+      assertThat(store.counters().evictedBlocks.sum()).isPositive();
       assertAllRight(store, TestBlocks.EXTENT_BYTES);
     }
   }
@@ -66,7 +66,7 @@ class FullDiskIT {
         kept += TestBlocks.put(store, TestBlocks.key(i), SMALL_BYTES) ? 1 : 0;
       }
       assertThat(kept).isGreaterThan(350);
-      assertThat(store.statistics().evictedBlocks()).isPositive();
+      assertThat(store.counters().evictedBlocks.sum()).isPositive();
       assertThat(store.statistics().activeLeases()).isZero();
       assertAllRight(store, SMALL_BYTES);
     }
@@ -81,7 +81,7 @@ class FullDiskIT {
       fill(others);
 
       assertThat(TestBlocks.commit(held, bytes(1))).isFalse();
-      assertThat(store.statistics().refusedBlocks()).isEqualTo(1);
+      assertThat(store.counters().refusedBlocks.sum()).isEqualTo(1);
       assertThat(TestBlocks.read(store, TestBlocks.key(0))).isEqualTo(bytes(0));
 
       assertThat(store.statistics().disks()).allMatch(disk -> disk.isFull() && disk.isHealthy());

@@ -39,7 +39,7 @@ class KilledWriterIT {
         for (int i = 0; i < 100_000 && store.statistics().blocks() > 0; i++) {
           checkAndDrop(store, TestBlocks.anyKey(i));
         }
-        assertThat(store.statistics().corruptBlocks()).isZero();
+        assertThat(store.counters().corruptBlocks.sum()).isZero();
       }
     }
   }

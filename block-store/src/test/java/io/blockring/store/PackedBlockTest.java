@@ -80,9 +80,9 @@ class PackedBlockTest {
       for (int i = 0; i < blocks; i++) {
         assertThat(TestBlocks.put(store, TestBlocks.packedKey(i), EXTENT)).isTrue();
       }
-      assertThat(store.statistics().evictedBlocks()).isZero();
-      assertThat(store.statistics().packedFromBytes()).isEqualTo((long) blocks * EXTENT);
-      assertThat(store.statistics().packedBytes()).isLessThan((long) blocks * EXTENT / 3);
+      assertThat(store.counters().evictedBlocks.sum()).isZero();
+      assertThat(store.counters().packedFromBytes.sum()).isEqualTo((long) blocks * EXTENT);
+      assertThat(store.counters().packedBytes.sum()).isLessThan((long) blocks * EXTENT / 3);
     }
     // Without the setting, too: it says how to write, not how to read.
     try (SsdBlockStore store = open(Compression.NONE)) {
@@ -104,7 +104,7 @@ class PackedBlockTest {
         assertThat(lease.isPlain()).isTrue();
       }
       assertThat(TestBlocks.read(store, key)).isEqualTo(random);
-      assertThat(store.statistics().packedBytes()).isZero();
+      assertThat(store.counters().packedBytes.sum()).isZero();
     }
   }
 

@@ -65,8 +65,8 @@ class ScrubTest {
   @Test
   void verifies_every_committed_block() throws IOException {
     wholeRound();
-    assertThat(store.statistics().scrubbedBytes()).isEqualTo(3L * LENGTH + 10 * SMALL);
-    assertThat(store.statistics().corruptBlocks()).isZero();
+    assertThat(store.counters().scrubbedBytes.sum()).isEqualTo(3L * LENGTH + 10 * SMALL);
+    assertThat(store.counters().corruptBlocks.sum()).isZero();
     assertThat(store.statistics().activeLeases()).isZero();
   }
 
@@ -75,7 +75,7 @@ class ScrubTest {
     flip(position(1) + 123_456);
     flip(position(14) + 17);
     wholeRound();
-    assertThat(store.statistics().corruptBlocks()).isEqualTo(2);
+    assertThat(store.counters().corruptBlocks.sum()).isEqualTo(2);
     assertThat(store.contains(TestBlocks.key(1))).isFalse();
     assertThat(store.contains(TestBlocks.key(14))).isFalse();
     assertThat(store.statistics().blocks()).isEqualTo(11);
@@ -97,7 +97,7 @@ class ScrubTest {
     wholeRound();
     assertThat(store.contains(TestBlocks.packedKey(30))).isFalse();
     assertThat(store.contains(TestBlocks.packedKey(31))).isTrue();
-    assertThat(store.statistics().corruptBlocks()).isEqualTo(1);
+    assertThat(store.counters().corruptBlocks.sum()).isEqualTo(1);
     assertThat(store.statistics().blocks()).isEqualTo(plainBlocks + 1);
   }
 
@@ -106,7 +106,7 @@ class ScrubTest {
     // The header area of a segment comes first: that of extent 0, a large block.
     flip(20);
     wholeRound();
-    assertThat(store.statistics().corruptBlocks()).isEqualTo(1);
+    assertThat(store.counters().corruptBlocks.sum()).isEqualTo(1);
     assertThat(store.statistics().blocks()).isEqualTo(12);
   }
 }

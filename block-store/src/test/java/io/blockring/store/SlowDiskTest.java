@@ -55,7 +55,13 @@ class SlowDiskTest {
   }
 
   private void open(Duration readDeadline) throws Exception {
-    opened = Disk.open(TestBlocks.disk(path, 4), settings(readDeadline), "disk-test", now::get);
+    opened =
+        Disk.open(
+            TestBlocks.disk(path, 4),
+            settings(readDeadline),
+            new StoreCounters(),
+            "disk-test",
+            now::get);
     Reservation reservation =
         Objects.requireNonNull(
             disk().reserve(KEY, TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES, false));
@@ -98,8 +104,8 @@ class SlowDiskTest {
     CountDownLatch isHeldUp = new CountDownLatch(2);
     for (int i = 0; i < 2; i++) {
       disk()
-          .threads
-          .tryRead(
+          .readers
+          .tryRun(
               () -> {
                 isHeldUp.countDown();
                 wait.run();
@@ -131,15 +137,16 @@ class SlowDiskTest {
       assertThatThrownBy(loaded::get).hasMessageContaining("is busy");
     }
     answers.countDown();
-    assertThat(disk().threads.finish(Duration.ofSeconds(30))).isTrue();
-    assertThat(disk().threads.shed()).isEqualTo(1);
+    disk().readers.shutdown();
+    assertThat(disk().readers.awaitEnd(Duration.ofSeconds(30))).isTrue();
+    assertThat(disk().readers.shed()).isEqualTo(1);
     assertThat(disk().statistics().activeLeases()).isZero();
     assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
   }
 
   private void waitInQueueForTooLong() {
-    disk().threads.reads().advance(DEADLINE.plusSeconds(1));
-    disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
+    disk().readers.calls.advance(DEADLINE.plusSeconds(1));
+    disk().watch.loads.forEach(BlockLoad::failIfLate);
   }
 
   @Test
@@ -148,7 +155,7 @@ class SlowDiskTest {
     holdUp();
     try (BlockLease lease = lease()) {
       CompletableFuture<Void> waiting = lease.load(0, lease.length());
-      disk().threads.reads().advance(TOO_SLOW);
+      disk().readers.calls.advance(TOO_SLOW);
       disk().watch.look();
       assertThat(disk().health.state()).isEqualTo(DiskState.SUSPECT);
       assertThatThrownBy(waiting::get).hasRootCauseInstanceOf(IOException.class);
@@ -167,10 +174,10 @@ class SlowDiskTest {
   }
 
   private void answerOneReadAfter(Duration wait) {
-    disk().threads.reads().advance(wait);
-    disk().threads.reads().begins();
+    disk().readers.calls.advance(wait);
+    disk().readers.calls.begins();
     disk().watch.look();
-    disk().threads.reads().ends();
+    disk().readers.calls.ends();
   }
 
   @ParameterizedTest
@@ -214,8 +221,8 @@ class SlowDiskTest {
         while (!isReadWaitingForTable()) {
           Thread.yield();
         }
-        disk().threads.reads().advance(TOO_SLOW);
-        disk().watch.loads.forEach(BlockLoads.Load::failIfLate);
+        disk().readers.calls.advance(TOO_SLOW);
+        disk().watch.loads.forEach(BlockLoad::failIfLate);
         assertThat(loaded).isCompletedExceptionally();
       }
       while (disk().table.leases() > 0) {

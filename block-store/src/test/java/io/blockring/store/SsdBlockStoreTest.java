@@ -181,7 +181,7 @@ class SsdBlockStoreTest {
               .toArray(Reservation[]::new);
       assertThat(store.reserve(TestBlocks.key(9), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES))
           .isNull();
-      assertThat(store.statistics().refusedBlocks()).isEqualTo(1);
+      assertThat(store.counters().refusedBlocks.sum()).isEqualTo(1);
       held[0].close();
       assertThat(TestBlocks.put(store, TestBlocks.key(9), TestBlocks.EXTENT_BYTES)).isTrue();
       try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(9))) {

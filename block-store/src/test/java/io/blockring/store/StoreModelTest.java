@@ -123,7 +123,7 @@ class StoreModelTest {
     for (int i = 0; i < KEYS; i++) {
       readIfThere(store, TestBlocks.anyKey(i));
     }
-    assertThat(store.statistics().corruptBlocks()).as("blocks found wrong").isZero();
+    assertThat(store.counters().corruptBlocks.sum()).as("blocks found wrong").isZero();
     rememberCommitted(store);
     return store;
   }

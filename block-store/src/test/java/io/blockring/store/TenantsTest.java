@@ -34,7 +34,7 @@ class TenantsTest {
 
   private final List<IndexRecord> log = new ArrayList<>();
 
-  private record Disk(BlockTable table, Tenants tenants) {
+  private record Disk(BlockTable table, Tenants tenants, StoreCounters counters) {
     boolean isHit(VolumeId volume, long number, int length) {
       return isHit(volume, false, number, length);
     }
@@ -70,8 +70,11 @@ class TenantsTest {
 
   private Disk disk(Map<VolumeId, VolumeKeeping> volumes) {
     Tenants tenants = new Tenants(volumes, EXTENTS, ROOM, seconds::get);
+    StoreCounters counters = new StoreCounters();
     return new Disk(
-        new BlockTable(EXTENTS * ROOM, EXTENT_BYTES, 1 << 24, 0.25, tenants, log::add), tenants);
+        new BlockTable(EXTENTS * ROOM, EXTENT_BYTES, 1 << 24, 0.25, tenants, counters, log::add),
+        tenants,
+        counters);
   }
 
   private static VolumeKeeping keeping(double floor, double ceiling) {
@@ -233,7 +236,7 @@ class TenantsTest {
     for (Disk one : List.of(disk, restarted)) {
       expire(one);
       assertThat(one.table.blocks()).isEqualTo(101);
-      assertThat(one.table.expiredBlocks).isEqualTo(100);
+      assertThat(one.counters.expiredBlocks.sum()).isEqualTo(100);
       assertThat(one.isHit(OWN, 100, length)).as("filled later").isTrue();
       assertThat(one.isHit(OTHER, FOREIGN, length)).as("has no ttl").isTrue();
     }
@@ -246,7 +249,7 @@ class TenantsTest {
     disk.isHit(OWN, true, 2, 10_000);
     seconds.addAndGet(Duration.ofHours(18).toSeconds());
     expire(disk);
-    assertThat(disk.table.expiredBlocks).isEqualTo(2);
+    assertThat(disk.counters.expiredBlocks.sum()).isEqualTo(2);
     assertThat(disk.table.usedBytes()).isZero();
   }
 

@@ -36,6 +36,7 @@ class UpkeepTest {
         new Disk(
             new DiskSettings(path, settings.budget(), FLOOR),
             TestBlocks.settings(settings),
+            new StoreCounters(),
             Directory.take(path),
             fileStore,
             () -> 0,
@@ -82,7 +83,7 @@ class UpkeepTest {
       put(i);
     }
     assertThat(disk.table.blocks()).isEqualTo(EXTENTS);
-    assertThat(disk.table.evictedBlocks).isEqualTo(3);
+    assertThat(disk.counters.evictedBlocks.sum()).isEqualTo(3);
   }
 
   @Test
@@ -93,7 +94,7 @@ class UpkeepTest {
     disk.upkeep.tend();
     put(3);
     assertThat(disk.table.blocks()).isEqualTo(2);
-    assertThat(disk.statistics().leftBytes()).isZero();
+    assertThat(disk.statistics().capacityBytes()).isEqualTo(disk.statistics().usedBytes());
     assertThat(disk.statistics().disks()).allMatch(one -> one.isFull() && one.isHealthy());
 
     fileStore.usableBytes = 1L << 40;

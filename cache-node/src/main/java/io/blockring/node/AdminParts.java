@@ -114,7 +114,7 @@ final class AdminParts {
     ClusterMeters.bind(metrics, node.cluster, node.clusterState);
     ClusterMeters.bindHandoff(metrics, node.handoff);
     ClusterMeters.bindDrift(metrics, declared::drifted);
-    StoreMeters.bind(metrics, node.store::statistics);
+    StoreMeters.bind(metrics, node.store.counters(), node.store::statistics);
     StoreMeters.bindMemory(metrics, node.memory, node.buffers);
     ReadMeters.bind(metrics, node.readCounters, node.fillCounters);
     ReadMeters.bindRunning(metrics, node.fills::inFlight);

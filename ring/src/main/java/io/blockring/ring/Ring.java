@@ -35,7 +35,7 @@ public final class Ring {
   private final int slotShift;
   private final char[] owners;
 
-  /** By index; the one entry of an empty ring is empty. */
+  /** The results of {@link #ownerOf}, by racer. An empty ring has one empty entry. */
   private final List<Optional<RingMember>> answers;
 
   private final int[] zones;
@@ -77,7 +77,7 @@ public final class Ring {
 
   /**
    * The ring of other members under the same parameters: equal to {@link #of}, but when few members
-   * changed it costs a tenth. Zones are no change in this sense.
+   * changed it costs a tenth. A change of zones does not count as a change here.
    *
    * @throws IllegalArgumentException as {@link #of}
    */
@@ -175,7 +175,7 @@ public final class Ring {
     return () -> new FailoverWalk(this, slot);
   }
 
-  /** The slots the member is the first owner of; the caller's own. Empty for a stranger. */
+  /** Returns a new bitmap of the slots that the member owns first; empty for an unknown id. */
   public RoaringBitmap slotsOf(String memberId) {
     RoaringBitmapWriter<RoaringBitmap> slots = RoaringBitmapWriter.writer().get();
     int racer = racers.indexOf(memberId);
@@ -219,7 +219,7 @@ public final class Ring {
     return hash.hex();
   }
 
-  /** Racer per slot. Shared, read only. */
+  /** Returns the racer that owns each slot. The array is shared and must not be changed. */
   char[] ownerTable() {
     return owners;
   }

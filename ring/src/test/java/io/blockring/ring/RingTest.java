@@ -42,7 +42,7 @@ final class RingTest {
           List.of(MemberSets.equal(count), MemberSets.logNormal(count, count))) {
         Ring ring = Ring.of(RingParameters.DEFAULT, members);
         for (MemberLoad load : ring.loads()) {
-          assertThat(load.ratio()).as("%s of %d", load, count).isLessThanOrEqualTo(1.02);
+          assertThat(ratio(load)).as("%s of %d", load, count).isLessThanOrEqualTo(1.02);
           assertThat(load.slots())
               .isLessThanOrEqualTo(load.cap())
               .isEqualTo(ring.slotsOf(load.member().id()).getCardinality());
@@ -58,7 +58,7 @@ final class RingTest {
     var uncapped = new RingParameters(18, 1_000_000, 0);
     double squares =
         Ring.of(uncapped, MemberSets.logNormal(1000, 42)).loads().stream()
-            .mapToDouble(load -> (load.ratio() - 1) * (load.ratio() - 1))
+            .mapToDouble(load -> (ratio(load) - 1) * (ratio(load) - 1))
             .sum();
     assertThat(Math.sqrt(squares / 1000)).isLessThan(0.065);
   }
@@ -186,5 +186,10 @@ final class RingTest {
         .hasMessage("epsilonPpm is -1, must be 0 to 1000000");
     assertThatThrownBy(() -> Ring.of(SMALL, MemberSets.equal(3)).owners(1, 0))
         .hasMessage("replicas is 0, must be at least 1");
+  }
+
+  /** The load relative to the exact share: 1 is just right. */
+  private static double ratio(MemberLoad load) {
+    return load.slots() / load.exactShare();
   }
 }

@@ -78,9 +78,9 @@ public final class Lz4 {
   }
 
   /**
-   * Whether compressing bytes like these saves an eighth or more: asked of their first {@value
-   * #SAMPLE_BYTES}, so that what does not compress (weights, images) costs a sample and no more.
-   * Neither position nor limit is touched.
+   * Whether compressing these bytes saves an eighth or more. Only the first {@value #SAMPLE_BYTES}
+   * are tried, so that data that does not compress (weights, images) costs little. The buffer's
+   * position and limit do not change.
    */
   public static boolean pays(ByteBuffer bytes) {
     ByteBuffer sample = bytes.slice(bytes.position(), Math.min(bytes.remaining(), SAMPLE_BYTES));

@@ -8,6 +8,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemoryLayout.PathElement;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
@@ -48,53 +49,31 @@ final class Kernel {
   private static final VarHandle ERRNO_VALUE = STATE.varHandle(PathElement.groupElement("errno"));
 
   private static final MethodHandle OPEN =
-      bind(
+      link(
           "open",
           FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT),
           ERRNO,
           Linker.Option.firstVariadicArg(2));
-  private static final MethodHandle CLOSE =
-      bind("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT), ERRNO);
+  private static final MethodHandle CLOSE = bind("close", JAVA_INT, JAVA_INT);
   private static final MethodHandle PREAD =
-      bind(
-          "pread",
-          FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG),
-          ERRNO);
+      bind("pread", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle PWRITE =
-      bind(
-          "pwrite",
-          FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG),
-          ERRNO);
-  private static final MethodHandle FDATASYNC =
-      bind("fdatasync", FunctionDescriptor.of(JAVA_INT, JAVA_INT), ERRNO);
-  private static final MethodHandle FTRUNCATE =
-      bind("ftruncate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG), ERRNO);
+      bind("pwrite", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
+  private static final MethodHandle FDATASYNC = bind("fdatasync", JAVA_INT, JAVA_INT);
+  private static final MethodHandle FTRUNCATE = bind("ftruncate", JAVA_INT, JAVA_INT, JAVA_LONG);
   private static final MethodHandle FALLOCATE =
-      bind(
-          "fallocate",
-          FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG),
-          ERRNO);
+      bind("fallocate", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle FADVISE =
-      bind(
-          "posix_fadvise",
-          FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+      bind("posix_fadvise", JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT);
   private static final MethodHandle PREADV2 =
-      bind(
-          "preadv2",
-          FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG, JAVA_INT),
-          ERRNO);
+      bind("preadv2", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG, JAVA_INT);
   private static final MethodHandle MMAP =
-      bind(
-          "mmap",
-          FunctionDescriptor.of(
-              JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG),
-          ERRNO);
-  private static final MethodHandle MUNMAP =
-      bind("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
+      bind("mmap", JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG);
+  private static final MethodHandle MUNMAP = bind("munmap", JAVA_INT, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle MINCORE =
-      bind("mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, ADDRESS), ERRNO);
+      bind("mincore", JAVA_INT, JAVA_LONG, JAVA_LONG, ADDRESS);
   private static final MethodHandle CACHESTAT_CALL =
-      bind(
+      link(
           "syscall",
           FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT),
           ERRNO,
@@ -102,8 +81,7 @@ final class Kernel {
 
   /** Bytes of a page of this machine's page cache. */
   static final int PAGE_BYTES =
-      (int)
-          result(state -> (int) bind("getpagesize", FunctionDescriptor.of(JAVA_INT)).invokeExact());
+      (int) result(state -> (int) bind("getpagesize", JAVA_INT).invokeExact(state));
 
   private Kernel() {}
 
@@ -157,7 +135,7 @@ final class Kernel {
 
   /** Tells the kernel how a range will be read. A length of 0 means up to the end. */
   static void advise(int fd, long position, long length, int advice) {
-    result(state -> (int) FADVISE.invokeExact(fd, position, length, advice));
+    result(state -> (int) FADVISE.invokeExact(state, fd, position, length, advice));
   }
 
   /** Like {@link #pread}, but never waits for the device: it returns fewer bytes, or -EAGAIN. */
@@ -195,7 +173,7 @@ final class Kernel {
       }
       return isInCore;
     } finally {
-      result(state -> (int) MUNMAP.invokeExact(address, bytes));
+      result(state -> (int) MUNMAP.invokeExact(state, address, bytes));
     }
   }
 
@@ -221,7 +199,12 @@ final class Kernel {
     return (int) ERRNO_VALUE.get(state, 0L);
   }
 
-  private static MethodHandle bind(
+  /** Binds a C function. The handle's first argument is the segment that receives errno. */
+  private static MethodHandle bind(String name, MemoryLayout result, MemoryLayout... arguments) {
+    return link(name, FunctionDescriptor.of(result, arguments), ERRNO);
+  }
+
+  private static MethodHandle link(
       String name, FunctionDescriptor types, Linker.Option... options) {
     return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), types, options);
   }

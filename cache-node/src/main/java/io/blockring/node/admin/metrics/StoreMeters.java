@@ -2,6 +2,7 @@ package io.blockring.node.admin.metrics;
 
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
+import io.blockring.store.StoreCounters;
 import io.blockring.store.StoreStatistics;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,19 +16,20 @@ public final class StoreMeters {
    *
    * @param statistics is asked several times at every scrape, and always returns the same disks
    */
-  public static void bind(Metrics metrics, Supplier<StoreStatistics> statistics) {
+  public static void bind(
+      Metrics metrics, StoreCounters counters, Supplier<StoreStatistics> statistics) {
     metrics.gauge(NodeMeter.STORE_BLOCKS, () -> statistics.get().blocks());
     metrics.gauge(NodeMeter.STORE_BYTES, () -> statistics.get().bytes());
     metrics.gauge(NodeMeter.STORE_BUDGET_BYTES, () -> statistics.get().budgetBytes());
-    metrics.counter(NodeMeter.STORE_EVICTED_BLOCKS, () -> statistics.get().evictedBlocks());
-    metrics.counter(NodeMeter.STORE_EVICTED_BYTES, () -> statistics.get().evictedBytes());
-    metrics.counter(NodeMeter.STORE_EXPIRED_BLOCKS, () -> statistics.get().expiredBlocks());
-    metrics.counter(NodeMeter.STORE_CORRUPT_BLOCKS, () -> statistics.get().corruptBlocks());
-    metrics.counter(NodeMeter.STORE_REFUSED_BLOCKS, () -> statistics.get().refusedBlocks());
-    metrics.counter(NodeMeter.STORE_WRITTEN_BYTES, () -> statistics.get().writtenBytes());
-    metrics.counter(NodeMeter.STORE_PACKED_BYTES, () -> statistics.get().packedBytes());
-    metrics.counter(NodeMeter.STORE_PACKED_FROM_BYTES, () -> statistics.get().packedFromBytes());
-    metrics.counter(NodeMeter.STORE_SCRUBBED_BYTES, () -> statistics.get().scrubbedBytes());
+    metrics.counter(NodeMeter.STORE_EVICTED_BLOCKS, counters.evictedBlocks::sum);
+    metrics.counter(NodeMeter.STORE_EVICTED_BYTES, counters.evictedBytes::sum);
+    metrics.counter(NodeMeter.STORE_EXPIRED_BLOCKS, counters.expiredBlocks::sum);
+    metrics.counter(NodeMeter.STORE_CORRUPT_BLOCKS, counters.corruptBlocks::sum);
+    metrics.counter(NodeMeter.STORE_REFUSED_BLOCKS, counters.refusedBlocks::sum);
+    metrics.counter(NodeMeter.STORE_WRITTEN_BYTES, counters.writtenBytes::sum);
+    metrics.counter(NodeMeter.STORE_PACKED_BYTES, counters.packedBytes::sum);
+    metrics.counter(NodeMeter.STORE_PACKED_FROM_BYTES, counters.packedFromBytes::sum);
+    metrics.counter(NodeMeter.STORE_SCRUBBED_BYTES, counters.scrubbedBytes::sum);
     metrics.gauge(NodeMeter.STORE_PINNED_BYTES, () -> statistics.get().pinnedBytes());
     metrics.gauge(NodeMeter.STORE_CAPACITY_BYTES, () -> statistics.get().capacityBytes());
     metrics.gauge(NodeMeter.STORE_USED_BYTES, () -> statistics.get().usedBytes());

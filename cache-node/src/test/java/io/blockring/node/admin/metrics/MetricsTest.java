@@ -55,6 +55,7 @@ import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
 import io.blockring.store.BlockLease;
+import io.blockring.store.StoreCounters;
 import io.blockring.store.StoreStatistics;
 import io.blockring.store.StoreStatistics.DiskState;
 import io.blockring.wire.v1.BlockOfferReply;
@@ -80,7 +81,7 @@ class MetricsTest {
   void shows_exactly_what_the_list_says_when_every_room_is_bound() throws Exception {
     FillCounters fills = new FillCounters();
     ReadMeters.bind(metrics, new ReadCounters(tier -> ReadMeters.latency(metrics, tier)), fills);
-    StoreMeters.bind(metrics, MetricsTest::store);
+    StoreMeters.bind(metrics, storeCounters(), MetricsTest::store);
     StoreMeters.bindMemory(
         metrics, new MemoryTier(1 << 20, 1 << 16), new ByteBudget(1 << 20, 1 << 16));
     ReadMeters.bindRunning(metrics, () -> 0);
@@ -210,7 +211,7 @@ class MetricsTest {
 
   @Test
   void shows_each_disk_and_survives_garbage_collection() {
-    StoreMeters.bind(metrics, MetricsTest::store);
+    StoreMeters.bind(metrics, storeCounters(), MetricsTest::store);
     System.gc();
     assertThat(value("blockring_disk_healthy{disk=\"/disk0\"}")).isEqualTo(1);
     assertThat(value("blockring_disk_healthy{disk=\"/disk1\"}")).isZero();
@@ -263,6 +264,12 @@ class MetricsTest {
     return listed;
   }
 
+  private static StoreCounters storeCounters() {
+    StoreCounters counters = new StoreCounters();
+    counters.evictedBlocks.add(4);
+    return counters;
+  }
+
   private static StoreStatistics store() {
     return new StoreStatistics(
         1,
@@ -274,15 +281,6 @@ class MetricsTest {
         7,
         8,
         9,
-        10,
-        11,
-        12,
-        13,
-        14,
-        15,
-        16,
-        17,
-        18,
         List.of(
             new StoreStatistics.Disk("/disk0", DiskState.HEALTHY, "", 1, 2, 3, 0, false, 4, 5),
             new StoreStatistics.Disk("/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, false, 4, 5)));

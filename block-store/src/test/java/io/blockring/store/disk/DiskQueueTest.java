@@ -8,15 +8,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class DiskExecutorTest {
+class DiskQueueTest {
 
   @Test
   void refuses_what_the_queue_cannot_hold_and_runs_the_rest() throws InterruptedException {
-    DiskExecutor threads = new DiskExecutor("disk-test", 1, 1, 3);
+    DiskQueue threads = new DiskQueue("disk-test", 1, 3);
     CountDownLatch isStarted = new CountDownLatch(1);
     CountDownLatch mayGoOn = new CountDownLatch(1);
     AtomicInteger done = new AtomicInteger();
-    threads.tryRead(
+    threads.tryRun(
         () -> {
           isStarted.countDown();
           try {
@@ -28,19 +28,18 @@ class DiskExecutorTest {
         () -> {});
     assertThat(isStarted.await(60, TimeUnit.SECONDS)).isTrue();
     for (int i = 0; i < 3; i++) {
-      assertThat(threads.tryRead(done::incrementAndGet, () -> {})).isTrue();
+      assertThat(threads.tryRun(done::incrementAndGet, () -> {})).isTrue();
     }
 
-    assertThat(threads.tryRead(done::incrementAndGet, () -> {})).isFalse();
-    assertThat(threads.tryWrite(done::incrementAndGet, () -> {}))
-        .as("writes have their own")
-        .isTrue();
+    assertThat(threads.tryRun(done::incrementAndGet, () -> {})).isFalse();
+
     assertThat(threads.shed()).isEqualTo(1);
     assertThat(threads.queued()).isGreaterThanOrEqualTo(3);
-    assertThat(threads.finish(Duration.ofMillis(1))).isFalse();
+    threads.shutdown();
+    assertThat(threads.awaitEnd(Duration.ofMillis(1))).isFalse();
 
     mayGoOn.countDown();
-    assertThat(threads.finish(Duration.ofSeconds(30))).isTrue();
-    assertThat(done).hasValue(4);
+    assertThat(threads.awaitEnd(Duration.ofSeconds(30))).isTrue();
+    assertThat(done).hasValue(3);
   }
 }
