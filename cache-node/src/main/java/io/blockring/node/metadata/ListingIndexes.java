@@ -1,6 +1,5 @@
 package io.blockring.node.metadata;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
@@ -236,13 +235,7 @@ public final class ListingIndexes implements AutoCloseable {
   }
 
   private static IndexRecord parsed(@Nullable StateRecord record) {
-    try {
-      return record == null || record.isTombstone()
-          ? IndexRecord.getDefaultInstance()
-          : IndexRecord.parseFrom(record.body());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException(record + " is no record of a listing index", e);
-    }
+    return StateRecord.read(record, IndexRecord.parser(), IndexRecord.getDefaultInstance());
   }
 
   /**

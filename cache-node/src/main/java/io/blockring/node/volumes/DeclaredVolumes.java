@@ -1,6 +1,5 @@
 package io.blockring.node.volumes;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.Declarable;
 import io.blockring.node.cluster.state.RecordKey;
@@ -33,19 +32,14 @@ public record DeclaredVolumes(ClusterState clusterState, NodeSettings own) imple
 
   /** Calls back after every change of any of them, on the thread that made it. */
   public void onChange(Runnable listener) {
-    clusterState.onChange(
-        changed -> {
-          if (changed.stream().anyMatch(key -> key.kind().equals(KIND))) {
-            listener.run();
-          }
-        });
+    clusterState.onChange(KIND, listener);
   }
 
   @Override
   public SortedMap<String, Map<String, String>> all() {
     SortedMap<String, Map<String, String>> all = new TreeMap<>();
     for (StateRecord record : clusterState.living(KIND)) {
-      all.put(record.key().id(), settings(record));
+      all.put(record.key().id(), record.read(VolumeRecord.parser()).getSettingsMap());
     }
     return all;
   }
@@ -111,14 +105,5 @@ public record DeclaredVolumes(ClusterState clusterState, NodeSettings own) imple
 
   private static RecordKey key(String name) {
     return new RecordKey(KIND, name);
-  }
-
-  /** A damaged record gives no settings, and the missing origin is then reported as a problem. */
-  private static Map<String, String> settings(StateRecord record) {
-    try {
-      return VolumeRecord.parseFrom(record.body()).getSettingsMap();
-    } catch (InvalidProtocolBufferException e) {
-      return Map.of();
-    }
   }
 }

@@ -2,7 +2,6 @@ package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.flow.Breaker;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
@@ -148,14 +147,8 @@ public final class Mirrors implements AutoCloseable {
   }
 
   private MirrorStatus report(Mirror mirror) {
-    StateRecord record = clusterState.get(key(mirror.volume()));
-    try {
-      return record == null || record.isTombstone()
-          ? STARTING
-          : MirrorStatus.parseFrom(record.body());
-    } catch (InvalidProtocolBufferException e) {
-      return STARTING; // Another version of Blockring wrote it.
-    }
+    return StateRecord.read(
+        clusterState.get(key(mirror.volume())), MirrorStatus.parser(), STARTING);
   }
 
   /** What this node's own replicator did; null when it has none. */

@@ -1,8 +1,6 @@
 package io.blockring.node.warm;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
@@ -28,15 +26,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the warm sets and their runs as records of the cluster state, so that every node knows
  * them, also after a restart.
  */
 public final class StoredWarmSets implements WarmSetRecords {
-  private static final Logger LOG = LoggerFactory.getLogger(StoredWarmSets.class);
   private static final String SET = "warm-up";
   private static final String STATE = "warm-up-state";
 
@@ -55,12 +50,7 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   /** Calls back when a set was put, changed or removed, here or elsewhere. */
   void onChange(Runnable listener) {
-    clusterState.onChange(
-        changed -> {
-          if (changed.stream().anyMatch(key -> key.kind().equals(SET))) {
-            listener.run();
-          }
-        });
+    clusterState.onChange(SET, listener);
   }
 
   @Override
@@ -77,20 +67,11 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   private static WarmSetRecord set(@Nullable StateRecord record) {
-    return read(record, WarmSetRecord.parser(), WarmSetRecord.getDefaultInstance());
+    return StateRecord.read(record, WarmSetRecord.parser(), WarmSetRecord.getDefaultInstance());
   }
 
   private static WarmSetState state(@Nullable StateRecord record) {
-    return read(record, WarmSetState.parser(), WarmSetState.getDefaultInstance());
-  }
-
-  private static <T> T read(@Nullable StateRecord record, Parser<T> parser, T otherwise) {
-    try {
-      return record == null || record.isTombstone() ? otherwise : parser.parseFrom(record.body());
-    } catch (InvalidProtocolBufferException e) {
-      LOG.warn("record {} by {} cannot be read: ignored", record.key(), record.author());
-      return otherwise;
-    }
+    return StateRecord.read(record, WarmSetState.parser(), WarmSetState.getDefaultInstance());
   }
 
   @Override

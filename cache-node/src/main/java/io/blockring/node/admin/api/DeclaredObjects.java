@@ -1,6 +1,5 @@
 package io.blockring.node.admin.api;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.state.ClusterState;
@@ -253,13 +252,7 @@ public final class DeclaredObjects {
 
   private @Nullable DeclaredRecord applied(Kind kind, String name) {
     StateRecord record = clusterState.get(key(kind, name));
-    try {
-      return record == null || record.isTombstone()
-          ? null
-          : DeclaredRecord.parseFrom(record.body());
-    } catch (InvalidProtocolBufferException e) {
-      return DeclaredRecord.getDefaultInstance();
-    }
+    return record == null || record.isTombstone() ? null : record.read(DeclaredRecord.parser());
   }
 
   private static RecordKey key(Kind kind, String name) {

@@ -14,8 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -136,12 +134,9 @@ public final class Gatherer {
   public <T> Answers<T> ask(Duration timeout, int maxConcurrent, Query<T> query)
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    Semaphore permits = new Semaphore(maxConcurrent);
     List<Answer<T>> answers =
         BoundedThreads.map(
-            Integer.MAX_VALUE, // The permits set the limit, because a wait for one has a deadline.
-            nodes.get(),
-            node -> answer(node, query, timeout, deadlineNanos, permits));
+            maxConcurrent, nodes.get(), node -> answer(node, query, timeout, deadlineNanos));
     Map<String, T> byNode = new TreeMap<>();
     List<Unanswered> unanswered = new ArrayList<>();
     for (Answer<T> answer : answers) {
@@ -156,22 +151,19 @@ public final class Gatherer {
   }
 
   private static <T> Answer<T> answer(
-      Node node, Query<T> query, Duration timeout, long deadlineNanos, Semaphore permits)
-      throws InterruptedException {
+      Node node, Query<T> query, Duration timeout, long deadlineNanos) {
     if (!node.absence().isEmpty()) {
       return new Answer<>(node.id(), null, node.absence());
     }
-    if (!permits.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+    Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+    if (!left.isPositive()) {
       return new Answer<>(
           node.id(), null, "not asked: others took all " + timeout.toMillis() + " ms");
     }
     try {
-      Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
       return new Answer<>(node.id(), query.ask(node, left), "");
     } catch (ControlException e) {
       return new Answer<>(node.id(), null, String.valueOf(e.getMessage()));
-    } finally {
-      permits.release();
     }
   }
 }

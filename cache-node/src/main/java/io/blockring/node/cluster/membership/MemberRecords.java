@@ -1,7 +1,6 @@
 package io.blockring.node.cluster.membership;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
@@ -14,8 +13,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The records of the cluster state that say who the members are and which volumes are bypassed. */
 record MemberRecords(ClusterState clusterState) {
@@ -26,8 +23,6 @@ record MemberRecords(ClusterState clusterState) {
   static final String GONE = "gone";
 
   static final String OPERATOR = "operator";
-
-  private static final Logger LOG = LoggerFactory.getLogger(MemberRecords.class);
 
   /** Returns the members that are not removed, by id. */
   SortedMap<String, MemberRecord> living() {
@@ -91,13 +86,9 @@ record MemberRecords(ClusterState clusterState) {
   Map<String, Long> bypasses(long nowEpochMillis) {
     SortedMap<String, Long> bypasses = new TreeMap<>();
     for (StateRecord record : clusterState.living(BYPASS)) {
-      try {
-        long until = BypassRecord.parseFrom(record.body()).getUntilEpochMillis();
-        if (until > nowEpochMillis) {
-          bypasses.put(record.key().id(), until);
-        }
-      } catch (InvalidProtocolBufferException e) {
-        LOG.warn("record {} by {} is not a bypass: ignored", record.key(), record.author());
+      long until = record.read(BypassRecord.parser()).getUntilEpochMillis();
+      if (until > nowEpochMillis) {
+        bypasses.put(record.key().id(), until);
       }
     }
     return bypasses;
@@ -115,11 +106,7 @@ record MemberRecords(ClusterState clusterState) {
 
   /** Reads a member's record. The cluster state has checked it, including its weight. */
   static MemberRecord parse(StateRecord record) {
-    try {
-      return MemberRecord.parseFrom(record.body());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("record " + record.key() + " was not checked", e);
-    }
+    return record.read(MemberRecord.parser());
   }
 
   /** Returns a member's weight in the ring, which is 0 during a drain. */

@@ -199,6 +199,16 @@ public final class ClusterState implements AutoCloseable {
     listeners.add(listener);
   }
 
+  /** Calls back after each change of a record of this kind, on the thread that made the change. */
+  public void onChange(String kind, Runnable listener) {
+    onChange(
+        changed -> {
+          if (changed.stream().anyMatch(key -> key.kind().equals(kind))) {
+            listener.run();
+          }
+        });
+  }
+
   /**
    * Writes a record, in place of any earlier one.
    *

@@ -1,9 +1,12 @@
 package io.blockring.node.cluster.state;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
 import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One state of one record. The state with the higher (version, author) wins on every node, whatever
@@ -55,6 +58,23 @@ public record StateRecord(
    */
   int bytes() {
     return 256 + 2 * stamp().getSerializedSize() + body.size();
+  }
+
+  /**
+   * Reads the body, also that of a tombstone. It cannot be damaged, because the {@link RecordRules}
+   * have checked it.
+   */
+  public <M> M read(Parser<M> parser) {
+    try {
+      return parser.parseFrom(body);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("record " + key + " was not checked", e);
+    }
+  }
+
+  /** Reads a record's body. Returns {@code absent} if there is no record, or it was removed. */
+  public static <M> M read(@Nullable StateRecord record, Parser<M> parser, M absent) {
+    return record == null || record.isTombstone ? absent : record.read(parser);
   }
 
   /** Whether this state wins over the other. */
