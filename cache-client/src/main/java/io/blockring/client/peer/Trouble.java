@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param retryAfter zero when the peer names no time
  * @param origin null unless the refusal is {@link Refusal#ORIGIN_TROUBLE}
  */
-public record Trouble(
-    Refusal refusal, String message, Duration retryAfter, OriginException.@Nullable Kind origin) {
+public record Trouble(Refusal refusal, String message, Duration retryAfter, @Nullable Kind origin) {
 
   public Trouble {
     if ((origin != null) != (refusal == Refusal.ORIGIN_TROUBLE)) {

@@ -22,6 +22,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -588,14 +589,15 @@ class AdminServerTest {
                         request("/api/v1/stuck").build(), HttpResponse.BodyHandlers.ofString()))
             .toList();
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (server.limits().get("admin-requests").inUse() < AdminLimits.MAX_REQUESTS) {
+    var requests = Objects.requireNonNull(server.limits().get("admin-requests"));
+    while (requests.inUse() < AdminLimits.MAX_REQUESTS) {
       assertThat(System.nanoTime()).isLessThan(deadline);
       Thread.onSpinWait();
     }
     HttpResponse<String> refused = get("/api/v1/nodes");
     error(refused, 503, "busy");
     assertThat(refused.headers().firstValue("retry-after")).contains("1");
-    assertThat(server.limits().get("admin-requests").refused()).isEqualTo(1);
+    assertThat(requests.refused()).isEqualTo(1);
     assertThat(get("/metrics").body()).isEqualTo("reads_total 42\n");
     waiting.forEach(future -> future.cancel(true));
     awaitNothingUnderWay();
