@@ -57,7 +57,7 @@ class Stage:
     def volume(self, name, **settings):
         settings |= {"origin.url": f"s3://{name}", "origin.endpoint": self.bucket, "origin.pathStyle": True}
         answer = status("PUT", f"{self.admin}/api/v1/volumes/{name}", {"settings": settings})
-        assert answer // 100 == 2, f"the node answered {answer} to volume {name} with {settings}"
+        assert answer // 100 == 2, f"the node answered {answer} to the declaration of {name} with {settings}"
         wait_for(f"volume {name}", lambda: status("HEAD", f"{self.node}/{name}") == 200)
 
     def unmount(self, name, wait):

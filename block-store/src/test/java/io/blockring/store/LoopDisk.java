@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 
 /** An ext4 of its own in a file, to be broken. Needs root and loop devices. */
 final class LoopDisk implements AutoCloseable {
-  /** Of the block controller, version 1: what hangs or is slow is so for processes in there. */
+  /**
+   * The cgroup of the block controller, version 1. What hangs or is slow is so for processes in
+   * there.
+   */
   private static final Path CGROUPS = Path.of("/sys/fs/cgroup/blkio");
 
   private static final Path CGROUP = CGROUPS.resolve("blockring-slow-disk");

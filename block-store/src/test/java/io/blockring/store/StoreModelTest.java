@@ -83,7 +83,7 @@ class StoreModelTest {
     return store;
   }
 
-  /** Of what is stored as it is; how much of the others is stored they alone know. */
+  /** Sums the blocks that are not compressed. Only the store knows the size of the others. */
   private static long plainBytes(SsdBlockStore store) {
     long bytes = 0;
     for (int i = 0; i < KEYS; i++) {
@@ -185,7 +185,7 @@ class StoreModelTest {
     return TestBlocks.bytes(key, length(key));
   }
 
-  /** Of a fifth of the keys large, of the others small, always the same for one key. */
+  /** A fifth of the keys get a large block. A key always gets the same length. */
   private static int length(BlockKey key) {
     int hash = (int) (FingerprintMap.of(key) >>> 33);
     return hash % 5 == 0

@@ -45,7 +45,7 @@ final class TestBlocks {
     return new BlockKey(Digest.of("test", Integer.toString(number / 3)), number % 3);
   }
 
-  /** Of a block whose bytes compress, in a volume that compresses. */
+  /** Returns the key of a block whose bytes compress, in a volume that compresses. */
   static BlockKey packedKey(int number) {
     return new BlockKey(key(number).version(), FIRST_PACKED_INDEX + number % 3);
   }

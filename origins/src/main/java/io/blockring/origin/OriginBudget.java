@@ -68,7 +68,7 @@ public final class OriginBudget {
 
   private final ReentrantLock lock = new ReentrantLock(true);
   private final Condition change = lock.newCondition();
-  // All below: only under the lock.
+  // The lock guards all fields below.
   private Day day = new Day(0, 0);
   private int othersInFlight;
 

@@ -28,7 +28,7 @@ public final class OriginLimiter {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition room = lock.newCondition();
-  // All below: only under the lock.
+  // The lock guards all fields below.
   private double limit;
   private int inFlight;
   private int waiting;

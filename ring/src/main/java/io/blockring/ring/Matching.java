@@ -26,7 +26,7 @@ final class Matching {
   private final char[] runnersUp;
   private final int[] counts;
 
-  /** Of racers that are full or nearly so; every slot they own is in them. */
+  /** The heaps of the racers that are full or nearly full. Each has all slots of its racer. */
   private final @Nullable HeldSlots[] held;
 
   private final ArrayDeque<Integer> rejected = new ArrayDeque<>();

@@ -65,7 +65,7 @@ final class RaceTest {
 
   @Test
   void first_two_arrivals_are_independent_of_each_other() {
-    // Of pairs of equal racers each (first, second) is equally likely: chi-square over 20 × 19
+    // Among equal racers, each (first, second) is equally likely: chi-square over 20 × 19
     // pairs. Above the mean by 6 standard deviations means that two shuffles know of each other.
     int racers = 20;
     Race race = race(18, MemberSets.equal(racers));

@@ -290,7 +290,7 @@ public final class WarmSetRunner implements AutoCloseable {
           .forEach(
               failure ->
                   LOG.warn(
-                      "{} of warm set {} {}; cachectl unpin lets go of it",
+                      "{} of warm set {} {}; cachectl unpin releases it",
                       failure.getPath(),
                       set.getName(),
                       failure.getReason()));

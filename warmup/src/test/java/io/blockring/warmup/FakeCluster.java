@@ -55,7 +55,7 @@ class FakeCluster implements WarmupCluster {
   /** Whether listings name versions, so that small objects are brought in many at a time. */
   boolean isListingVersions;
 
-  /** Of each member. */
+  /** The room of each member. */
   long room = 1L << 50;
 
   String refusedPins = "";

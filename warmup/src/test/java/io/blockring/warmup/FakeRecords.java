@@ -65,7 +65,7 @@ final class FakeRecords {
     return new View(runner);
   }
 
-  /** Of one runner: what it writes after its death never arrives. */
+  /** One runner's view. What it writes after its death never arrives. */
   private final class View implements WarmSetRecords {
     private final int number;
 

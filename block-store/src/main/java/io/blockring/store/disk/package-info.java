@@ -1,7 +1,7 @@
 /**
  * The kernel's edge of the store: files, the page cache, preallocation, locks, threads of one
- * device. The only place of the node that calls native code (FFM). Knows bytes and offsets, never
- * blocks. Linux only.
+ * device. Only this package of the store calls native code (FFM), and only on Linux. It knows bytes
+ * and offsets, but no blocks.
  */
 @NullMarked
 package io.blockring.store.disk;

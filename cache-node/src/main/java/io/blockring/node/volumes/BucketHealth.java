@@ -106,7 +106,7 @@ public final class BucketHealth {
 
   /**
    * @param successes grows while other requests to the bucket make progress
-   * @param timeout of a probe
+   * @param timeout how long a probe may take
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public BucketHealth(

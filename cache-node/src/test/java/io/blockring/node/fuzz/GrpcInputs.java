@@ -173,7 +173,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
     };
   }
 
-  /** Of another key: a node believes what members say about versions. */
+  /** The version has another key, because a node believes what members say about versions. */
   private byte[] knownVersion(Mutator odd) {
     KnownVersion known = (KnownVersion) filled(KnownVersion.newBuilder(), odd);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -55,9 +55,9 @@ public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String 
   /**
    * One part of a multipart upload.
    *
-   * @param offset of its first byte in the object; -1 when the bucket does not say
+   * @param offset where it begins in the object; -1 when the bucket does not say
    * @param length in bytes
-   * @param count of the object's parts; 0 when the object is in one piece
+   * @param count how many parts the object has; 0 when the object is in one piece
    */
   public record Part(long offset, long length, int count) {}
 
@@ -167,7 +167,7 @@ public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String 
   /**
    * GetObjectAttributes.
    *
-   * @param headers of the request, which select attributes and parts
+   * @param headers the request's headers, which select attributes and parts
    */
   public Document attributes(
       String key, @Nullable String versionId, Map<String, String> headers, long deadlineNanos)

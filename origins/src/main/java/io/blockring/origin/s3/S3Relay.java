@@ -59,7 +59,7 @@ public final class S3Relay implements AutoCloseable {
    * @param key in the bucket, with the volume's prefix; empty for the bucket itself
    * @param headers by lower-case names
    * @param body if it throws, the connection is cut before the body is whole
-   * @param length of the body, in bytes
+   * @param length the body's length in bytes
    */
   public record Request(
       String method,

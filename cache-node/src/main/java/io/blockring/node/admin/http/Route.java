@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * One endpoint.
  *
  * @param template a path; parts in braces match anything
- * @param parameters of the query, all that may be there
+ * @param parameters all names that the query may have
  */
 public record Route(
     String method, String template, Set<String> parameters, RequestKind kind, Handler handler) {

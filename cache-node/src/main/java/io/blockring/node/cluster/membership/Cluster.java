@@ -495,7 +495,7 @@ public final class Cluster implements AutoCloseable {
           clusterState.clear(
               fingerprint, record -> MemberRecords.isDoneWith(record, ids), wallMillis.getAsLong());
       LOG.info(
-          "{} records of what was removed are let go; the cluster state has {}",
+          "{} records of what was removed are deleted; the cluster state has {}",
           count,
           clusterState.size());
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * What a client asks for: the line and the headers of its request.
  *
  * @param path decoded, as sent: what the signature covers
- * @param parameters of the query, decoded, in the order they were sent
+ * @param parameters the query, decoded, in the order they were sent
  * @param bucket a volume's name; empty when the whole service is meant
  * @param key empty when the bucket itself is meant
  */

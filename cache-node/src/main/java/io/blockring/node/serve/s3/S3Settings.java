@@ -33,7 +33,7 @@ public record S3Settings(
    * @param maxConnections see {@link ConnectionLimit}
    * @param maxRequests that may run on threads concurrently; each holds at most 512 KiB of send
    *     buffers
-   * @param maxHeaderBytes of the request line and all headers together
+   * @param maxHeaderBytes the limit for the request line and all headers together
    * @param eventLoops threads that move bytes between buffers and sockets
    * @param sendBufferBytes of each socket ({@code SO_SNDBUF})
    */

@@ -226,7 +226,7 @@ record SigV4(InstantSource clock) {
    * @param scope date, region, service and terminator, joined by slashes
    * @param signedHeaders lower case, in the order they were signed
    * @param payloadHash the hash of the body that was signed
-   * @param validity of a presigned URL; null for a header
+   * @param validity how long a presigned URL is valid; null for a header
    */
   private record Claim(
       String accessKey,

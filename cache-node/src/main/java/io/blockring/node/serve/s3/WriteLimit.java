@@ -26,7 +26,7 @@ final class WriteLimit {
   }
 
   /**
-   * @param unit of the total, for messages
+   * @param unit what messages call the things that are counted
    */
   WriteLimit(int total, String unit) {
     this.total = total;

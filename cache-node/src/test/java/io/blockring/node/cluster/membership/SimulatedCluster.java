@@ -27,7 +27,7 @@ final class SimulatedCluster {
   private static final long START_NANOS = Long.MAX_VALUE - Duration.ofSeconds(30).toNanos();
   private static final int FIRST_PORT = 9000;
 
-  /** Of a message that goes one way. */
+  /** The time that a message takes one way. */
   private record Link(int from, int to) {}
 
   /** One process. */
@@ -191,7 +191,7 @@ final class SimulatedCluster {
     }
   }
 
-  /** Of a clock that is right. */
+  /** The time on a clock that is right. */
   private long epochMillis() {
     return 1_800_000_000_000L + (nanos - START_NANOS) / 1_000_000;
   }
