@@ -307,6 +307,7 @@
               <execution>
                 <id>default-compile</id>
                 <configuration>
+                  <failOnWarning>true</failOnWarning>
                   <compilerArgs combine.children="append">
                     <arg>
                       -Xplugin:ErrorProne ${errorprone.flags}
