@@ -10,6 +10,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;
+import java.time.Duration;
 
 /**
  * An origin that is asked again when it breaks off: from the first missing byte, with full jitter
@@ -21,12 +22,13 @@ import java.io.IOException;
  */
 public record PersistentSource(BlockSource origin, RetryBudget retries) implements BlockSource {
   private static final int MAX_EMPTY_ATTEMPTS = 5;
+  private static final Backoff PAUSES = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     CountedSink counted = new CountedSink(sink);
     Retry retry =
-        new Retry(Backoff.DEFAULT)
+        new Retry(PAUSES)
             .until(scope.deadlineNanos())
             .maxAttempts(MAX_EMPTY_ATTEMPTS)
             .budget(retries::mayRetry);

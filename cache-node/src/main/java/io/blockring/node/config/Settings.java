@@ -203,9 +203,14 @@ public final class Settings {
     return DEFAULTS.path("volumes").path("NAME").at("/" + key.replace('.', '/'));
   }
 
+  /** Returns whether a key of a volume has its default value. */
+  static boolean isDefault(String key, String value) {
+    return defaultOfVolume(key).asText().equals(value);
+  }
+
   /** Returns whether a key of a volume is not a flag, and has another value than its default. */
   static boolean isTextGiven(String key, String value) {
-    return !defaultOfVolume(key).isBoolean() && !defaultOfVolume(key).asText().equals(value);
+    return !defaultOfVolume(key).isBoolean() && !isDefault(key, value);
   }
 
   /** Writes each flag among the providers' keys of a section as true or false, or refuses it. */

@@ -27,10 +27,10 @@ public record VolumeOrigin(
 
   public VolumeOrigin {
     options = Settings.withPlainFlags(options, "origin.");
-    boolean hasText =
+    boolean hasOption =
         options.entrySet().stream()
-            .anyMatch(one -> Settings.isTextGiven("origin." + one.getKey(), one.getValue()));
-    if (url.isEmpty() && (hasText || !endpoint.isEmpty())) {
+            .anyMatch(one -> !Settings.isDefault("origin." + one.getKey(), one.getValue()));
+    if (url.isEmpty() && (hasOption || !endpoint.isEmpty())) {
       throw new IllegalArgumentException("url: is not set, but other keys of the place are");
     }
     // This refuses what could not be opened, before anybody writes it down.

@@ -346,6 +346,14 @@ class SettingsTest {
   }
 
   @Test
+  void refuses_a_mirror_whose_own_bucket_has_a_flag_but_no_url() {
+    List<String> flags =
+        List.of("--volumes.m.source.url=s3://far", "--volumes.m.origin.pathStyle=true");
+    assertThatThrownBy(() -> Settings.read(flags, Map.of()))
+        .hasMessageContaining("volumes.m.origin.url: is not set, but other keys");
+  }
+
+  @Test
   void refuses_two_volumes_that_share_blocks_but_not_their_settings() throws Exception {
     Path file =
         yaml(
