@@ -17,10 +17,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "init",
@@ -34,8 +33,6 @@ import picocli.CommandLine.Spec;
     })
 final class InitCommand implements Callable<Integer> {
   private final Invocation invocation;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
       names = "--bucket",
@@ -62,10 +59,14 @@ final class InitCommand implements Callable<Integer> {
   private boolean isPathStyle;
 
   @Option(
-      names = {"--volume", "--mount"},
+      names = "--volume",
       paramLabel = "NAME",
-      description = "Readers see the bucket as /NAME. Default: models. The old name is --mount.")
+      description = "Readers see the bucket as /NAME. Default: models.")
   private String volume = "models";
+
+  /** The name that version 0.2 gave to {@code --volume}. */
+  @Option(names = "--mount", hidden = true)
+  private @Nullable String oldVolume;
 
   @Option(
       names = "--disks",
@@ -112,9 +113,8 @@ final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    List<String> arguments = spec.commandLine().getParseResult().expandedArgs();
-    if (arguments.stream()
-        .anyMatch(word -> word.equals("--mount") || word.startsWith("--mount="))) {
+    if (oldVolume != null) {
+      volume = oldVolume;
       invocation.err().println("cachectl: '--mount' is called '--volume' now");
     }
     if (!namespace.isEmpty() && !members.isEmpty()) {
