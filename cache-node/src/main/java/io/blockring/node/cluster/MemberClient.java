@@ -246,7 +246,7 @@ public final class MemberClient extends ControlClient {
   /** Returns what a node has counted and is doing. */
   public Stats stats(ControlAddress node, StatsRequest request, Duration deadline)
       throws ControlException {
-    return call(node, deadline, stub -> stub.getStats(request));
+    return call(node, deadline, stub -> stub.getFigures(request));
   }
 
   /** Returns what the node has found out about a gate's path. */

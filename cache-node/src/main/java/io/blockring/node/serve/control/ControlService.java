@@ -343,7 +343,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   }
 
   @Override
-  public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
+  public void getFigures(StatsRequest request, StreamObserver<Stats> reply) {
     answer(reply, () -> stats.apply(request));
   }
 

@@ -95,7 +95,7 @@ public class FakeMember {
       }
 
       @Override
-      public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
+      public void getFigures(StatsRequest request, StreamObserver<Stats> reply) {
         ControlService.answer(
             reply, () -> Stats.newBuilder().addSamples(StatsSample.getDefaultInstance()).build());
       }
