@@ -3,12 +3,17 @@ package io.blockring.store;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 
-/** An ext4 of its own in a file, to be broken. Needs root and loop devices. */
+/**
+ * An ext4 of its own in a file, to be broken. Needs root and loop devices. The tests' processes
+ * take turns with such disks, because they share the cgroup and the host's page cache.
+ */
 final class LoopDisk implements AutoCloseable {
   /**
    * The cgroup of the block controller, version 1. What hangs or is slow is so for processes in
@@ -20,11 +25,16 @@ final class LoopDisk implements AutoCloseable {
 
   private static final Path DROP_CACHES = Path.of("/proc/sys/vm/drop_caches");
 
+  private static final Path TURN =
+      Path.of(System.getProperty("java.io.tmpdir"), "blockring-loop-disk.lock");
+
+  private final FileChannel turn;
   private final Path image;
   private final Path mount;
   private final long bytes;
 
-  private LoopDisk(Path image, Path mount, long bytes) {
+  private LoopDisk(FileChannel turn, Path image, Path mount, long bytes) {
+    this.turn = turn;
     this.image = image;
     this.mount = mount;
     this.bytes = bytes;
@@ -38,8 +48,19 @@ final class LoopDisk implements AutoCloseable {
    * @throws IOException when this host or this user cannot
    */
   static LoopDisk make(Path folder, int mebibytes, String... mkfs) throws IOException {
-    long bytes = (long) mebibytes << 20;
-    LoopDisk disk = new LoopDisk(folder.resolve("image"), folder.resolve("disk"), bytes);
+    FileChannel turn = FileChannel.open(TURN, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      turn.lock();
+      return make(turn, folder, (long) mebibytes << 20, mkfs);
+    } catch (IOException | RuntimeException e) {
+      turn.close();
+      throw e;
+    }
+  }
+
+  private static LoopDisk make(FileChannel turn, Path folder, long bytes, String... mkfs)
+      throws IOException {
+    LoopDisk disk = new LoopDisk(turn, folder.resolve("image"), folder.resolve("disk"), bytes);
     Files.createDirectories(disk.mount);
     disk.resize(bytes);
     String[] command = new String[mkfs.length + 4];
@@ -113,9 +134,11 @@ final class LoopDisk implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    leaveGroup();
-    makeWhole();
-    run("umount", "-l", mount.toString());
+    try (turn) {
+      leaveGroup();
+      makeWhole();
+      run("umount", "-l", mount.toString());
+    }
   }
 
   private static void leaveGroup() throws IOException {
