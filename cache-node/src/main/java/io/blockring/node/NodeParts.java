@@ -33,6 +33,8 @@ import io.blockring.node.config.security.NodeSecurity;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
 import io.blockring.node.metadata.LocalResolver;
+import io.blockring.node.metadata.MetadataCounters;
+import io.blockring.node.metadata.PathFreshness;
 import io.blockring.node.metadata.Resolver;
 import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.BlockTiers;
@@ -108,6 +110,8 @@ final class NodeParts {
   final ReplicaCopies replicas;
   final FillCounters fillCounters = new FillCounters();
   final Fills fills;
+  final MetadataCounters metadataCounters = new MetadataCounters();
+  final PathFreshness pathFreshness = new PathFreshness();
   final ListingIndexes indexes;
   final KnownVersions versions;
   final LocalResolver resolver;

@@ -120,7 +120,7 @@ public class ControlClient implements AutoCloseable {
             .setKey(key)
             .setIntent(
                 switch (intent) {
-                  case READ -> OpenRequest.Intent.READ;
+                  case READ, BIND -> OpenRequest.Intent.READ;
                   case STAT -> OpenRequest.Intent.STAT;
                 })
             .setFresh(isFresh)

@@ -17,7 +17,12 @@ public interface Namespace {
     /** Bytes will be read: a cold key costs one GET of its first block. */
     READ,
     /** Only metadata: a cold key costs one HEAD. */
-    STAT
+    STAT,
+    /**
+     * Bytes will be read by a program that cannot open the key again. If the cluster lacks some of
+     * them, the origin confirms that it still has the version.
+     */
+    BIND
   }
 
   /** All volumes, by name. */
