@@ -267,7 +267,7 @@ public final class GeneratedBucket implements CountedBucket {
   private static void head(OutputStream out, String status, long length, String headers)
       throws IOException {
     String head = "HTTP/1.1 " + status + "\r\nContent-Length: " + length + "\r\n" + headers;
-    out.write((head + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+    out.write((head + "x-amz-request-id: GENERATED\r\n\r\n").getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /** The parameters of a request's target that have a value. */

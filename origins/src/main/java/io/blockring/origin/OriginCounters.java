@@ -17,7 +17,7 @@ public final class OriginCounters {
   /** Requests answered as asked, to the last byte. Every request is counted under one outcome. */
   public final LongAdder succeeded = new LongAdder();
 
-  /** Requests whose reader closed the body before its end. */
+  /** Requests whose reader closed the body before its end, or whose outcome another one has. */
   public final LongAdder abandoned = new LongAdder();
 
   /** Requests that repeated or hedged another. */

@@ -126,8 +126,8 @@ public final class BucketHealth {
   }
 
   /**
-   * Reads the probe's key. Some working stores answer a missing key with a bare 404 or a 500, as a
-   * broken proxy does. A listing shows which of the two has answered.
+   * Reads the probe's key. Some working stores answer a missing key with a 500, as a broken proxy
+   * does. A listing shows which of the two has answered.
    */
   public static void probe(Origin origin, long deadlineNanos) throws OriginException {
     try {

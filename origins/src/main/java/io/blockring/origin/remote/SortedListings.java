@@ -113,7 +113,8 @@ public final class SortedListings {
     cursors.invalidate(query); // If the store refuses the cursor, the next attempt does without.
     while (cursor != null) {
       Batch batch = source.batch(query, cursor, batchKeys, deadlineNanos);
-      if (!query.wantsAnyName() && !isInOrder(query, batch.entries())) {
+      boolean isInOrder = isInOrder(query, batch.entries());
+      if (!isInOrder && !query.wantsAnyName()) {
         return null;
       }
       List<ListPage.Entry> entries =
@@ -127,7 +128,8 @@ public final class SortedListings {
         if (resume != null && !source.canSeek()) {
           cursors.put(query.after(page.getLast().name()), resume);
         }
-        return new ListPage(page, resume == null ? "" : page.getLast().name());
+        boolean isSortedHere = query.wantsAnyName() && (isUnordered || !isInOrder);
+        return new ListPage(page, resume == null ? "" : page.getLast().name(), 0, isSortedHere);
       }
       cursor = nextCursor(query, cursor, batch);
     }

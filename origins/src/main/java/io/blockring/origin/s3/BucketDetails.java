@@ -111,7 +111,7 @@ public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String 
       throws OriginException, Rejection {
     String what = "HEAD " + origin.address(key) + " part " + number;
     var request = head(key).ifMatch(etag).partNumber(number).build();
-    var head = ask(new Question(what, true), deadlineNanos, () -> s3.headObject(request));
+    var head = ask(new Question(what, true), deadlineNanos, () -> origin.answers().head(request));
     if (!S3Identities.quoted(head.eTag()).equals(etag)) {
       throw new OriginException(
           Kind.CHANGED, what + ": the ETag is " + head.eTag() + ", not " + etag);
@@ -127,7 +127,7 @@ public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String 
   public Map<String, String> checksums(String key, String etag, long deadlineNanos)
       throws OriginException, Rejection {
     var request = head(key).checksumMode(ChecksumMode.ENABLED).build();
-    var head = ask(question("HEAD", key), deadlineNanos, () -> s3.headObject(request));
+    var head = ask(question("HEAD", key), deadlineNanos, () -> origin.answers().head(request));
     if (!S3Identities.quoted(head.eTag()).equals(etag)) {
       return Map.of();
     }
@@ -144,7 +144,7 @@ public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String 
     var request = ListObjectsV2Request.builder().bucket(bucket).prefix(volumePrefix + prefix);
     request.maxKeys(1).fetchOwner(true).encodingType(EncodingType.URL);
     var page =
-        ask(question("LIST", prefix), deadlineNanos, () -> s3.listObjectsV2(request.build()));
+        ask(question("LIST", prefix), deadlineNanos, () -> origin.answers().list(request.build()));
     return page.contents().isEmpty() ? Owner.UNKNOWN : ownerOf(page.contents().getFirst().owner());
   }
 
@@ -212,7 +212,7 @@ public record BucketDetails(S3Origin origin, S3Client s3, String bucket, String 
           .versionIdMarker(after.versionId().isEmpty() ? null : after.versionId());
     }
     Question question = question("LIST", prefix + "?versions");
-    var page = ask(question, deadlineNanos, () -> s3.listObjectVersions(request.build()));
+    var page = ask(question, deadlineNanos, () -> origin.answers().versions(request.build()));
     List<ListedVersion> versions = new ArrayList<>();
     for (var one : page.versions()) {
       var entry =

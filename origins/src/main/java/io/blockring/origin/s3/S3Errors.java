@@ -22,6 +22,9 @@ final class S3Errors implements OriginCalls.Errors {
   private static final int MAX_TEXT_LENGTH = 300;
   private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
+  private static final String FOREIGN =
+      " (this is not the store's own answer: check the endpoint, and any proxy on the way)";
+
   private static final Set<String> THROTTLING =
       Set.of(
           "SlowDown",
@@ -59,6 +62,14 @@ final class S3Errors implements OriginCalls.Errors {
     if (credentials != null) {
       return noCredentials(question, credentials);
     }
+    if (thrown instanceof S3Answers.Foreign) {
+      String message = question.what() + ": " + thrown.getMessage() + FOREIGN;
+      return new OriginException(Kind.UNAVAILABLE, message, thrown);
+    }
+    if (thrown instanceof S3Answers.Gone) {
+      String message = question.what() + ": " + thrown.getMessage();
+      return new OriginException(gone(question.isPinned()), message, thrown);
+    }
     AwsServiceException refusal = find(AwsServiceException.class, thrown);
     if (refusal != null) {
       return refused(question, refusal);
@@ -86,9 +97,8 @@ final class S3Errors implements OriginCalls.Errors {
   private static OriginException refused(Question question, AwsServiceException refusal) {
     int status = refusal.statusCode();
     AwsErrorDetails details = refusal.awsErrorDetails();
-    String code = details == null || details.errorCode() == null ? "" : details.errorCode();
+    String code = S3Answers.code(refusal);
     SdkHttpResponse response = details == null ? null : details.sdkHttpResponse();
-    Kind kind = kind(status, code, question.isPinned());
     String shown = code.isEmpty() ? "without an S3 error code" : code;
     String message = details == null ? null : details.errorMessage();
     StringBuilder text =
@@ -96,6 +106,10 @@ final class S3Errors implements OriginCalls.Errors {
     if (message != null && !message.isBlank()) {
       text.append(": ").append(shortened(message));
     }
+    if (S3Answers.isDoubtful(refusal)) {
+      return new OriginException(Kind.UNAVAILABLE, text + FOREIGN, retryAfter(response), refusal);
+    }
+    Kind kind = kind(status, code, question.isPinned());
     text.append(hint(status, code, header(response, "x-amz-bucket-region")));
     if (status == 401 || BAD_CREDENTIALS.contains(code)) {
       return OriginException.ofCredentials(text.toString(), refusal);
@@ -105,6 +119,7 @@ final class S3Errors implements OriginCalls.Errors {
     return new OriginException(kind, text.toString(), retryAfter, refusal);
   }
 
+  /** Returns the meaning of a refusal that is the store's own, or says nothing about a key. */
   private static Kind kind(int status, String code, boolean isPinned) {
     if (THROTTLING.contains(code)) {
       return Kind.THROTTLED;
@@ -139,10 +154,14 @@ final class S3Errors implements OriginCalls.Errors {
   private static Kind missing(String code, boolean isPinned) {
     return switch (code) {
       case "NoSuchBucket" -> Kind.NO_BUCKET;
-      case "NoSuchKey", "NoSuchVersion", "NotFound" -> isPinned ? Kind.CHANGED : Kind.NOT_FOUND;
-      // Something on the way answered 404, not a bucket: no reason to believe that the key is gone.
+      case "", "NoSuchKey", "NoSuchVersion", "NotFound" -> gone(isPinned);
+      // Something else is missing, so there is no reason to believe that the key is gone.
       default -> Kind.UNAVAILABLE;
     };
+  }
+
+  private static Kind gone(boolean isPinned) {
+    return isPinned ? Kind.CHANGED : Kind.NOT_FOUND;
   }
 
   private static String hint(int status, String code, String bucketRegion) {

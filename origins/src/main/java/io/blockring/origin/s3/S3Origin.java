@@ -19,12 +19,10 @@ import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.RangeCheck;
 import io.blockring.origin.remote.SortedListings;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.core.sync.ResponseTransformer;
 import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumMode;
@@ -39,16 +37,18 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * A bucket, or the part of it below a prefix. This class makes S3's requests, {@link OriginCalls}
- * sends them, and {@link S3Errors} says what a refusal means.
+ * sends them, {@link S3Answers} checks who has answered, and {@link S3Errors} says what a refusal
+ * means.
  */
 public final class S3Origin implements Origin {
-  private static final int RANGE_NOT_SATISFIABLE = 416;
+  static final int RANGE_NOT_SATISFIABLE = 416;
 
   private final OriginSettings settings;
   private final String bucket;
   private final String prefix;
   private final S3Connection connection;
   private final S3Client s3;
+  private final S3Answers answers;
   private final OriginCalls calls;
   private final S3Identities identities;
   private final OriginCounters counters;
@@ -66,6 +66,7 @@ public final class S3Origin implements Origin {
     this.prefix = settings.location().prefix();
     this.connection = S3Connection.open(settings);
     this.s3 = connection.s3();
+    this.answers = new S3Answers(s3, counters);
     this.identities = new S3Identities(settings.identityMode());
     this.counters = counters;
     this.calls = new OriginCalls(settings, counters, new S3Errors());
@@ -88,7 +89,10 @@ public final class S3Origin implements Origin {
       isBucketKnown = true;
       return identities.metadata(head.sdkHttpResponse(), size);
     } catch (OriginException e) {
-      if (e.kind() == Kind.NOT_FOUND && !isBucketKnown) {
+      if (e.kind() == Kind.NOT_FOUND
+          && !isBucketKnown
+          && e.getCause() instanceof S3Exception refusal
+          && S3Answers.code(refusal).isEmpty()) {
         requireBucket(deadlineNanos);
       }
       throw e;
@@ -99,7 +103,7 @@ public final class S3Origin implements Origin {
   private void requireBucket(long deadlineNanos) throws OriginException {
     String what = "HEAD s3://" + bucket;
     try {
-      ask(what, deadlineNanos, () -> s3.headBucket(h -> h.bucket(bucket)));
+      ask(what, deadlineNanos, () -> answers.headBucket(bucket));
     } catch (OriginException e) {
       if (e.kind() == Kind.NOT_FOUND || e.kind() == Kind.NO_BUCKET) {
         throw new OriginException(Kind.NO_BUCKET, what + ": there is no such bucket", e);
@@ -182,7 +186,7 @@ public final class S3Origin implements Origin {
       throws OriginException {
     String what = "HEAD " + address(key) + " after its last byte";
     Callable<HeadObjectResponse> send =
-        () -> s3.headObject(h -> h.bucket(bucket).key(prefix + key));
+        () -> answers.head(HeadObjectRequest.builder().bucket(bucket).key(prefix + key).build());
     HeadObjectResponse head = calls.ask(new Question(what, true), deadlineNanos, send);
     requireWeak(what, identity, head.sdkHttpResponse(), size(head));
   }
@@ -217,7 +221,7 @@ public final class S3Origin implements Origin {
 
   private ListObjectsV2Response listObjects(
       String what, ListObjectsV2Request request, long deadlineNanos) throws OriginException {
-    var answer = ask(what, deadlineNanos, () -> s3.listObjectsV2(request));
+    var answer = ask(what, deadlineNanos, () -> answers.list(request));
     counters.lastListingEpochMillis.set(S3Identities.epochMillis(answer.sdkHttpResponse(), "Date"));
     return answer;
   }
@@ -230,7 +234,7 @@ public final class S3Origin implements Origin {
   HeadObjectResponse head(String key, HeadObjectRequest.Builder request, long deadlineNanos)
       throws OriginException {
     request.bucket(bucket).key(prefix + key);
-    return ask("HEAD " + address(key), deadlineNanos, () -> s3.headObject(request.build()));
+    return ask("HEAD " + address(key), deadlineNanos, () -> answers.head(request.build()));
   }
 
   @Override
@@ -288,6 +292,10 @@ public final class S3Origin implements Origin {
     connection.close();
   }
 
+  S3Answers answers() {
+    return answers;
+  }
+
   OriginCalls calls() {
     return calls;
   }
@@ -307,8 +315,7 @@ public final class S3Origin implements Origin {
     Callable<Optional<Download<GetObjectResponse>>> send =
         () -> {
           try {
-            // The SDK needs no timeout of its own, because an alarm watches the stream.
-            var stream = s3.getObject(request, ResponseTransformer.toInputStream(Duration.ZERO));
+            var stream = answers.get(request);
             return Optional.of(new Download<>(stream.response(), stream, stream::abort));
           } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE && !question.isPinned()) {

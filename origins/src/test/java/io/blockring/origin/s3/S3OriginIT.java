@@ -119,6 +119,13 @@ class S3OriginIT extends OriginContract {
   }
 
   @Test
+  void the_servers_answer_for_a_missing_key_needs_no_confirmation() {
+    // Only the refusal of a confirming GET would have a code.
+    assertFails(
+        Kind.NOT_FOUND, () -> origin.head("missing", in(60_000)), "404 without an S3 error code");
+  }
+
+  @Test
   void a_wrong_secret_is_denied_with_the_servers_code() {
     OriginOptions wrong = ScriptedBucketTests.keys(ACCESS_KEY, "wrong");
     try (Origin denied = Origins.open(settings().withCredentials(wrong))) {

@@ -133,16 +133,6 @@ class S3RefusalsTest extends ScriptedBucketTests {
   }
 
   @Test
-  void a_404_that_no_bucket_has_written_is_unavailable() {
-    bucket.then(text(404, "<html>Not here</html>"));
-
-    assertFails(
-        Kind.UNAVAILABLE,
-        () -> origin.getFirst("key", 4096, in(60_000)),
-        "without an S3 error code");
-  }
-
-  @Test
   void a_key_that_head_misses_is_not_found_when_the_bucket_exists() {
     bucket.then(error(404, "", Map.of())).then(text(200, "")).then(error(404, "", Map.of()));
 

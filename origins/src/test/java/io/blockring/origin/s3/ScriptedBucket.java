@@ -68,6 +68,13 @@ final class ScriptedBucket implements AutoCloseable {
 
   /** Status line and headers, then exactly these bytes; the connection stays open. */
   static Reply answer(int status, Map<String, String> headers, byte[] body) {
+    Map<String, String> all = new TreeMap<>(headers);
+    all.put("x-amz-request-id", "SCRIPTED");
+    return unmarked(status, all, body);
+  }
+
+  /** As {@link #answer}, but without the store's request id. */
+  static Reply unmarked(int status, Map<String, String> headers, byte[] body) {
     return (_, out) -> {
       StringBuilder head = new StringBuilder("HTTP/1.1 " + status + " Scripted\r\n");
       headers.forEach((name, value) -> head.append(name).append(": ").append(value).append("\r\n"));

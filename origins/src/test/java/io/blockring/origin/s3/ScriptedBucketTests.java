@@ -19,7 +19,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -117,7 +116,9 @@ abstract class ScriptedBucketTests {
     OriginException e = catchThrowableOfType(OriginException.class, call);
     assertThat(e).isNotNull();
     assertThat(e.kind()).as(e.getMessage()).isEqualTo(kind);
-    assertThat(e.getMessage()).contains(List.of(messageParts));
+    for (String part : messageParts) {
+      assertThat(e.getMessage()).contains(part);
+    }
     return e;
   }
 }

@@ -1,6 +1,8 @@
 package io.blockring.node.admin.doctor;
 
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.node.admin.api.OriginProbe;
 import io.blockring.node.config.NodeSettings;
@@ -8,6 +10,7 @@ import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.Finding;
@@ -26,6 +29,7 @@ import java.util.stream.Stream;
 public record BucketChecks(VolumeTable volumes, NodeSettings node)
     implements Callable<List<Finding>> {
   private static final int MAX_CONCURRENT = 16;
+  private static final int SAMPLE_NAMES = 1000;
 
   /** A Date header has whole seconds. */
   private static final long DATE_STEP_MILLIS = 1_000;
@@ -41,6 +45,10 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
       for (VolumeOrigin place : volume.places()) {
         String subject = name + " (" + place.url() + ")";
         probes.add(() -> probe(subject, place.settings(node, volume), deadlineNanos));
+      }
+      // A directory's listing confirms no identity either, but a stat costs next to nothing.
+      if (!volume.authoritativeOrigin().location().url().startsWith("file:")) {
+        probes.add(() -> bulkChecks(name, open.origin(), deadlineNanos));
       }
       if (volume.writable()
           || (volume.isMirror() && volume.origin().isGiven() && volume.mirror().replicate())) {
@@ -85,6 +93,36 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
           .ifPresent(findings::add);
     }
     return findings;
+  }
+
+  /**
+   * Says when listings cannot check the names of a volume. Asks the volume's open origin, because
+   * that may have seen disorder beyond the first page.
+   */
+  static List<Finding> bulkChecks(String volume, Origin origin, long deadlineNanos) {
+    String reason;
+    try {
+      ListPage page = origin.list("", ListPage.ANY_NAME, null, SAMPLE_NAMES, deadlineNanos);
+      if (page.isSortedHere()) {
+        reason = "is not in key order";
+      } else if (page.entries().stream().anyMatch(BucketChecks::lacksIdentity)) {
+        reason = "has objects without a strong ETag";
+      } else {
+        return List.of();
+      }
+    } catch (OriginException e) {
+      if (e.kind() != Kind.DENIED || e.isOfCredentials()) {
+        return List.of(); // The probe of the bucket reports this failure.
+      }
+      reason = "is denied";
+    }
+    String message = "the listing of %s %s, so its names are checked singly";
+    return List.of(Diagnosis.NAMES_CHECKED_SINGLY.of(volume, message.formatted(volume, reason)));
+  }
+
+  /** The marker of a folder needs no identity. */
+  private static boolean lacksIdentity(ListPage.Entry entry) {
+    return entry.identity() == null && !entry.name().endsWith("/");
   }
 
   private static String store(OriginSettings place) {

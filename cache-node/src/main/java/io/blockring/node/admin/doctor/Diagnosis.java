@@ -54,6 +54,11 @@ enum Diagnosis {
       Severity.NOTE,
       "Check that the credentials allow s3:PutObject, s3:DeleteObject and"
           + " s3:AbortMultipartUpload."),
+  NAMES_CHECKED_SINGLY(
+      Severity.NOTE,
+      "Each name in use costs one request in every period of freshness, and readers may wait for"
+          + " it. Allow s3:ListBucket, or use a store that lists in key order with strong ETags."
+          + " Otherwise raise freshness, or set it to immutable where files never change."),
   VOLUME_NOT_OPEN(
       Severity.FAILURE,
       "Give these nodes what the message names, or change the volume with cachectl apply."),

@@ -79,6 +79,7 @@ class DetailsTest {
       Answer answer = script.remove();
       answer.headers().forEach(exchange.getResponseHeaders()::set);
       exchange.getResponseHeaders().set("Connection", "close");
+      exchange.getResponseHeaders().set("x-amz-request-id", "SCRIPTED");
       byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
       exchange.sendResponseHeaders(answer.status(), body.length == 0 ? -1 : body.length);
       exchange.getResponseBody().write(body);
