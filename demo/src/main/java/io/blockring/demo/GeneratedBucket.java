@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -37,11 +38,20 @@ public final class GeneratedBucket implements CountedBucket {
   private static final String MODIFIED = "2026-01-02T03:04:05.000Z";
   private static final String MODIFIED_HTTP = "Fri, 02 Jan 2026 03:04:05 GMT";
 
+  /** The objects of a bucket. */
+  @FunctionalInterface
+  public interface Contents {
+    /** Returns the objects whose keys are not before this one, in key order. */
+    Iterator<SampleFile> from(String key);
+  }
+
   private final String name;
   private final NavigableMap<String, SampleFile> files =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   private final TrafficCounter traffic = new TrafficCounter();
   private final LoopbackServer server;
+  private volatile Contents contents = key -> files.tailMap(key, true).values().iterator();
+  private volatile Duration delay = Duration.ZERO;
 
   /** Gives each body its limit, or null for none. */
   private volatile Supplier<@Nullable TokenBucket> limits = () -> null;
@@ -65,6 +75,16 @@ public final class GeneratedBucket implements CountedBucket {
   /** Has an object from now on, or another version of it. */
   public void put(SampleFile file) {
     files.put(file.path(), file);
+  }
+
+  /** Has these objects from now on, and none of those that were put. They need no memory. */
+  public void generate(Contents generated) {
+    contents = generated;
+  }
+
+  /** Waits this long before each later answer, as a distant bucket does. */
+  public void answerAfter(Duration time) {
+    delay = time;
   }
 
   @Override
@@ -119,10 +139,16 @@ public final class GeneratedBucket implements CountedBucket {
   private void answer(HttpHead head, OutputStream out) throws IOException {
     OriginRequest request = OriginRequest.of(head);
     traffic.request(request.operation());
+    if (delay.isPositive()) {
+      try {
+        Thread.sleep(delay);
+      } catch (InterruptedException e) {
+        throw new IOException("interrupted", e);
+      }
+    }
     String path = URLDecoder.decode(request.target().split("\\?", 2)[0], StandardCharsets.UTF_8);
     switch (request.operation()) {
-      case GET, HEAD, PROBE ->
-          object(request, head, files.get(path.substring(name.length() + 2)), out);
+      case GET, HEAD, PROBE -> object(request, head, find(path.substring(name.length() + 2)), out);
       case LIST -> {
         byte[] page = page(query(request.target())).getBytes(StandardCharsets.UTF_8);
         head(out, "200 OK", page.length, "Content-Type: application/xml\r\n");
@@ -135,19 +161,31 @@ public final class GeneratedBucket implements CountedBucket {
     }
   }
 
+  private @Nullable SampleFile find(String key) {
+    Iterator<SampleFile> following = contents.from(key);
+    SampleFile first = following.hasNext() ? following.next() : null;
+    return first != null && first.path().equals(key) ? first : null;
+  }
+
+  private static void error(OriginRequest request, String status, String code, OutputStream out)
+      throws IOException {
+    String document =
+        request.method().equals("GET") ? "<Error><Code>" + code + "</Code></Error>" : "";
+    head(out, status, document.length(), "Content-Type: application/xml\r\n");
+    out.write(document.getBytes(StandardCharsets.UTF_8));
+  }
+
   private void object(
       OriginRequest request, HttpHead head, @Nullable SampleFile file, OutputStream out)
       throws IOException {
     if (file == null) {
-      String error = request.method().equals("GET") ? "<Error><Code>NoSuchKey</Code></Error>" : "";
-      head(out, "404 Not Found", error.length(), "");
-      out.write(error.getBytes(StandardCharsets.UTF_8));
+      error(request, "404 Not Found", "NoSuchKey", out);
       return;
     }
     String etag = etag(file);
     String wanted = head.header("if-match");
     if (wanted != null && !wanted.equals(etag)) {
-      head(out, "412 Precondition Failed", 0, "");
+      error(request, "412 Precondition Failed", "PreconditionFailed", out);
       return;
     }
     long first = 0;
@@ -159,7 +197,7 @@ public final class GeneratedBucket implements CountedBucket {
       end = ends[1].isEmpty() ? end : Math.min(end, Long.parseLong(ends[1]) + 1);
     }
     if (first >= end && range != null) {
-      head(out, "416 Range Not Satisfiable", 0, "");
+      error(request, "416 Range Not Satisfiable", "InvalidRange", out);
       return;
     }
     String described =
@@ -200,24 +238,24 @@ public final class GeneratedBucket implements CountedBucket {
 
   private String page(Map<String, String> query) {
     String prefix = query.getOrDefault("prefix", "");
-    String after =
-        query.getOrDefault("continuation-token", query.getOrDefault("start-after", prefix));
+    String after = query.getOrDefault("continuation-token", query.getOrDefault("start-after", ""));
     int most = Math.min(MAX_KEYS, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
     boolean isEncoded = "url".equals(query.get("encoding-type"));
-    List<String> found = names(prefix, query.getOrDefault("delimiter", ""), after, most + 1);
+    List<Listed> found = names(prefix, query.getOrDefault("delimiter", ""), after, most + 1);
     boolean isMore = found.size() > most;
-    StringBuilder contents = new StringBuilder();
-    for (String key : found.subList(0, Math.min(most, found.size()))) {
-      SampleFile file = files.get(key);
+    StringBuilder entries = new StringBuilder(found.size() * 256);
+    for (Listed listed : found.subList(0, Math.min(most, found.size()))) {
+      String key = listed.name();
+      SampleFile file = listed.file();
       String shown = isEncoded ? URLEncoder.encode(key, StandardCharsets.UTF_8) : key;
       if (file == null) {
-        contents
+        entries
             .append("<CommonPrefixes><Prefix>")
             .append(shown)
             .append("</Prefix></CommonPrefixes>");
         continue;
       }
-      contents
+      entries
           .append("<Contents><Key>")
           .append(shown)
           .append("</Key><LastModified>" + MODIFIED + "</LastModified><ETag>")
@@ -237,22 +275,34 @@ public final class GeneratedBucket implements CountedBucket {
             isEncoded ? "<EncodingType>url</EncodingType>" : "",
             isMore,
             isMore
-                ? "<NextContinuationToken>" + found.get(most - 1) + "</NextContinuationToken>"
+                ? "<NextContinuationToken>"
+                    + found.get(most - 1).name()
+                    + "</NextContinuationToken>"
                 : "",
-            contents);
+            entries);
   }
 
-  /** Keys and common prefixes. */
-  private List<String> names(String prefix, String delimiter, String after, int most) {
-    List<String> names = new ArrayList<>();
-    String key = after.equals(prefix) ? files.ceilingKey(after) : files.higherKey(after);
-    while (key != null && key.startsWith(prefix) && names.size() < most) {
+  /** A key with its object, or a common prefix without one. */
+  private record Listed(String name, @Nullable SampleFile file) {}
+
+  private List<Listed> names(String prefix, String delimiter, String after, int most) {
+    List<Listed> names = new ArrayList<>();
+    Iterator<SampleFile> following =
+        contents.from(KeyOrder.UTF_8.compare(after, prefix) > 0 ? after : prefix);
+    while (following.hasNext() && names.size() < most) {
+      SampleFile file = following.next();
+      String key = file.path();
+      if (!key.startsWith(prefix)) {
+        break;
+      }
       int end = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
       String name = end < 0 ? key : key.substring(0, end + delimiter.length());
-      if (end < 0 || !name.equals(after)) {
-        names.add(name);
+      if (!name.equals(after)) {
+        names.add(new Listed(name, end < 0 ? file : null));
       }
-      key = files.higherKey(end < 0 ? key : name + Character.toString(Character.MAX_CODE_POINT));
+      if (end >= 0) {
+        following = contents.from(name + Character.toString(Character.MAX_CODE_POINT));
+      }
     }
     return names;
   }
@@ -271,7 +321,7 @@ public final class GeneratedBucket implements CountedBucket {
   }
 
   /** The parameters of a request's target that have a value. */
-  public static Map<String, String> query(String target) {
+  private static Map<String, String> query(String target) {
     Map<String, String> query = new HashMap<>();
     for (String one : target.substring(target.indexOf('?') + 1).split("&", -1)) {
       String[] pair = one.split("=", 2);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,30 @@ class GeneratedBucketTest {
     assertThat(KEY.matcher(first + second + last).results().map(MatchResult::group))
         .hasSize(files.size())
         .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void a_listing_that_starts_before_its_prefix_has_the_prefixes_names() throws Exception {
+    bucket.put(SampleFile.ofBytes("0/before", 1, 1));
+
+    assertThat(page("&start-after=0")).contains("<Key>a/100<").doesNotContain("before");
+  }
+
+  @Test
+  void generated_objects_replace_the_others_and_a_kept_connection_survives_an_error()
+      throws Exception {
+    SampleFile only = SampleFile.ofBytes("a/folder/only", 10, 1);
+    bucket.generate(key -> Stream.of(only).filter(_ -> key.compareTo(only.path()) <= 0).iterator());
+    ByteBuffer bytes = ByteBuffer.allocate(1000);
+
+    try (KeptConnection connection = new KeptConnection(bucket.endpoint())) {
+      assertThatThrownBy(() -> connection.get("/b/a/100", bytes)).hasMessageContaining("404");
+      connection.get("/b/a/folder/only", bytes);
+    }
+
+    assertThat(bytes.flip().remaining()).isEqualTo(10);
+    assertThat(only.firstDifference(0, bytes)).isEqualTo(-1);
+    assertThat(page("&delimiter=/")).contains("<Prefix>a/folder/<").doesNotContain("<Key>");
   }
 
   private String page(String from) throws Exception {

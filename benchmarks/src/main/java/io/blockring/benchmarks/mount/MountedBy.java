@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** A program that serves a directory until it is closed. */
-final class MountedBy implements AutoCloseable {
+public final class MountedBy implements AutoCloseable {
   private static final Duration START = Duration.ofSeconds(60);
   private static final long STOP_SECONDS = 20;
 
@@ -29,7 +29,8 @@ final class MountedBy implements AutoCloseable {
    *
    * @param command with {@code DIRECTORY}, and {@code CACHE} if the program keeps files on disk
    */
-  MountedBy(Path work, String name, String command) throws IOException, InterruptedException {
+  public MountedBy(Path work, String name, String command)
+      throws IOException, InterruptedException {
     this.name = name;
     this.directory = Files.createDirectories(work.resolve(name.replaceAll("\\W+", "-")));
     this.cache = Files.createDirectories(Path.of(directory + "-cache"));
@@ -88,7 +89,7 @@ final class MountedBy implements AutoCloseable {
     return name;
   }
 
-  Path file(String key) {
+  public Path file(String key) {
     return directory.resolve(key);
   }
 
@@ -149,10 +150,19 @@ final class MountedBy implements AutoCloseable {
 
   /** The sum of each process's highest RSS. */
   double peakRssMib() throws IOException {
+    return statusMib("VmHWM");
+  }
+
+  /** The sum of each process's present RSS. */
+  public double rssMib() throws IOException {
+    return statusMib("VmRSS");
+  }
+
+  private double statusMib(String field) throws IOException {
     double kib = 0;
     for (ProcessHandle one : processes()) {
       for (String line : Files.readAllLines(Path.of("/proc/" + one.pid() + "/status"))) {
-        kib += line.startsWith("VmHWM") ? Double.parseDouble(line.replaceAll("\\D", "")) : 0;
+        kib += line.startsWith(field) ? Double.parseDouble(line.replaceAll("\\D", "")) : 0;
       }
     }
     return kib / 1024;
