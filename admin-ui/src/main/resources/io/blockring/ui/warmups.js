@@ -11,7 +11,7 @@ const RECENT = 3600e3;
 
 export const isRunning = warmup => RUNNING.has(warmup.state);
 
-const isLasting = ({ set }) => set.keep || set.pin || set.schedule !== '';
+const isLasting = ({ set }) => set.keep || set.pin || set.schedule !== '' || Boolean(set.freshness);
 const isCurrent = warmup => isRunning(warmup) || isLasting(warmup) || Date.now() - warmup.startedEpochMillis - warmup.elapsedMillis < RECENT;
 const address = set => 'warmups/' + encodeURIComponent(set.name);
 
@@ -95,7 +95,7 @@ function summary(now) {
 }
 
 const origin = ({ set, node, startedEpochMillis }) => [
-  set.name, set.keep && 'kept', set.pin && 'pinned', set.schedule && 'at ' + set.schedule, set.dryRun && 'dry run', set.verify && 'verification',
+  set.name, set.keep && 'kept', set.pin && 'pinned', set.freshness && 'freshness ' + set.freshness, set.schedule && 'at ' + set.schedule, set.dryRun && 'dry run', set.verify && 'verification',
   node && 'on ' + node, 'started ' + ago(startedEpochMillis),
 ].filter(Boolean).join(' · ');
 

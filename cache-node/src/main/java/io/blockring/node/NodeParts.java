@@ -58,6 +58,7 @@ import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
+import io.blockring.node.warm.WarmSetFreshness;
 import io.blockring.node.warm.Warmups;
 import io.blockring.node.write.CacheOnWrite;
 import io.blockring.node.write.UploadSpool;
@@ -186,6 +187,7 @@ final class NodeParts {
     owners =
         new OwnerClient(cluster, control, namespace, new ChecksumComparison(namespace, volumes));
     warmSets = new StoredWarmSets(cluster, clusterState);
+    closing(WarmSetFreshness.follow(warmSets, pathFreshness, System::currentTimeMillis));
     OwnerClient forGates = owners.with(namespace.with(indexes::listAnew));
     warmups = closing(new Warmups(cluster, control, warmSets, owners, forGates));
     imports = closing(new Imports(indexes, volumes, cluster));

@@ -607,6 +607,8 @@ class CommandsTest {
             "--pin",
             "--ttl",
             "7d",
+            "--freshness",
+            "24h",
             "--priority",
             "high",
             "--rate",
@@ -627,6 +629,7 @@ class CommandsTest {
             "POST /api/v1/warmups {\"paths\":[\"/models/sd\",\"/models/llm/a\"],\"name\":\"sd\","
                 + "\"include\":[\"*.safetensors\"],\"exclude\":[\"*.bin\"],\"replicas\":2,"
                 + "\"pin\":true,\"keep\":true,\"schedule\":\"0 3 * * *\",\"ttlSeconds\":604800,"
+                + "\"freshness\":\"24h\","
                 + "\"priority\":\"high\",\"bytesPerSecond\":5000000000,\"maxOriginRequests\":64}");
   }
 
@@ -644,11 +647,12 @@ class CommandsTest {
 
   @Test
   void warmups_are_listed_shown_and_changed() {
-    String one = node.example("GET /api/v1/warmups/w-1");
+    String one =
+        node.example("GET /api/v1/warmups/w-1").replaceFirst("(\"freshness\": ?\")", "$1immutable");
     node.script("GET /api/v1/warmups", Reply.json("{\"warmups\":[" + one + "]}"));
     node.script("GET /api/v1/warmups/w-1/history", Reply.json("{\"runs\":[" + one + "]}"));
     assertThat(cli.run("warmup", "list").out())
-        .contains("CHECKED")
+        .contains("CHECKED", "FRESHNESS", "immutable")
         .containsPattern("w-1   gpu-01  fetching .* ago");
     assertThat(cli.run("warmup", "show", "w-1").out()).contains("vae.safetensors: the bucket");
     for (String action : List.of("pause", "resume", "cancel")) {

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 
 /**
  * Makes the calls of one run within the limits of its set, and retries them when that may help.
@@ -22,11 +23,15 @@ final class BoundedCalls {
   /** The bytes in flight at one owner. More would not be faster, and are lost if the owner dies. */
   private static final int MAX_BYTES_AT_OWNER = 64 << 20;
 
-  private static final int DEFAULT_MAX_REQUESTS = 2_048;
+  /** This keeps 128 owners busy with a batch of small objects each. */
+  private static final int DEFAULT_MAX_REQUESTS = 8_192;
+
   private static final int MAX_ATTEMPTS = 4;
   private static final Backoff BACKOFF =
       new Backoff(Duration.ofMillis(200), Duration.ofSeconds(10));
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration BRIEF_TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration BRIEF_PAUSE = Duration.ofSeconds(1);
 
   private final WarmupClock clock;
   private final String traceId = ReadScope.newTraceId();
@@ -53,6 +58,7 @@ final class BoundedCalls {
     T run(ReadScope scope) throws ReadException;
   }
 
+  /** Returns how many requests the calls may have caused at the bucket. */
   long requests() {
     return sent.sum();
   }
@@ -71,19 +77,33 @@ final class BoundedCalls {
     return ask(wanted, call, true);
   }
 
+  /** Does what {@link #ask} does, but gives up after a few seconds. */
+  <T> T askBriefly(int wanted, Call<T> call) throws ReadException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + BRIEF_TIMEOUT.toNanos();
+    Retry retry = retry().maxAttempts(2).maxRetryAfter(BRIEF_PAUSE);
+    return ask(wanted, call, true, retry, () -> deadlineNanos);
+  }
+
+  private Retry retry() {
+    return new Retry(BACKOFF, clock::nanoTime, clock::sleepNanos);
+  }
+
   private <T> T ask(int wanted, Call<T> call, boolean retriesUnavailable)
       throws ReadException, InterruptedException {
-    Retry retry =
-        new Retry(BACKOFF, clock::nanoTime, clock::sleepNanos)
-            .maxAttempts(MAX_ATTEMPTS)
-            .maxRetryAfter(TIMEOUT);
+    Retry retry = retry().maxAttempts(MAX_ATTEMPTS).maxRetryAfter(TIMEOUT);
+    return ask(
+        wanted, call, retriesUnavailable, retry, () -> System.nanoTime() + TIMEOUT.toNanos());
+  }
+
+  private <T> T ask(
+      int wanted, Call<T> call, boolean retriesUnavailable, Retry retry, LongSupplier deadlineNanos)
+      throws ReadException, InterruptedException {
     requests.acquire(wanted);
     try {
       while (true) {
         try {
           sent.add(wanted);
-          long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-          return call.run(new ReadScope(traceId, TrafficClass.WARM_UP, deadlineNanos));
+          return call.run(new ReadScope(traceId, TrafficClass.WARM_UP, deadlineNanos.getAsLong()));
         } catch (ReadException e) {
           boolean mayHelp =
               switch (e.kind()) {

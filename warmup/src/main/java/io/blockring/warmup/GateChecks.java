@@ -8,7 +8,6 @@ import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -135,8 +134,7 @@ public final class GateChecks implements AutoCloseable {
           .forEach(Gate::cancel);
       return;
     }
-    WarmSet dry = set.toBuilder().setDryRun(true).build();
-    WarmupRun run = new WarmupRun(cluster, dry, new PinnedVersions(), _ -> false, List.of(), clock);
+    WarmupRun run = WarmupRun.ofGate(cluster, set, clock);
     String ownersNow = owners.get();
     gate.running = run;
     running++;

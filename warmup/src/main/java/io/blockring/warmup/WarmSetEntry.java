@@ -65,6 +65,11 @@ public record WarmSetEntry(String id, WarmSetRecord record, WarmSetState state) 
     return set().getKeep() || (hasFailed && ageMillis < REPEATED_FOR.toMillis());
   }
 
+  /** Whether the set's paths have its freshness now. A pause does not end that. */
+  public boolean setsFreshness(long nowEpochMillis) {
+    return WarmSets.hasFreshness(set()) && goal() != Goal.CANCEL && !isOver(nowEpochMillis);
+  }
+
   /** Whether the set is to be forgotten, because it was removed or its ttl has passed. */
   boolean isOver(long nowEpochMillis) {
     long ttlMillis = set().getTtlSeconds() * 1_000;

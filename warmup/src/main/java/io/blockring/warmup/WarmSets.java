@@ -1,5 +1,7 @@
 package io.blockring.warmup;
 
+import io.blockring.client.names.Digest;
+import io.blockring.client.units.Durations;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
@@ -11,6 +13,11 @@ import java.util.stream.Stream;
 /** Validates warm sets, and interprets the messages that describe a set and its runs. */
 public final class WarmSets {
   public static final int MAX_PATHS = 1_000;
+
+  /** The freshness of names that never change. Any other freshness is a time, as in {@code 1d}. */
+  public static final String IMMUTABLE = "immutable";
+
+  private static final Duration MAX_FRESHNESS = Duration.ofDays(3650);
   private static final int MAX_PATTERNS = 100;
   private static final int MAX_REPLICAS = 3;
   private static final int MAX_ORIGIN_REQUESTS = 10_000;
@@ -64,13 +71,48 @@ public final class WarmSets {
     if (!set.getSchedule().isEmpty()) {
       set.setSchedule(CronSchedule.parse(set.getSchedule()).toString());
     }
+    set.setFreshness(checkedFreshness(set.getFreshness()));
     boolean isForgotten = set.getTtlSeconds() > 0;
     require(
-        !isForgotten || set.getPin() || isLasting(set.build()),
+        !isForgotten || set.getPin() || !set.getFreshness().isEmpty() || isLasting(set.build()),
         "ttlSeconds",
         Long.toString(set.getTtlSeconds()),
-        "0 without keep, pin or schedule");
+        "0 without keep, pin, freshness or schedule");
     return set.build();
+  }
+
+  private static String checkedFreshness(String sent) {
+    if (sent.isEmpty() || sent.equals(IMMUTABLE)) {
+      return sent;
+    }
+    Duration time;
+    try {
+      time = Durations.parse(sent.replaceFirst("^ttl:", "")); // A volume spells it so.
+    } catch (IllegalArgumentException e) {
+      time = Duration.ZERO; // The message below names both forms.
+    }
+    require(
+        time.isPositive() && time.compareTo(MAX_FRESHNESS) <= 0,
+        "freshness",
+        sent,
+        "immutable, or a time above 0 and up to 3650d, as in 24h");
+    return Durations.format(time);
+  }
+
+  /**
+   * Returns a name for a checked set that has a freshness and no name. The same command gets the
+   * same name again, also with another freshness, so that its set replaces the earlier one.
+   */
+  public static String nameFor(WarmSet set) {
+    List<Object> what =
+        List.of(
+            set.getPathsList().stream().map(path -> path.replaceFirst("/$", "")).sorted().toList(),
+            set.getIncludeList(),
+            set.getExcludeList(),
+            set.getPin(),
+            set.getKeep(),
+            set.getSchedule());
+    return "w-%016x".formatted(Digest.of("warm set", what.toString()).high());
   }
 
   private static void requireAtMost(String field, long value, long max) {
@@ -91,6 +133,11 @@ public final class WarmSets {
   /** Whether runs of a set pin blocks: a dry run only asks whether there is room for its pins. */
   public static boolean hasPins(WarmSet set) {
     return set.getPin() && !set.getDryRun() && !set.getVerify();
+  }
+
+  /** Whether a set gives its paths a freshness: a dry run or a verification changes nothing. */
+  public static boolean hasFreshness(WarmSet set) {
+    return !set.getFreshness().isEmpty() && !set.getDryRun() && !set.getVerify();
   }
 
   /** Whether a run in this state has ended. A run whose node died never gets such a state. */

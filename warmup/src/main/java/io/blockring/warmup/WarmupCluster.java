@@ -25,11 +25,21 @@ public interface WarmupCluster {
   WarmupCluster withReplicas(int replicas);
 
   /**
-   * Returns one page of the paths that begin with a prefix, in UTF-8 byte order.
+   * Asks the bucket for one page of the paths that begin with a prefix, in UTF-8 byte order. The
+   * metadata cache keeps the page. It may be empty and yet not the last, because objects whose
+   * names end with a slash are left out.
    *
+   * @param delimiter empty for all objects, or a slash for those of one folder and its folders
    * @param startAfter the page begins after this path; empty for the first page
    */
-  ListPage list(String prefix, String startAfter, ReadScope scope) throws ReadException;
+  ListPage list(String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      throws ReadException;
+
+  /**
+   * Returns a page as {@link #list} does without a delimiter, but from the metadata cache, however
+   * old it is. The bucket is asked only if the cache does not know how the page begins.
+   */
+  ListPage listKnown(String prefix, String startAfter, ReadScope scope) throws ReadException;
 
   /**
    * Finds the current version of a path, and fetches no bytes. An object without a version cannot

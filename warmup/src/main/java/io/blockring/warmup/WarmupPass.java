@@ -19,22 +19,25 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over all objects of a warm set. It lists them page by page, and gives each to the {@link
- * Step} of its kind. It remembers no object, so a set may have any number of them.
+ * One pass over all objects of a warm set. It reads their names page by page, and gives each to the
+ * {@link Step} of its kind. It holds a bounded number of objects, so a set may have any number of
+ * them.
  */
 final class WarmupPass {
-  /** The most large objects, or batches of small ones, that are handled at the same time. */
+  /** The most large objects that are handled at the same time. */
   private static final int MAX_CONCURRENT = 32;
 
   /** This is lower because each comparison reads a whole object. */
   private static final int MAX_CONCURRENT_COMPARISONS = 4;
+
+  /** The most calls for one object. On many owners each call has only a block or two. */
+  private static final int MAX_CALLS_FOR_OBJECT = 256;
 
   private static final int OBJECTS_IN_CALL = 64;
   private static final int BLOCKS_IN_CALL = 8;
@@ -60,8 +63,8 @@ final class WarmupPass {
   /** An object of one block, whose version the listing names. */
   private record Small(ListPage.Entry listed, Version version) {}
 
-  /** The objects or blocks that one owner is asked for in one call. */
-  private record Batch<T>(String owner, List<T> items) {}
+  /** The blocks that one owner is asked for in one call. */
+  private record Batch(String owner, List<Integer> blocks) {}
 
   private final Kind kind;
   private final Step step;
@@ -121,15 +124,19 @@ final class WarmupPass {
   }
 
   /** Goes over all objects. Returns whether all of them could be listed. */
-  boolean run() throws InterruptedException {
+  boolean run(SetListing listing) throws InterruptedException {
     boolean isWhole = true;
+    List<String> roots = WarmSets.outermostPaths(set);
+    listing.list(roots);
     progress.beginPass();
     pins.beginPass();
     try (BoundedThreads threads =
-        new BoundedThreads(kind == Kind.VERIFY ? MAX_CONCURRENT_COMPARISONS : MAX_CONCURRENT)) {
-      for (String root : WarmSets.outermostPaths(set)) {
+            new BoundedThreads(kind == Kind.VERIFY ? MAX_CONCURRENT_COMPARISONS : MAX_CONCURRENT);
+        OwnerQueues<Small> queues =
+            new OwnerQueues<>(calls.batchSize(OBJECTS_IN_CALL), this::batch)) {
+      for (String root : roots) {
         try {
-          if (!list(root, threads)) {
+          if (!listing.read(root, page -> take(page, threads, queues))) {
             progress.failure(
                 root,
                 "nothing"
@@ -143,6 +150,7 @@ final class WarmupPass {
           progress.failure(root, "could not be listed: " + e.getMessage());
         }
       }
+      queues.finish();
       threads.join();
       if (!progress.isUnfinished()) {
         for (Version version : Set.copyOf(firstFound.values())) {
@@ -169,42 +177,12 @@ final class WarmupPass {
     progress.failure(version.name().key(), reason);
   }
 
-  /** Takes all objects at or below a path. Returns whether there is any. */
-  private boolean list(String root, BoundedThreads threads)
-      throws ReadException, InterruptedException {
-    boolean isFound = false;
-    if (!root.endsWith("/")) {
-      // If the path itself is an object, it is the first of all names that begin like it.
-      List<ListPage.Entry> first = page(root, "").entries();
-      if (!first.isEmpty() && first.getFirst().name().equals(root)) {
-        isFound = take(first.subList(0, 1), threads);
-      }
-    }
-    String directory = root.endsWith("/") ? root : root + "/";
-    String after = "";
-    while (true) {
-      ListPage page = page(directory, after);
-      isFound |= take(page.entries(), threads);
-      if (page.isLast()) {
-        return isFound;
-      }
-      if (page.nextStartAfter().equals(after)) {
-        throw new ReadException(
-            ReadException.Kind.UNAVAILABLE, "the listing does not get beyond '" + after + "'");
-      }
-      after = page.nextStartAfter();
-    }
-  }
-
-  private ListPage page(String prefix, String after) throws ReadException, InterruptedException {
-    return calls.ask(1, scope -> cluster.list(prefix, after, scope));
-  }
-
-  /** Gives the objects of one page to threads. Returns whether the set has any of them. */
-  private boolean take(List<ListPage.Entry> page, BoundedThreads threads)
+  /**
+   * Gives the objects of one page to threads and queues. Returns whether the set has any of them.
+   */
+  private boolean take(List<ListPage.Entry> page, BoundedThreads threads, OwnerQueues<Small> queues)
       throws InterruptedException {
     boolean isFound = false;
-    List<Small> small = new ArrayList<>();
     for (ListPage.Entry entry : page) {
       if (!filter.test(entry.name())) {
         continue;
@@ -220,40 +198,37 @@ final class WarmupPass {
       } else if (version == null) {
         threads.submit(() -> object(entry));
       } else {
-        small.add(new Small(entry, version));
+        queues.add(cluster.owner(version, 0), new Small(entry, version));
       }
     }
-    for (Batch<Small> batch :
-        batches(small, one -> cluster.owner(one.version(), 0), calls.batchSize(OBJECTS_IN_CALL))) {
-      threads.submit(() -> batch(batch));
-    }
+
     return isFound;
   }
 
   /**
-   * Divides things among their owners. The batches alternate between owners, so that all are busy.
+   * Divides blocks among their owners. The batches alternate between owners, so that all are busy.
    */
-  private static <T> List<Batch<T>> batches(
-      Collection<T> things, Function<T, String> owner, int size) {
-    Map<String, List<T>> byOwner = things.stream().collect(Collectors.groupingBy(owner));
-    List<Batch<T>> batches = new ArrayList<>();
-    for (int from = 0; from < things.size(); from += size) {
-      for (Map.Entry<String, List<T>> one : byOwner.entrySet()) {
-        List<T> all = one.getValue();
+  private List<Batch> batches(Version version, List<Integer> blocks, int size) {
+    Map<String, List<Integer>> byOwner =
+        blocks.stream().collect(Collectors.groupingBy(block -> cluster.owner(version, block)));
+    List<Batch> batches = new ArrayList<>();
+    for (int from = 0; from < blocks.size(); from += size) {
+      for (Map.Entry<String, List<Integer>> one : byOwner.entrySet()) {
+        List<Integer> all = one.getValue();
         if (from < all.size()) {
           int to = Math.min(from + size, all.size());
-          batches.add(new Batch<>(one.getKey(), all.subList(from, to)));
+          batches.add(new Batch(one.getKey(), all.subList(from, to)));
         }
       }
     }
     return batches;
   }
 
-  private void batch(Batch<Small> batch) throws InterruptedException {
+  private void batch(String owner, List<Small> objects) throws InterruptedException {
     try {
-      ((BatchStep) step).batch(batch.owner(), batch.items());
+      ((BatchStep) step).batch(owner, objects);
     } catch (ReadException | RuntimeException e) {
-      batch.items().forEach(one -> count(one.listed(), one.listed().size(), WarmupResult.of(e)));
+      objects.forEach(one -> count(one.listed(), one.listed().size(), WarmupResult.of(e)));
     }
   }
 
@@ -383,9 +358,8 @@ final class WarmupPass {
     public void object(ListPage.Entry listed, Version version)
         throws ReadException, InterruptedException {
       List<Integer> resident = residency(version).stream().boxed().toList();
-      for (Batch<Integer> batch :
-          batches(resident, block -> cluster.owner(version, block), OBJECTS_IN_CALL)) {
-        calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.items(), scope));
+      for (Batch batch : batches(version, resident, OBJECTS_IN_CALL)) {
+        calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.blocks(), scope));
       }
     }
 
@@ -415,11 +389,9 @@ final class WarmupPass {
       }
       List<Integer> missing = missing(version);
       Queue<WarmupResult> results = new ConcurrentLinkedQueue<>();
-      try (BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT)) {
-        for (Batch<Integer> batch :
-            batches(
-                missing, block -> cluster.owner(version, block), calls.batchSize(BLOCKS_IN_CALL))) {
-          threads.submit(() -> results.add(fill(batch.owner(), version, batch.items())));
+      try (BoundedThreads threads = new BoundedThreads(MAX_CALLS_FOR_OBJECT)) {
+        for (Batch batch : batches(version, missing, calls.batchSize(BLOCKS_IN_CALL))) {
+          threads.submit(() -> results.add(fill(batch.owner(), version, batch.blocks())));
         }
         threads.join();
       }

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of a warm set: lists its objects, has the owners fetch what they lack, and checks that
- * all of it is there. A run is complete when a pass over the whole listing has found nothing
+ * One run of a warm set: lists its objects once, has the owners fetch what they lack, and checks
+ * that all of it is there. A run is complete when a pass over the whole listing has found nothing
  * missing.
  */
 final class WarmupRun {
@@ -41,6 +41,7 @@ final class WarmupRun {
   private final long reservedBytes;
   private final WarmupClock clock;
   private final BoundedCalls calls;
+  private final SetListing listing;
   private final WarmupCounts progress = new WarmupCounts();
   private final long startedEpochMillis;
   private final long startNanos;
@@ -69,6 +70,23 @@ final class WarmupRun {
       Predicate<String> isPinnedBeside,
       List<Warmup> keptAhead,
       WarmupClock clock) {
+    this(cluster, set, pins, isPinnedBeside, keptAhead, clock, false);
+  }
+
+  /** Returns a dry run that goes on with the known names when the bucket does not answer. */
+  static WarmupRun ofGate(WarmupCluster cluster, WarmSet set, WarmupClock clock) {
+    WarmSet dry = set.toBuilder().setDryRun(true).build();
+    return new WarmupRun(cluster, dry, new PinnedVersions(), _ -> false, List.of(), clock, true);
+  }
+
+  private WarmupRun(
+      WarmupCluster cluster,
+      WarmSet set,
+      PinnedVersions pins,
+      Predicate<String> isPinnedBeside,
+      List<Warmup> keptAhead,
+      WarmupClock clock,
+      boolean isGate) {
     this.reservedBytes = keptAhead.stream().mapToLong(Warmup::getNeededBytes).sum();
     this.isKeptBeside =
         keptAhead.stream()
@@ -82,6 +100,7 @@ final class WarmupRun {
     this.isPinnedBeside = isPinnedBeside;
     this.clock = clock;
     this.calls = new BoundedCalls(set, clock);
+    this.listing = new SetListing(this.cluster, set, calls, isGate);
     this.startedEpochMillis = clock.epochMillis();
     this.startNanos = clock.nanoTime();
   }
@@ -99,7 +118,7 @@ final class WarmupRun {
     return run(
         () -> {
           WarmupPass pass = pass(Kind.UNPIN);
-          isListed = pass.run() || progress.has(Outcome.REFUSED);
+          isListed = pass.run(listing) || progress.has(Outcome.REFUSED);
           pass.unpinOutdated(isPinnedBeside); // These versions are no longer listed.
           return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
         });
@@ -161,6 +180,9 @@ final class WarmupRun {
             .setNeededBytes(neededBytes)
             .setSpareBytes(spareBytes);
     progress.addTo(now);
+    if (seen == State.LISTING && !isListed) {
+      listing.addTo(now);
+    }
     if (seen == State.FETCHING) {
       WarmupAmount bytes = now.getBytes();
       long millis = Duration.ofNanos(clock.nanoTime() - fetchNanos).toMillis();
@@ -200,7 +222,7 @@ final class WarmupRun {
   }
 
   private State verify() throws InterruptedException {
-    isListed = pass(Kind.VERIFY).run();
+    isListed = pass(Kind.VERIFY).run(listing);
     if (progress.has(Outcome.DIFFERENT)) {
       return State.DIFFERENT;
     }
@@ -218,7 +240,7 @@ final class WarmupRun {
       return verify();
     }
     WarmupPass look = pass(Kind.LOOK);
-    isListed = look.run();
+    isListed = look.run(listing);
     neededBytes = look.needs().values().stream().mapToLong(Long::longValue).sum();
     boolean hasNoPinsToSet = !set.getPin() || (set.getDryRun() && neededBytes == 0);
     if (!progress.isUnfinished() && hasNoPinsToSet) {
@@ -261,7 +283,8 @@ final class WarmupRun {
   private State fetch() throws InterruptedException {
     if (progress.has(Outcome.MISSING) && now().getBytes().getResident() > 0) {
       // The rest of a set that lost blocks is next to be evicted: each fetch would evict another.
-      new WarmupPass(Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isKeptBeside).run();
+      new WarmupPass(Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isKeptBeside)
+          .run(listing);
     }
     fetchNanos = clock.nanoTime();
     state = State.FETCHING;
@@ -270,7 +293,7 @@ final class WarmupRun {
     int failedPasses = 0;
     while (true) {
       WarmupPass pass = pass(Kind.FETCH);
-      isListed |= pass.run();
+      isListed |= pass.run(listing);
       if (progress.has(Outcome.NO_SPACE)) {
         return State.DOES_NOT_FIT;
       }
@@ -298,7 +321,7 @@ final class WarmupRun {
    * Counts again before giving up, because the last pass counted all fetched blocks as resident.
    */
   private State giveUp(boolean isEvicted) throws InterruptedException {
-    pass(Kind.LOOK).run();
+    pass(Kind.LOOK).run(listing);
     if (!progress.isUnfinished() && !set.getPin()) {
       return endOr(State.COMPLETE);
     }

@@ -38,6 +38,8 @@ class FakeCluster implements WarmupCluster {
   static class Faults {
     void onList(String prefix, String startAfter) throws ReadException {}
 
+    void onListKnown(String prefix, String startAfter) throws ReadException {}
+
     void onStat(String path) throws ReadException {}
 
     /** Null lets the block be filled. */
@@ -153,25 +155,41 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public ListPage list(String prefix, String startAfter, ReadScope scope) throws ReadException {
+  public ListPage list(
+      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      throws ReadException {
     faults.onList(prefix, startAfter);
-    synchronized (this) {
-      List<ListPage.Entry> entries = new ArrayList<>();
-      for (var entry : bucket.tailMap(prefix, true).entrySet()) {
-        if (!entry.getKey().startsWith(prefix)) {
-          break;
-        }
-        if (entry.getKey().compareTo(startAfter) > 0) {
-          Version version = entry.getValue();
-          String etag = isListingVersions ? version.identity().value() : "";
-          entries.add(new ListPage.Entry(entry.getKey(), false, version.size(), etag, 0));
-        }
+    return page(prefix, delimiter, startAfter, maxKeys);
+  }
+
+  /** This metadata cache hears of every change at once. */
+  @Override
+  public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
+      throws ReadException {
+    faults.onListKnown(prefix, startAfter);
+    return page(prefix, "", startAfter, Integer.MAX_VALUE);
+  }
+
+  private synchronized ListPage page(String prefix, String delimiter, String after, int maxKeys) {
+    List<ListPage.Entry> page = new ArrayList<>();
+    String last = after;
+    for (Version version : bucket.tailMap(after.isEmpty() ? prefix : after, true).values()) {
+      String path = version.name().key();
+      if (!path.startsWith(prefix)) {
+        break;
       }
-      boolean isMore = entries.size() > pageSize;
-      List<ListPage.Entry> page =
-          List.copyOf(entries.subList(0, Math.min(pageSize, entries.size())));
-      return new ListPage(page, isMore ? page.getLast().name() : "");
+      int slash = delimiter.isEmpty() ? -1 : path.indexOf('/', prefix.length());
+      String name = slash < 0 ? path : path.substring(0, slash + 1);
+      if (name.compareTo(last) > 0) {
+        if (page.size() == Math.min(pageSize, maxKeys)) {
+          return new ListPage(page, last);
+        }
+        String etag = isListingVersions ? version.identity().value() : "";
+        page.add(new ListPage.Entry(name, slash >= 0, version.size(), etag, 0));
+        last = name;
+      }
     }
+    return new ListPage(page, "");
   }
 
   @Override

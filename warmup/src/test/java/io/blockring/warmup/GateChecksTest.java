@@ -2,11 +2,13 @@ package io.blockring.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.read.ReadException;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +46,51 @@ class GateChecksTest {
   void a_typo_and_a_folder_of_empty_files_are_not_found() {
     assertThat(check("/models/s")).isEqualTo(State.NOT_FOUND);
     assertThat(check("/models/new")).isEqualTo(State.NOT_FOUND);
+  }
+
+  /** The bucket fails every listing, and the metadata cache knows only these prefixes. */
+  private AtomicInteger failListings(ReadException.Kind kind, String... known) {
+    AtomicInteger requests = new AtomicInteger();
+    cluster.faults =
+        new FakeCluster.Faults() {
+          @Override
+          void onList(String prefix, String startAfter) throws ReadException {
+            requests.incrementAndGet();
+            throw new ReadException(kind, "no listing");
+          }
+
+          @Override
+          void onListKnown(String prefix, String startAfter) throws ReadException {
+            if (!List.of(known).contains(prefix)) {
+              throw new ReadException(kind, "no listing");
+            }
+          }
+        };
+    return requests;
+  }
+
+  @Test
+  void in_an_outage_the_known_names_soon_open_the_gate() {
+    AtomicInteger requests = failListings(ReadException.Kind.UNAVAILABLE, SD + "/");
+    assertThat(check(SD)).isEqualTo(State.COMPLETE);
+    assertThat(requests).hasValue(2);
+
+    clock.advanceMillis(MINUTE.toMillis());
+    failListings(ReadException.Kind.THROTTLED, SD + "/a", SD + "/a/");
+    assertThat(check(SD + "/a")).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void in_an_outage_unknown_names_keep_the_gate_closed_and_are_no_typo() {
+    failListings(ReadException.Kind.UNAVAILABLE, SD + "/a/");
+    assertThat(check(SD)).isEqualTo(State.INCOMPLETE);
+    assertThat(check(SD + "/a")).isEqualTo(State.INCOMPLETE);
+  }
+
+  @Test
+  void a_denied_listing_closes_the_gate() {
+    failListings(ReadException.Kind.DENIED, SD, SD + "/");
+    assertThat(check(SD)).isEqualTo(State.INCOMPLETE);
   }
 
   @Test
@@ -107,7 +154,7 @@ class GateChecksTest {
     clock.advanceMillis(GateChecks.REST.toMillis());
     assertThat(ask(path, Duration.ZERO)).isEqualTo(State.CHECKING);
     begun.removeFirst().run();
-    return ask(path, Duration.ZERO);
+    return ask(path, MINUTE); // Pauses between attempts let time pass.
   }
 
   private State ask(String path, Duration maxAge) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
@@ -17,14 +18,19 @@ import io.blockring.wire.v1.Warmup.State;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Objects of one block, whose versions the listing names. */
 @Timeout(120)
@@ -53,6 +59,10 @@ class SmallObjectsTest {
   }
 
   private Warmup run() {
+    return run(cluster);
+  }
+
+  private static Warmup run(FakeCluster cluster) {
     WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
     return new WarmupRun(
             cluster,
@@ -93,7 +103,7 @@ class SmallObjectsTest {
     cluster.faults =
         new CountedStats() {
           @Override
-          void onList(String prefix, String startAfter) {
+          void onListKnown(String prefix, String startAfter) {
             if (stats.get() == COUNT && isOverwritten.compareAndSet(false, true)) {
               cluster.put("/models/tiny/7", 4);
             }
@@ -103,6 +113,76 @@ class SmallObjectsTest {
     assertThat(run().getState()).isEqualTo(State.COMPLETE);
     assertThat(isOverwritten).isTrue();
     assertThat(cluster.isWhole("/models/tiny/7")).isTrue();
+  }
+
+  @Test
+  void names_that_changed_since_the_listing_do_not_stand_in_the_way() {
+    FakeCluster stale =
+        new FakeCluster() {
+          private final Map<String, ListPage> kept = new ConcurrentHashMap<>();
+
+          @Override
+          public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
+              throws ReadException {
+            if (kept.putIfAbsent(prefix, super.listKnown(prefix, startAfter, scope)) == null) {
+              put("/models/overwritten", 20).delete("/models/deleted");
+            }
+            return Objects.requireNonNull(kept.get(prefix));
+          }
+        };
+    stale.isListingVersions = true;
+    stale.put("/models/overwritten", 10).put("/models/deleted", 10);
+
+    Warmup end = run(stale);
+
+    assertThat(end.getState()).isEqualTo(State.COMPLETE);
+    assertThat(end.getBytes().getResident()).isEqualTo(20);
+  }
+
+  /** No fetch ends until as many are in flight as 16 owners can make, at 32 for each. */
+  @ParameterizedTest
+  @ValueSource(ints = {16, 100, 1_000})
+  void many_owners_have_no_fewer_requests_in_flight_than_sixteen(int owners) {
+    CountDownLatch inFlight = new CountDownLatch(16 * 32);
+    Map<String, Semaphore> free = new ConcurrentHashMap<>();
+    AtomicInteger namesListed = new AtomicInteger();
+    FakeCluster many =
+        new FakeCluster() {
+          @Override
+          public ListPage list(
+              String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+              throws ReadException {
+            ListPage page = super.list(prefix, delimiter, startAfter, maxKeys, scope);
+            namesListed.addAndGet(page.entries().size());
+            return page;
+          }
+
+          @Override
+          public List<FillResult> fillObjects(String member, List<Version> listed, ReadScope scope)
+              throws ReadException {
+            Semaphore requests = free.computeIfAbsent(member, _ -> new Semaphore(32));
+            for (int i = 0; i < listed.size() && requests.tryAcquire(); i++) {
+              inFlight.countDown();
+            }
+            try {
+              inFlight.await();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+              throw new ReadException(ReadException.Kind.UNAVAILABLE, "interrupted");
+            }
+            return super.fillObjects(member, listed, scope);
+          }
+        };
+    many.members = owners;
+    many.pageSize = 1_000;
+    many.isListingVersions = true;
+    for (int i = 0; i < 5_000; i++) {
+      many.put("/models/" + i, 10);
+    }
+
+    assertThat(run(many).getState()).isEqualTo(State.COMPLETE);
+    assertThat(inFlight.getCount()).isZero();
+    assertThat(namesListed).hasValue(5_000);
   }
 
   @Test

@@ -16,6 +16,15 @@ class WarmSetsTest {
   }
 
   @Test
+  void a_freshness_is_immutable_or_a_positive_time() {
+    WarmSet set = WarmSets.checked(set("/m").setFreshness("ttl: 24h").setTtlSeconds(9).build());
+    assertThat(set.getFreshness()).isEqualTo("1d");
+    for (String wrong : List.of("0s", "-1h", "always", "24", "3651d")) {
+      assertRefused(set("/m").setFreshness(wrong), "freshness is '" + wrong + "'");
+    }
+  }
+
+  @Test
   void what_is_left_out_has_its_default() {
     WarmSet checked = WarmSets.checked(set("/models", "/data/a").build());
     assertThat(checked.getPathsList()).containsExactly("/models/", "/data/a");
@@ -41,7 +50,7 @@ class WarmSetsTest {
     assertRefused(set("/m").setMaxOriginRequests(-1), "maxOriginRequests is '-1'");
     assertRefused(set("/m").setPriority("urgent"), "high, normal or low");
     assertRefused(set("/m").setSchedule("now"), "schedule 'now'");
-    assertRefused(set("/m").setTtlSeconds(60), "without keep, pin or schedule");
+    assertRefused(set("/m").setTtlSeconds(60), "without keep, pin, freshness or schedule");
   }
 
   @Test

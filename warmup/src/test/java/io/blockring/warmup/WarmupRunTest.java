@@ -273,7 +273,7 @@ class WarmupRunTest {
     cluster.faults =
         new Faults() {
           @Override
-          void onList(String prefix, String startAfter) {
+          void onListKnown(String prefix, String startAfter) {
             if (fills.get() == 12 && fills.incrementAndGet() == 13) {
               cluster.put("/models/sd/b", 3L * BLOCK);
               cluster.evict(cluster.current("/models/sd/a"), 0);
@@ -383,7 +383,7 @@ class WarmupRunTest {
   }
 
   @Test
-  void a_listing_that_breaks_off_is_incomplete_and_what_was_listed_is_fetched() {
+  void a_listing_that_breaks_off_is_incomplete() {
     cluster.pageSize = 2;
     cluster.faults =
         new Faults() {
@@ -400,7 +400,62 @@ class WarmupRunTest {
     assertThat(end.getState()).isEqualTo(State.INCOMPLETE);
     assertThat(reason(end)).isEqualTo("could not be listed: 403 AccessDenied");
     assertThat(end.getIsListed()).as("totals are final").isFalse();
-    assertThat(end.getObjects()).isEqualTo(amount(2, 2, 2, 0));
+    assertThat(end.getObjects()).isEqualTo(amount(0, 0, 0, 0));
+  }
+
+  @Test
+  void a_run_asks_the_bucket_for_each_page_once_and_counts_only_those_requests() {
+    List<String> asked = new CopyOnWriteArrayList<>();
+    cluster.pageSize = 2;
+    cluster.isListingVersions = true;
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) {
+            asked.add(prefix + " after " + startAfter);
+          }
+        };
+    assertThat(warm("/models/sd").getState()).isEqualTo(State.COMPLETE);
+    assertThat(asked)
+        .containsExactly(
+            "/models/sd after ", "/models/sd/ after ", "/models/sd/ after /models/sd/b");
+
+    WarmupRun check = run(set("/models/sdxl/").setDryRun(true));
+    warm("/models/sdxl/");
+    assertThat(check.run().getState()).isEqualTo(State.COMPLETE);
+    assertThat(check.requests()).isEqualTo(1);
+  }
+
+  @Test
+  void a_listing_that_failed_is_made_by_a_later_pass() {
+    AtomicInteger calls = new AtomicInteger();
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) throws ReadException {
+            if (calls.incrementAndGet() <= 6) {
+              throw new ReadException(Kind.UNAVAILABLE, "502");
+            }
+          }
+        };
+    assertThat(warm("/models/sd/").getState()).isEqualTo(State.COMPLETE);
+    assertThat(calls).hasValue(7);
+  }
+
+  @Test
+  void the_totals_grow_while_the_bucket_lists() {
+    cluster.pageSize = 2;
+    WarmupRun run = run(set("/models/sd/"));
+    List<Long> totals = new CopyOnWriteArrayList<>();
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) {
+            totals.add(run.now().getObjects().getTotal());
+          }
+        };
+    run.run();
+    assertThat(totals).containsExactly(0L, 2L);
   }
 
   @Test

@@ -86,12 +86,17 @@ class WarmupSimulationTest {
     }
 
     @Override
-    void onList(String prefix, String startAfter) throws ReadException {
+    void onListKnown(String prefix, String startAfter) throws ReadException {
       if (startAfter.isEmpty()) {
         synchronized (this) {
           isPassDisturbed = false;
         }
       }
+      onList(prefix, startAfter);
+    }
+
+    @Override
+    void onList(String prefix, String startAfter) throws ReadException {
       if (draw(2) >= 0) {
         throw new ReadException(Kind.UNAVAILABLE, "listing");
       }

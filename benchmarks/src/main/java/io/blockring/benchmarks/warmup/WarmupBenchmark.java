@@ -16,6 +16,7 @@ public final class WarmupBenchmark {
     int objects = Integer.parseInt(arguments[2]);
     new Scenarios()
         .with("small", folder -> SmallObjects.run(folder, Path.of(arguments[1]), objects))
+        .with("modelled", _ -> ModelledOwners.run(objects))
         .with("large", LargeFiles::link)
         .with("hot", LargeFiles::hotReaders)
         .with("losses", folder -> Losses.run(folder, objects))

@@ -70,17 +70,25 @@ public record OwnerClient(
   }
 
   @Override
-  public ListPage list(String prefix, String startAfter, ReadScope scope) throws ReadException {
+  public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
+      throws ReadException {
+    return list(prefix, "", startAfter, PAGE, scope);
+  }
+
+  @Override
+  public ListPage list(
+      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
+      throws ReadException {
     VolumePath path = VolumePath.of(namespace, prefix);
     String after = startAfter.isEmpty() ? "" : VolumePath.of(namespace, startAfter).key();
-    ListPage page = namespace.list(path.volume(), path.key(), "", after, PAGE, scope);
+    ListPage page = namespace.list(path.volume(), path.key(), delimiter, after, maxKeys, scope);
     List<ListPage.Entry> entries =
         page.entries().stream()
-            .filter(entry -> !entry.name().endsWith("/"))
+            .filter(entry -> entry.isPrefix() || !entry.name().endsWith("/"))
             .map(entry -> entry.withName(path.pathOf(entry.name())))
             .toList();
     String next = page.isLast() ? "" : path.pathOf(page.nextStartAfter());
-    return new ListPage(entries, next);
+    return new ListPage(entries, next, 0, page.isSortedHere());
   }
 
   @Override

@@ -124,15 +124,19 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   /**
-   * Stores a set, which is run soon. A set that is named, pinned, kept or scheduled replaces the
-   * set of the same name. Any other set replaces this node's oldest one-time set that has ended.
+   * Stores a set, which is run soon. A set that is named, pinned, kept or scheduled, or has a
+   * freshness, replaces the set of the same name. Any other set replaces this node's oldest
+   * one-time set that has ended.
    *
    * @param isNamed whether the caller chose the name
    * @throws OperationException of kind BUSY when all one-time sets of this node are unfinished
    */
   synchronized void put(WarmSet set, boolean isNamed) throws OperationException {
     String id = set.getName();
-    if (!isNamed && !WarmSets.hasPins(set) && !WarmSets.isLasting(set)) {
+    if (!isNamed
+        && !WarmSets.hasPins(set)
+        && !WarmSets.hasFreshness(set)
+        && !WarmSets.isLasting(set)) {
       id = freeId();
       clusterState.put(
           new RecordKey(STATE, id), ByteString.EMPTY); // The old state belongs to another set.

@@ -252,7 +252,10 @@ public final class Warmups implements AutoCloseable {
         WarmSets.isEnd(last)
             && entry.isChecked()
             && !sets.owners().equals(entry.state().getFoundOwners());
-    if (WarmSets.isEnd(last) && !isOutdated && !isUnchecked && !WarmSets.isLasting(entry.set())) {
+    boolean showsGoal =
+        WarmSets.isLasting(entry.set())
+            || (WarmSets.hasFreshness(entry.set()) && entry.goal() == Goal.CANCEL);
+    if (WarmSets.isEnd(last) && !isOutdated && !isUnchecked && !showsGoal) {
       return last;
     }
     return switch (entry.goal()) {

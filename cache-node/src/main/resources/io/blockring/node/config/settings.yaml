@@ -357,13 +357,17 @@ warmSets:
     # The set is removed after this long. 0s: never.
     ttl: 0s
 
+    # For how long all names at and below the paths are trusted: a time, as 24h, or immutable.
+    # Empty: as the volume says.
+    freshness: ""
+
     # Which sets come first: high, normal or low.
     priority: normal
 
     # Bytes a second from the bucket, at most. 0: no limit.
     bytesPerSecond: 0
 
-    # Requests to the bucket at once, at most. 0: no limit.
+    # Requests to the bucket at once, at most. 0: 8192.
     maxOriginRequests: 0
 
     # When it runs again: minute, hour, day of the month, month, weekday, in UTC. Empty: never.

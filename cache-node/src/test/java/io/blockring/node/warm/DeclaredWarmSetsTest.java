@@ -72,6 +72,15 @@ class DeclaredWarmSetsTest {
   }
 
   @Test
+  void a_freshness_is_the_same_however_it_is_written() throws Exception {
+    Map<String, String> said = Map.of("paths", "/models", "freshness", "24h");
+    declared.put(Kind.WARM_SET, "sd", "platform", said, false);
+    assertThat(sets.all().get("sd")).containsEntry("freshness", "1d");
+    assertThat(declared.put(Kind.WARM_SET, "sd", "platform", said, false).getChange())
+        .isEqualTo(Change.UNCHANGED);
+  }
+
+  @Test
   void one_that_was_cancelled_is_missing_and_comes_back_when_it_is_applied() throws Exception {
     Map<String, String> said = Map.of("paths", "/models");
     declared.put(Kind.WARM_SET, "sd", "platform", said, false);

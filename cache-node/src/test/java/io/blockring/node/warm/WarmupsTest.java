@@ -13,6 +13,8 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.VolumeSettings;
+import io.blockring.node.metadata.PathFreshness;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.warmup.WarmSetEntry;
 import io.blockring.warmup.WarmSets;
@@ -26,8 +28,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,6 +127,52 @@ class WarmupsTest {
     awaitEnds(1);
     assertThat(warmups.ended(State.NOT_FOUND)).isEqualTo(1);
     assertThat(warmups.one("w-1").getState()).isEqualTo(State.NOT_FOUND);
+  }
+
+  private static WarmSet fresh(String name, String path, String freshness) {
+    return WarmSets.checked(set(name, path).toBuilder().setFreshness(freshness).build());
+  }
+
+  @Test
+  void paths_have_the_shortest_freshness_of_the_sets_that_are_wanted() throws Exception {
+    warmups.put(fresh("day", "/models/sd", "24h"), false);
+    PathFreshness paths = new PathFreshness();
+    try (var _ = WarmSetFreshness.follow(sets, paths, System::currentTimeMillis)) {
+      assertThat(paths.paths()).isEqualTo(Map.of("/models/sd", Duration.ofDays(1)));
+
+      warmups.put(fresh("hour", "/models/sd/", "1h"), false);
+      warmups.put(fresh("all", "/models", "immutable"), false);
+      warmups.put(fresh("dry", "/data", "1h").toBuilder().setDryRun(true).build(), false);
+      warmups.setGoal("all", Goal.PAUSE);
+      assertThat(paths.paths())
+          .isEqualTo(
+              Map.of(
+                  "/models/sd", Duration.ofHours(1), "/models", VolumeSettings.Freshness.FOREVER));
+
+      end("hour", State.COMPLETE);
+      assertThat(warmups.setGoal("hour", Goal.CANCEL).getState()).isEqualTo(State.CANCELLED);
+      warmups.setGoal("all", Goal.REMOVE);
+      assertThat(paths.paths()).isEqualTo(Map.of("/models/sd", Duration.ofDays(1)));
+    }
+  }
+
+  @Test
+  void a_freshness_ends_with_the_ttl_of_its_set() throws Exception {
+    warmups.put(fresh("a", "/models", "1h").toBuilder().setTtlSeconds(3_600).build(), false);
+    PathFreshness paths = new PathFreshness();
+    AtomicLong now = new AtomicLong(System.currentTimeMillis());
+    try (WarmSetFreshness follower = WarmSetFreshness.follow(sets, paths, now::get)) {
+      assertThat(paths.paths()).hasSize(1);
+      now.addAndGet(3_601_000);
+      follower.update();
+      assertThat(paths.paths()).isEmpty();
+    }
+  }
+
+  @Test
+  void a_set_with_a_freshness_takes_no_place_of_a_one_time_set() throws Exception {
+    warmups.put(fresh("w-1", "/models", "1h"), false);
+    assertThat(sets.all()).extracting(WarmSetEntry::id).containsExactly("w-1");
   }
 
   @Test
@@ -274,14 +324,15 @@ class WarmupsTest {
   /** Says that there is nothing when the test lets it. */
   private final class SlowBucket extends EmptyCluster {
     @Override
-    public ListPage list(String prefix, String startAfter, ReadScope scope) {
+    public ListPage list(
+        String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope) {
       listing.countDown();
       try {
         mayList.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      return super.list(prefix, startAfter, scope);
+      return super.list(prefix, delimiter, startAfter, maxKeys, scope);
     }
   }
 }

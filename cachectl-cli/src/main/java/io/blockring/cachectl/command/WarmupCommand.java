@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "  cachectl warmup /models/sd --dry-run",
       "  cachectl warmup /models/sd --wait",
+      "  cachectl warmup /data/imagenet --freshness 24h",
       "  cachectl warmup /models/sd --name sd --keep --pin --include *.safetensors",
       "  cachectl warmup --from-file list.txt --rate 5GB/s --wait --timeout 15m --min-resident"
           + " 99.9",
@@ -96,8 +97,17 @@ final class WarmupCommand implements Callable<Integer> {
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
-      description = "Forget it after this time, as 7d; with --pin, --keep or --schedule.")
+      description =
+          "Forget it after this time, as 7d; with --pin, --keep, --freshness or --schedule.")
   private Duration ttl = Duration.ZERO;
+
+  @Option(
+      names = "--freshness",
+      paramLabel = "TIME",
+      description =
+          "Trust all names at and below the paths for this long, as 24h, or immutable. It holds"
+              + " until the warm-up is cancelled or removed, or --ttl is over.")
+  private String freshness = "";
 
   @Option(names = "--priority", description = "Which runs first: ${COMPLETION-CANDIDATES}.")
   private Priority priority = Priority.normal;
@@ -174,6 +184,7 @@ final class WarmupCommand implements Callable<Integer> {
     add(fields, "keep", isKept, isKept);
     add(fields, "schedule", schedule, !schedule.isEmpty());
     add(fields, "ttlSeconds", ttl.toSeconds(), !ttl.isZero());
+    add(fields, "freshness", freshness, !freshness.isEmpty());
     add(fields, "priority", priority.name(), priority != Priority.normal);
     add(fields, "bytesPerSecond", bytesPerSecond(rate), !rate.isEmpty());
     add(fields, "maxOriginRequests", maxOriginRequests, maxOriginRequests != 0);

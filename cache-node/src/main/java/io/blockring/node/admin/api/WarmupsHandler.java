@@ -51,11 +51,14 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace) {
     }
     if (sent.getDryRun() || sent.getVerify()) {
       // A dry run looks only once, and must not replace a stored set of this name.
-      sent.clearName().clearKeep().clearSchedule().clearTtlSeconds();
+      sent.clearName().clearKeep().clearSchedule().clearTtlSeconds().clearFreshness();
     }
     boolean isNamed = !sent.getName().isEmpty();
     if (!isNamed) {
       sent.setName("w-" + ReadScope.newTraceId());
+      if (!sent.getFreshness().isEmpty()) {
+        sent.setName(WarmSets.nameFor(checked(sent)));
+      }
     }
     return new Reply.Json(201, warmups.put(checked(sent), isNamed), List.of());
   }

@@ -20,7 +20,13 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public ListPage list(String prefix, String startAfter, ReadScope scope) {
+  public ListPage list(
+      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope) {
+    return new ListPage(List.of(), "");
+  }
+
+  @Override
+  public ListPage listKnown(String prefix, String startAfter, ReadScope scope) {
     return new ListPage(List.of(), "");
   }
 

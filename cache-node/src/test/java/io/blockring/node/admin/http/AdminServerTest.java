@@ -21,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
@@ -439,6 +440,27 @@ class AdminServerTest {
     assertThat(JSON.readTree(post("/api/v1/warmups/sd/resume", "").body()).path("state").asText())
         .isEqualTo("waiting");
     assertThat(JSON.readTree(get("/api/v1/warmups/sd/history").body()).path("runs")).hasSize(1);
+  }
+
+  @Test
+  void a_warm_up_with_a_freshness_replaces_the_same_one_and_a_dry_run_sets_none() throws Exception {
+    String body = "{\"paths\": [\"/models/%s\"], \"freshness\": \"%s\", \"dryRun\": %s}";
+    List<JsonNode> sets = new ArrayList<>();
+    for (String sent :
+        List.of(
+            body.formatted("a", "24h", false),
+            body.formatted("a/", "immutable", false),
+            body.formatted("b", "24h", false),
+            body.formatted("a", "1h", true))) {
+      sets.add(JSON.readTree(post("/api/v1/warmups", sent).body()).path("set"));
+    }
+    assertThat(sets)
+        .extracting(set -> set.path("freshness").asText())
+        .containsExactly("1d", "immutable", "1d", "");
+    assertThat(sets.get(0).path("name").asText())
+        .isEqualTo(sets.get(1).path("name").asText())
+        .isNotEqualTo(sets.get(2).path("name").asText())
+        .isNotEqualTo(sets.get(3).path("name").asText());
   }
 
   @Test

@@ -1,0 +1,71 @@
+package io.blockring.node.warm;
+
+import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.units.Durations;
+import io.blockring.node.config.VolumeSettings;
+import io.blockring.node.metadata.PathFreshness;
+import io.blockring.warmup.WarmSetEntry;
+import io.blockring.warmup.WarmSets;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BinaryOperator;
+import java.util.function.LongSupplier;
+
+/** Keeps this node's {@link PathFreshness} in step with the stored warm sets. */
+public final class WarmSetFreshness implements AutoCloseable {
+  /** The end of a ttl changes no record until the set's pins are released, which may take long. */
+  private static final Duration TICK = Duration.ofSeconds(5);
+
+  private final StoredWarmSets sets;
+  private final PathFreshness paths;
+  private final LongSupplier epochMillis;
+  private final PeriodicTask ticks;
+
+  private WarmSetFreshness(StoredWarmSets sets, PathFreshness paths, LongSupplier epochMillis) {
+    this.sets = sets;
+    this.paths = paths;
+    this.epochMillis = epochMillis;
+    this.ticks =
+        new PeriodicTask(Thread.ofVirtual().name("freshness").factory(), () -> TICK, this::update);
+  }
+
+  /** Sets the paths before it returns, and again after each change until it is closed. */
+  public static WarmSetFreshness follow(
+      StoredWarmSets sets, PathFreshness paths, LongSupplier epochMillis) {
+    WarmSetFreshness follower = new WarmSetFreshness(sets, paths, epochMillis);
+    sets.onChange(follower::update);
+    follower.update();
+    follower.ticks.startAfter(TICK);
+    return follower;
+  }
+
+  /** The lock keeps a slow thread from putting older sets in the place of newer ones. */
+  synchronized void update() {
+    Map<String, Duration> byPath = new HashMap<>();
+    for (WarmSetEntry entry : sets.all()) {
+      if (entry.setsFreshness(epochMillis.getAsLong())) {
+        String text = entry.set().getFreshness();
+        Duration freshness =
+            text.equals(WarmSets.IMMUTABLE)
+                ? VolumeSettings.Freshness.FOREVER
+                : Durations.parse(text);
+        for (String path : entry.set().getPathsList()) {
+          byPath.merge(
+              path.endsWith("/") ? path.substring(0, path.length() - 1) : path,
+              freshness,
+              BinaryOperator.minBy(Comparator.naturalOrder()));
+        }
+      }
+    }
+    if (!byPath.equals(paths.paths())) {
+      paths.replace(byPath);
+    }
+  }
+
+  @Override
+  public void close() {
+    ticks.stop();
+  }
+}

@@ -1,0 +1,157 @@
+package io.blockring.warmup;
+
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.ReadException;
+import io.blockring.wire.v1.WarmSet;
+import io.blockring.wire.v1.Warmup;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names of a warm set, for one run. The bucket lists each path once, the metadata cache keeps
+ * the pages, and every pass reads them from there. One thread uses it, but for {@link #addTo}.
+ */
+final class SetListing {
+  private static final int MAX_CONCURRENT_PATHS = 4;
+
+  /** Takes the objects of one page. */
+  interface Pages {
+    /** Returns whether any of the objects belongs to the set. */
+    boolean take(List<ListPage.Entry> objects) throws InterruptedException;
+  }
+
+  /** One outermost path of the set. */
+  private static final class Root {
+    private final String path;
+    private final String folder;
+    private boolean isListed;
+
+    /** The object that has the path as its name, if there is one. */
+    private List<ListPage.Entry> itself = List.of();
+
+    /** Why the last attempt to list the path has failed. */
+    private @Nullable ReadException failure;
+
+    Root(String path) {
+      this.path = path;
+      this.folder = path.endsWith("/") ? path : path + "/";
+    }
+
+    /** If the path itself is an object, it is the first of all names that begin like it. */
+    void findItselfIn(ListPage first) {
+      itself = first.entries().stream().limit(1).filter(one -> one.name().equals(path)).toList();
+    }
+  }
+
+  private final WarmupCluster cluster;
+  private final BoundedCalls calls;
+  private final boolean isGate;
+  private final boolean isFiltered;
+  private final Map<String, Root> roots = new ConcurrentHashMap<>();
+  private final Map<String, ParallelListing> listings = new ConcurrentHashMap<>();
+
+  /**
+   * @param isGate whether the known names suffice when the bucket does not answer soon
+   */
+  SetListing(WarmupCluster cluster, WarmSet set, BoundedCalls calls, boolean isGate) {
+    this.cluster = cluster;
+    this.calls = calls;
+    this.isGate = isGate;
+    this.isFiltered = set.getIncludeCount() + set.getExcludeCount() > 0;
+  }
+
+  /** Has the bucket list those of the paths that it has not listed yet in this run. */
+  void list(List<String> paths) throws InterruptedException {
+    List<Root> unlisted =
+        paths.stream()
+            .map(path -> roots.computeIfAbsent(path, Root::new))
+            .filter(root -> !root.isListed)
+            .toList();
+    BoundedThreads.<Root, RuntimeException>forEach(MAX_CONCURRENT_PATHS, unlisted, this::list);
+  }
+
+  private void list(Root root) throws InterruptedException {
+    try {
+      if (!root.path.equals(root.folder)) {
+        root.findItselfIn(fromBucket(root.path, "", "", 1));
+      }
+      ParallelListing listing = new ParallelListing(this::fromBucket, root.folder);
+      listings.put(root.path, listing);
+      listing.run();
+      root.isListed = true;
+      root.failure = null;
+    } catch (ReadException e) {
+      root.failure = e;
+    }
+  }
+
+  private ListPage fromBucket(String prefix, String delimiter, String after, int maxKeys)
+      throws ReadException, InterruptedException {
+    BoundedCalls.Call<ListPage> call =
+        scope -> cluster.list(prefix, delimiter, after, maxKeys, scope);
+    return isGate ? calls.askBriefly(1, call) : calls.ask(1, call);
+  }
+
+  /**
+   * Hands over all objects at or below a path that {@link #list} was called for.
+   *
+   * @return whether any of them belongs to the set
+   * @throws ReadException when the path could not be listed, or its pages cannot be read
+   */
+  boolean read(String path, Pages pages) throws ReadException, InterruptedException {
+    Root root = roots.computeIfAbsent(path, Root::new);
+    ReadException failure = root.failure;
+    if (failure == null) {
+      return read(root, pages);
+    }
+    if (!isGate || !isOutage(failure)) {
+      throw failure;
+    }
+    try {
+      if (!root.path.equals(root.folder)) {
+        root.findItselfIn(calls.askBriefly(0, scope -> cluster.listKnown(path, "", scope)));
+      }
+    } catch (ReadException e) {
+      // Nobody knows an object of this name. That matters only if the path is no folder either.
+      if (!read(root, pages)) {
+        throw e;
+      }
+      return true;
+    }
+    return read(root, pages);
+  }
+
+  private static boolean isOutage(ReadException e) {
+    return e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED;
+  }
+
+  private boolean read(Root root, Pages pages) throws ReadException, InterruptedException {
+    boolean isFound = pages.take(root.itself);
+    for (String next = ""; ; ) {
+      String after = next;
+      ListPage page = calls.ask(0, scope -> cluster.listKnown(root.folder, after, scope));
+      isFound |= pages.take(page.entries());
+      if (page.isLast()) {
+        return isFound;
+      }
+      next = page.nextStartAfter();
+      if (next.equals(after)) {
+        throw new ReadException(
+            ReadException.Kind.UNAVAILABLE, "the listing does not get beyond '" + after + "'");
+      }
+    }
+  }
+
+  /** Raises the totals to what the bucket has listed so far, unless patterns may leave some out. */
+  void addTo(Warmup.Builder progress) {
+    if (!isFiltered) {
+      long names = listings.values().stream().mapToLong(ParallelListing::names).sum();
+      long bytes = listings.values().stream().mapToLong(ParallelListing::bytes).sum();
+      progress.getObjectsBuilder().setTotal(Math.max(names, progress.getObjects().getTotal()));
+      progress.getBytesBuilder().setTotal(Math.max(bytes, progress.getBytes().getTotal()));
+    }
+  }
+}
