@@ -1,7 +1,7 @@
 // How the cluster does: hit rate, bytes by tier, fill, what the buckets were spared, what is wrong.
 
 import { h, keyed, meter, pill, showPill, text } from './dom.js';
-import { bytes, counted, filled, names, percent, rate, words } from './format.js';
+import { bytes, count, counted, duration, filled, names, percent, rate, words } from './format.js';
 import { timeChart } from './chart.js';
 import { startRepair } from './actions.js';
 import { answers, nodeLink, showFill, versions } from './nodes.js';
@@ -79,6 +79,8 @@ export function overview() {
   const saved = tile('Bucket bytes saved', 'saved');
   const fill = tile('Cluster fill', 'cluster-fill');
   const nodes = tile('Nodes that answer', 'node-count');
+  const failed = tile('Failed reads', 'failed-reads');
+  const waits = tile('Origin waits for names', 'name-waits');
   const fillBar = meter('Fill of the cluster');
   fill.extra.append(fillBar.element);
   hit.element.classList.add('tile-main');
@@ -113,7 +115,7 @@ export function overview() {
   const element = h('div', { class: 'overview' },
     h('div', { class: 'view-head' }, h('h1', { text: 'Overview' }), partial, ranges),
     problemCard,
-    h('div', { class: 'tiles' }, hit.element, read.element, saved.element, fill.element, nodes.element),
+    h('div', { class: 'tiles' }, hit.element, failed.element, waits.element, read.element, saved.element, fill.element, nodes.element),
     h('div', { class: 'columns' },
       h('div', { class: 'column' },
         h('section', { class: 'card' }, h('h2', { text: 'Bytes to readers, by the tier they came from' }), tierChart.element),
@@ -144,6 +146,11 @@ export function overview() {
     const cluster = status.clusterStats;
     const inTime = 'in ' + range.name;
     hit.update(percent(hitRate(shown)), inTime + ' · since start ' + percent(hitRate([cluster])));
+    const failures = total(shown, point => point.failedReads);
+    failed.update(count(failures), inTime + ' · ' + count(total(shown, point => point.mountErrors)) + ' in mounts');
+    failed.element.classList.toggle('tile-warn', failures > 0);
+    hit.element.classList.toggle('tile-warn', status.health === 'readers_affected');
+    waits.update(count(total(shown, point => point.originNameWaits)), inTime + ' · ' + duration(total(shown, point => point.originNameWaitMillis)) + ' in all');
     const step = state.stepMillis / 1000;
     const latest = shown.slice(-2);
     read.update(rate(latest.length ? total(latest, delivered) / (latest.length * step) : 0), bytes(total(shown, delivered)) + ' ' + inTime);

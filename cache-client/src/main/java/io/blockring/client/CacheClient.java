@@ -29,6 +29,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import io.blockring.ring.Ring;
+import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -233,6 +234,20 @@ public final class CacheClient implements Namespace, AutoCloseable {
       cluster.refreshNow();
     }
     return isReady;
+  }
+
+  /**
+   * Tells one node what a mount has counted.
+   *
+   * @param spread any number; it chooses the node
+   * @throws IOException when that node did not take the report
+   */
+  public void report(MountReport report, long spread) throws IOException {
+    List<Routes.Member> members = cluster.candidates(spread);
+    if (members.isEmpty()) {
+      throw new IOException("no member takes reads");
+    }
+    control.report(ControlAddress.of(members.getFirst()), report);
   }
 
   /** The ring as this client sees it. */

@@ -1,6 +1,7 @@
 package io.blockring.mount;
 
 import io.blockring.client.CacheClient;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
@@ -86,7 +87,7 @@ final class Daemon {
       if (options.isInBackground) {
         System.out.println(Supervisor.READY);
       }
-      awaitUnmount(session, mounted);
+      awaitUnmount(session, cluster, mounted);
     } finally {
       isEnding.set(true);
     }
@@ -104,7 +105,7 @@ final class Daemon {
           serve(
               cluster, device, mounted, backingFiles(cluster, device, reopenFileCache(inherited)));
       log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
-      awaitUnmount(session, mounted);
+      awaitUnmount(session, cluster, mounted);
     } finally {
       // A failure leaves the mount to the next daemon.
       isEnding.set(true);
@@ -227,10 +228,14 @@ final class Daemon {
         state == null ? null : state.directory());
   }
 
-  private static void awaitUnmount(KernelSession session, MountState.Mounted mounted)
+  private void awaitUnmount(KernelSession session, CacheClient cluster, MountState.Mounted mounted)
       throws MountFailure, InterruptedException {
     SmallHeap.start();
-    session.awaitEnd();
+    String path =
+        options.volume().isEmpty() ? "/" : "/" + options.volume() + "/" + options.prefix();
+    try (PeriodicTask _ = session.waits().reportTo(cluster::report, path)) {
+      session.awaitEnd();
+    }
     if (session.isBroken()) {
       throw new MountFailure(MountFailure.INTERNAL, "the daemon cannot read the kernel's requests");
     }

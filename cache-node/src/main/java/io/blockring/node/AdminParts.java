@@ -22,6 +22,7 @@ import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.metrics.ClusterMeters;
 import io.blockring.node.admin.metrics.EdgeMeters;
 import io.blockring.node.admin.metrics.Metrics;
+import io.blockring.node.admin.metrics.NameMeters;
 import io.blockring.node.admin.metrics.PeerMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
 import io.blockring.node.admin.metrics.StoreMeters;
@@ -29,6 +30,8 @@ import io.blockring.node.admin.metrics.WarmupMeters;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.stats.LocalProblems;
 import io.blockring.node.admin.stats.LocalStats;
+import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.admin.stats.OverBudget;
 import io.blockring.node.admin.stats.SampleHistory;
 import io.blockring.node.admin.why.BlockWaits;
 import io.blockring.node.admin.why.ReadHistory;
@@ -55,6 +58,7 @@ import java.util.stream.Stream;
 /** The parts that look at a node and its cluster: stats, meters, checks and the admin API. */
 final class AdminParts {
   private final NodeParts node;
+  final MountReports mounts = new MountReports(System::currentTimeMillis);
   final SampleHistory history;
   final ReadSampler sampler;
   final LocalStats stats;
@@ -64,7 +68,12 @@ final class AdminParts {
     this.node = node;
     history = node.closing(history());
     ReadHistory reads =
-        new ReadHistory(node.nodeId, node.volumes::volumes, System::currentTimeMillis);
+        new ReadHistory(
+            node.nodeId,
+            node.volumes::volumes,
+            mounts,
+            node.metadataCounters,
+            System::currentTimeMillis);
     BlockWaits waits =
         new BlockWaits(node.nodeId, node.store, node.fills, node.tiers, node.routes, node.volumes);
     sampler = node.closing(new ReadSampler(reads, waits));
@@ -91,7 +100,14 @@ final class AdminParts {
     // The samples carry the time of day, but must not follow a step of the clock.
     long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
     return new SampleHistory(
-        at -> LocalStats.counted(at, node.store, node.readCounters, node.fillCounters),
+        at ->
+            LocalStats.counted(
+                at,
+                node.store,
+                node.readCounters,
+                node.fillCounters,
+                node.metadataCounters,
+                mounts),
         () -> epochMillis + System.nanoTime() / 1_000_000);
   }
 
@@ -104,7 +120,13 @@ final class AdminParts {
             at -> node.volumes.all().stream().anyMatch(one -> one.health().hasRecoveredSince(at)),
             node.budgets::spent,
             node.peers.health(),
-            node.liveVolumes::problems);
+            () ->
+                Stream.of(
+                        node.liveVolumes.problems(),
+                        mounts.problems(),
+                        OverBudget.problems(node.metadataCounters.overBudget()))
+                    .flatMap(List::stream)
+                    .toList());
     node.cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
     return problems;
   }
@@ -118,6 +140,8 @@ final class AdminParts {
     StoreMeters.bindMemory(metrics, node.memory, node.buffers);
     ReadMeters.bind(metrics, node.readCounters, node.fillCounters);
     ReadMeters.bindRunning(metrics, node.fills::inFlight);
+    NameMeters.bind(metrics, node.metadataCounters);
+    NameMeters.bindMounts(metrics, mounts);
     PeerMeters.bind(metrics, node.peers);
     PeerMeters.bindReplicas(metrics, node.replicas);
     PeerMeters.bindCopies(metrics, node.localCopies);

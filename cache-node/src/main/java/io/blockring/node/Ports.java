@@ -18,6 +18,7 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.ControlService;
 import io.blockring.node.serve.control.DoctorService;
 import io.blockring.node.serve.control.ListingService;
+import io.blockring.node.serve.control.MountService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.LibraryLogs;
 import io.blockring.node.serve.http.ReadHealth;
@@ -86,6 +87,7 @@ final class Ports {
       new BlockService(
           node.resolver, node.store, node.fills, node.memory, node.takeover(), node.background),
       new ListingService(node.indexes),
+      new MountService(admin.mounts::add),
       new DoctorService(admin.checks()::examine)
     };
     node.control.answerSelf(services);

@@ -55,6 +55,8 @@ class CommandsTest {
               store        200.0 GiB of 2.0 TiB used, 1.8 TiB left, 51200 blocks
               of that      0 B pinned, 0 B local copies
               hit rate     93.75 % of 7.5 GiB delivered
+              names        12 waits for the origin, 3 s in all
+              errors       5 failed reads, 2 of them in mounts
               without      gpu-03
             degraded: gpu-03: unseen for 42 s; its blocks are read from the next owners (node_away)
             """);

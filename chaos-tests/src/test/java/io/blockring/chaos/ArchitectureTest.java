@@ -61,7 +61,7 @@ class ArchitectureTest {
           "warmup", List.of("origin", "store.compression", "client", "ring", "wire"),
           "ui", List.of(),
           "cachectl", List.of("client.credentials", "client.units"),
-          "mount", List.of("client", "ring", "wire.csi"),
+          "mount", List.of("client", "ring", "wire"),
           "node", List.of("ui", "warmup", "mirror", "origin", "store", "client", "ring", "wire"));
 
   /** The packages below the node's wiring. Each may use only those that follow it. */

@@ -177,6 +177,8 @@ class ConsoleIT {
     }
     awaitText(page.locator("#hit-rate"), "a high rate", text -> percent(text) > 80);
     assertThat(page.locator(".chart .area.tier-peer").getAttribute("d")).contains("L");
+    awaitText(page.locator("#failed-reads"), "a count", text -> text.matches("\\d+"));
+    awaitText(page.locator("#name-waits"), "a count", text -> text.matches("\\d+"));
     picture(page, "overview");
     page.context().close();
   }

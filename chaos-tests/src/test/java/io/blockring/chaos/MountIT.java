@@ -48,6 +48,7 @@ class MountIT {
   private static final SampleFile BIG = SampleFile.ofBytes("big.bin", (72L << 20) + 4_321, 6);
   private static final SampleFile LIVE = SampleFile.ofBytes("live.bin", (6 << 20) + 77, 7);
   private static final SampleFile WEIGHTS = SampleFile.ofBytes("sd/weights.bin", (9 << 20) + 5, 9);
+  private static final SampleFile UNREAD = SampleFile.ofBytes("never/read.bin", 1 << 20, 10);
   private static final Duration WITHIN = Duration.ofSeconds(60);
 
   private static final String READ_TENSORS =
@@ -98,7 +99,7 @@ class MountIT {
   static void start() throws Exception {
     MountedDirectory.assumePermitted();
     List<SampleFile> files = new ArrayList<>(SAMPLES.all());
-    files.addAll(List.of(BIG, LIVE, WEIGHTS));
+    files.addAll(List.of(BIG, LIVE, WEIGHTS, UNREAD));
     stage =
         Stage.open(
             home,
@@ -150,7 +151,7 @@ class MountIT {
   @Test
   void find_and_cp_and_sha256sum_see_every_file_as_it_is() throws Exception {
     Ended found = MountedDirectory.run("find", mounted.path("").toString(), "-type", "f");
-    assertThat(found.output().lines()).hasSize(SAMPLES.all().size() + 3);
+    assertThat(found.output().lines()).hasSize(SAMPLES.all().size() + 4);
     Path copy = home.resolve("copy");
     for (String top : List.of("sd", "datasets")) {
       Ended copied =
@@ -496,6 +497,26 @@ class MountIT {
       mounted.killDaemon();
       MountedDirectory.run("dd", "if=" + path, "iflag=nocache", "count=0");
       assertThat(Files.readAllBytes(path)).isEqualTo(before);
+    } finally {
+      stage.bucket().proxy().heal();
+      stage.awaitBucket();
+    }
+  }
+
+  @Test
+  void an_error_that_a_program_gets_shows_in_status() throws Exception {
+    Path path = mounted.path(UNREAD.path());
+    assertThat(path).exists();
+    stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(500, "InternalError"));
+    try {
+      assertThatThrownBy(() -> Files.readAllBytes(path)).hasMessageContaining("Input/output error");
+      Await.until(
+          "status names the mount",
+          WITHIN,
+          () -> {
+            String status = CachectlRun.at(stage.node(1), "status").out();
+            return status.contains("(mount_failing)") ? null : status;
+          });
     } finally {
       stage.bucket().proxy().heal();
       stage.awaitBucket();

@@ -9,6 +9,8 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.ListRequest;
+import io.blockring.wire.v1.MountReport;
+import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OpenRequest;
 import io.blockring.wire.v1.Topology;
@@ -170,6 +172,11 @@ public class ControlClient implements AutoCloseable {
             .setDeadlineMillis((int) scope.remainingMillis())
             .build();
     return ControlWire.page(call(node, remaining(scope), stub -> stub.list(request)));
+  }
+
+  /** Tells a node what a mount has counted. */
+  public void report(ControlAddress node, MountReport report) throws ControlException {
+    call(node, firstSilence, MountsGrpc::newBlockingStub, stub -> stub.report(report));
   }
 
   /** Makes one call of the control service. */

@@ -33,6 +33,7 @@ public final class KernelSession {
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
   private final CountDownLatch ended = new CountDownLatch(1);
+  private final MountWaits waits = new MountWaits(System::nanoTime);
   private volatile boolean isBroken;
 
   private KernelSession(FileSystem files, IntPredicate isDying) {
@@ -65,6 +66,11 @@ public final class KernelSession {
     return isBroken;
   }
 
+  /** Returns the waits and the errors of this session's requests. */
+  public MountWaits waits() {
+    return waits;
+  }
+
   private void take(KernelChannel channel) {
     try {
       FuseRequest request = channel.receive();
@@ -85,7 +91,12 @@ public final class KernelSession {
       interrupt(interrupt, pending);
     } else if (FileSystem.isQuick(pending.request())) {
       run(files::handle, pending);
-    } else if (!run(files::handleCached, pending)) {
+    } else {
+      waits.began(pending.request());
+      if (run(files::handleCached, pending)) {
+        waits.ended(pending.request());
+        return;
+      }
       long unique = pending.request().header().unique();
       permits.acquireUninterruptibly();
       waiting.put(unique, pending);
@@ -96,6 +107,7 @@ public final class KernelSession {
                 try {
                   run(files::handle, pending);
                 } finally {
+                  waits.ended(pending.request());
                   waiting.remove(unique, pending);
                   permits.release();
                 }
@@ -108,7 +120,7 @@ public final class KernelSession {
   }
 
   /** Returns whether the request has its answer. */
-  private static boolean run(Handler handler, PendingRequest pending) {
+  private boolean run(Handler handler, PendingRequest pending) {
     try {
       answer(handler, pending);
     } catch (IOException e) {
@@ -117,16 +129,18 @@ public final class KernelSession {
     return pending.isAnswered();
   }
 
-  private static void answer(Handler handler, PendingRequest pending) throws IOException {
+  private void answer(Handler handler, PendingRequest pending) throws IOException {
     try {
       handler.handle(pending);
     } catch (ErrnoException e) {
       if (e.isTrouble()) {
         log.warn("{}: {}", pending.request(), e.getMessage());
+        waits.failed(e.errno(), String.valueOf(e.getMessage()));
       }
       pending.refuse(e.errno());
     } catch (RuntimeException | Error e) {
       log.error("{} failed here", pending.request(), e);
+      waits.failed(Errno.EIO, e.toString());
       pending.refuse(Errno.EIO);
     }
   }

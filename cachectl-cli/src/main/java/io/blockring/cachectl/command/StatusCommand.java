@@ -78,6 +78,16 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
                 Human.bytes(stats.number("storeCopyBytes"))));
     table.add(
         "  hit rate", Human.percent(hitRate) + " of " + Human.bytes(delivered) + " delivered");
+    table.add(
+        "  names",
+        "%d waits for the origin, %s in all"
+            .formatted(
+                stats.number("originNameWaits"),
+                Human.millis(stats.number("originNameWaitMillis"))));
+    table.add(
+        "  errors",
+        "%d failed reads, %d of them in mounts"
+            .formatted(stats.number("failedReads"), stats.number("mountErrors")));
     if (!unanswered.isEmpty()) {
       table.add("  without", String.join(", ", Json.textsOf(unanswered, "node")));
     }

@@ -127,7 +127,8 @@ final class WhyCommand implements Callable<Integer> {
       case "slow_link" -> "the network from " + node + " to " + share.text("detail");
       case "slow_disk" -> "a disk of " + node + " " + share.text("detail");
       case "slow_bucket", "not_warm" -> "the bucket";
-      case "slow_opens" -> "opens at " + node;
+      case "slow_opens" -> node.isEmpty() ? "names and opens in the mount" : "opens at " + node;
+      case "slow_mount" -> "reads in the mount";
       default -> node;
     };
   }

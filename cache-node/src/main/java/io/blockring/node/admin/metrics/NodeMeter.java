@@ -16,7 +16,10 @@ public enum NodeMeter {
       Type.HISTOGRAM,
       "How long whole reads took, first byte asked to last byte delivered.",
       "tier"),
-  READ_FAILURES(Type.COUNTER, "Reads that ended with an error to their reader.", "kind"),
+  READ_FAILURES(
+      Type.COUNTER,
+      "Reads that ended with an error to their reader. The kind mount counts the errors that mounts reported.",
+      "kind"),
   DELIVERED_BYTES(Type.COUNTER, "Bytes delivered to readers (classes read and read-ahead)."),
   READER_ORIGIN_BYTES(
       Type.COUNTER,
@@ -81,6 +84,27 @@ public enum NodeMeter {
       "Requests that may run at once now; falls while the bucket throttles.",
       "volume",
       "source"),
+
+  METADATA_ORIGIN_WAITS(
+      Type.COUNTER,
+      "Questions about names for which a reader waited for the origin. A cold key's first GET is left out."),
+  METADATA_ORIGIN_WAIT_SECONDS(Type.COUNTER, "How long those readers waited, in all."),
+  METADATA_CHECKS(
+      Type.COUNTER, "Requests that checked names in use before a reader had to wait for them."),
+  METADATA_EVICTED_PAGES(
+      Type.COUNTER, "Pages of names that were evicted, because limits.metadata was reached."),
+  METADATA_FOLDERS_OVER_BUDGET(
+      Type.GAUGE,
+      "Folders whose names expired in the last minute because checksPerSecond did not suffice; 10 at most."),
+
+  MOUNT_REPORTS(
+      Type.COUNTER,
+      "Reports that mounts sent to this node. A busy mount sends one each second, to one node."),
+  MOUNT_WAIT_SECONDS(
+      Type.COUNTER,
+      "Time in which programs waited for those mounts: for names (look-ups, opens, directory reads) or for bytes.",
+      "what"),
+  MOUNT_ERRORS(Type.COUNTER, "Errors that those mounts gave to programs: EIO or EACCES.", "errno"),
 
   MIRROR_LAG_OBJECTS(
       Type.GAUGE,

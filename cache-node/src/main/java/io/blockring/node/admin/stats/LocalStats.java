@@ -1,6 +1,8 @@
 package io.blockring.node.admin.stats;
 
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.TierName;
+import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.TierCounts;
@@ -15,6 +17,7 @@ import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.StatsSample;
 import io.blockring.wire.v1.Warmup;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -70,9 +73,21 @@ public record LocalStats(
 
   /** Takes a sample of what readers got from this node and of what its store holds. */
   public static StatsSample counted(
-      long epochMillis, BlockStore store, ReadCounters reads, FillCounters fills) {
+      long epochMillis,
+      BlockStore store,
+      ReadCounters reads,
+      FillCounters fills,
+      MetadataCounters names,
+      MountReports mounts) {
     StoreStatistics stored = store.statistics();
     TierCounts bytes = reads.bytes();
+    long mountErrors = mounts.errors();
+    long failed =
+        Arrays.stream(ReadException.Kind.values())
+            .filter(
+                kind -> kind != ReadException.Kind.NOT_FOUND && kind != ReadException.Kind.CHANGED)
+            .mapToLong(reads::failures)
+            .sum();
     return StatsSample.newBuilder()
         .setEpochMillis(epochMillis)
         .setDeliveredBytes(bytes.forReaders(TierName.values()))
@@ -88,6 +103,10 @@ public record LocalStats(
         .setStoreUsedBytes(stored.usedBytes())
         .setStoreCopyBytes(stored.copyBytes())
         .setStorePinnedBytes(stored.pinnedBytes())
+        .setOriginNameWaits(names.originWaits.sum())
+        .setOriginNameWaitMillis(names.originWaitNanos.sum() / 1_000_000)
+        .setFailedReads(failed + mountErrors)
+        .setMountErrors(mountErrors)
         .build();
   }
 

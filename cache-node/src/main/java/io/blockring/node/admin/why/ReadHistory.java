@@ -2,6 +2,8 @@ package io.blockring.node.admin.why;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.ReadTrace.Reader;
 import io.blockring.node.serve.http.ReadTrace.Step;
@@ -64,6 +66,8 @@ public final class ReadHistory {
 
   private final String self;
   private final Supplier<List<VolumeInfo>> volumes;
+  private final MountReports mounts;
+  private final MetadataCounters names;
   private final LongSupplier epochMillis;
 
   // The oldest log and the oldest stall are first.
@@ -79,9 +83,16 @@ public final class ReadHistory {
   @GuardedBy("this")
   private int longestName;
 
-  public ReadHistory(String self, Supplier<List<VolumeInfo>> volumes, LongSupplier epochMillis) {
+  public ReadHistory(
+      String self,
+      Supplier<List<VolumeInfo>> volumes,
+      MountReports mounts,
+      MetadataCounters names,
+      LongSupplier epochMillis) {
     this.self = self;
     this.volumes = volumes;
+    this.mounts = mounts;
+    this.names = names;
     this.epochMillis = epochMillis;
   }
 
@@ -191,6 +202,8 @@ public final class ReadHistory {
       stalls.forEach(stall -> sums.addStall(stall.fromMillis, stall.toMillis));
     }
     copy.forEach(sums::add);
+    mounts.spans(sums::isWanted).forEach(sums::addMount);
+    names.overBudget().forEach(sums::addOverBudget);
     return sums.build();
   }
 }

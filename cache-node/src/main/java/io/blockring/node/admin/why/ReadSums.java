@@ -4,6 +4,8 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.TierName;
+import io.blockring.node.admin.stats.MountReports.Mount;
+import io.blockring.node.admin.stats.MountReports.Span;
 import io.blockring.node.admin.why.ReadHistory.Began;
 import io.blockring.node.admin.why.ReadHistory.Event;
 import io.blockring.node.admin.why.ReadHistory.Waited;
@@ -13,6 +15,7 @@ import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.PathTraffic;
 import io.blockring.wire.v1.ReadsQuery;
+import io.blockring.wire.v1.SampledMount;
 import io.blockring.wire.v1.SampledReader;
 import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.SampledWait;
@@ -33,6 +36,9 @@ final class ReadSums {
   /** A smaller difference between two clocks may be the time that the query travelled. */
   private static final long MIN_SKEW_MILLIS = ReadsHandler.TIMEOUT.toMillis();
 
+  /** A mount's next report is due within this time. Until then, its last one goes on counting. */
+  private static final long REPORT_DUE_MILLIS = 1_500;
+
   private record Listed(Reader reader, Began read) {}
 
   private record WaitSum(BitSet ticks, LongSummaryStatistics readMillis) {}
@@ -40,6 +46,10 @@ final class ReadSums {
   private final String self;
   private final ReadsQuery query;
   private final Map<VolumeId, VolumePath> wanted = new HashMap<>();
+
+  /** The path of the query, with a slash at both ends. */
+  private final String folder;
+
   private final long nowMillis;
   private final long skewMillis;
   private final Window window;
@@ -57,6 +67,9 @@ final class ReadSums {
         wanted.put(volume.id(), new VolumePath(volume, query.getKey()));
       }
     }
+    String path =
+        query.getVolume().isEmpty() ? "/" : "/" + query.getVolume() + "/" + query.getKey();
+    this.folder = path.endsWith("/") ? path : path + "/";
     this.nowMillis = nowMillis;
     long ahead = nowMillis - query.getNowEpochMillis();
     this.skewMillis = Math.abs(ahead) > MIN_SKEW_MILLIS ? ahead : 0;
@@ -128,6 +141,46 @@ final class ReadSums {
     sum.readMillis.accept(millisOf(wait.step()));
   }
 
+  /** Spreads the waits of each report evenly over the ticks that the report covers. */
+  void addMount(Mount mount, List<Span> spans) {
+    boolean isCovered = mount.path().startsWith(folder);
+    float[] names = new float[Window.TICKS];
+    float[] bytes = new float[Window.TICKS];
+    boolean isInWindow = false;
+    for (int i = 0; i < spans.size(); i++) {
+      Span span = spans.get(i);
+      boolean goesOn = i == spans.size() - 1 && nowMillis - span.toMillis() < REPORT_DUE_MILLIS;
+      long toMillis = goesOn ? nowMillis : span.toMillis();
+      if (isCovered && span.names() + span.bytes() >= Verdicts.BUSY_MOUNT) {
+        report.setLastReadEpochMillis(
+            Math.max(report.getLastReadEpochMillis(), toMillis - skewMillis));
+      }
+      int end = window.ticksBefore(toMillis);
+      for (int tick = window.ticksBefore(span.fromMillis()); tick < end; tick++) {
+        names[tick] += span.names();
+        bytes[tick] += span.bytes();
+        isInWindow = true;
+      }
+    }
+    if (isInWindow) {
+      SampledMount.Builder sum =
+          report
+              .addMountsBuilder()
+              .setClient(mount.client())
+              .setPath(mount.path())
+              .setIsCovered(isCovered);
+      for (int tick = 0; tick < Window.TICKS; tick++) {
+        sum.addNames(names[tick]).addBytes(bytes[tick]);
+      }
+    }
+  }
+
+  void addOverBudget(String other) {
+    if (overlaps(other)) {
+      report.addFoldersOverBudget(other);
+    }
+  }
+
   SampledReads build() {
     blocks.sort(Comparator.comparingLong(listed -> listed.read.step().begunMillis));
     blocks.reversed().stream().limit(MAX_BLOCKS).map(this::wire).forEach(report::addBlocks);
@@ -147,6 +200,15 @@ final class ReadSums {
             path ->
                 PathTraffic.newBuilder().setPath(path.getKey()).setBytes(path.getValue()).build())
         .toList();
+  }
+
+  private boolean overlaps(String other) {
+    return other.startsWith(folder) || folder.startsWith(other);
+  }
+
+  boolean isWanted(Mount mount) {
+    return overlaps(mount.path())
+        && (query.getClient().isEmpty() || query.getClient().equals(mount.client()));
   }
 
   private boolean isWanted(ObjectName name) {

@@ -2,6 +2,8 @@ package io.blockring.node.admin.why;
 
 import io.blockring.client.read.TierName;
 import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.admin.stats.OverBudget;
+import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.NodeTraffic;
 import io.blockring.wire.v1.Problem;
@@ -133,6 +135,7 @@ final class Reports {
           "%d %% of the bytes came from the bucket."
               .formatted(100 * reader.getBucketBytes() / reader.getBytes()));
     }
+    addOverBudget(byNode, report);
     addHealth(node, byNode, report);
   }
 
@@ -146,6 +149,7 @@ final class Reports {
     }
     byNode.values().stream()
         .flatMap(stats -> stats.getProblemsList().stream())
+        .filter(problem -> !problem.getCode().equals(OverBudget.CODE))
         .filter(
             problem ->
                 problem.getSubject().equals(node)
@@ -163,22 +167,32 @@ final class Reports {
     }
   }
 
-  /** People paste the next step into a shell, and anyone who writes to a bucket chooses names. */
-  private static String shellWord(String path) {
-    return path.matches("[\\w/.=+-]*") ? path : "'" + path.replace("'", "'\\''") + "'";
+  /** Names a folder whose names are not checked in time, and says what helps. */
+  private static void addOverBudget(Map<String, Stats> byNode, ReadReport.Builder report) {
+    byNode.values().stream()
+        .flatMap(stats -> stats.getReads().getFoldersOverBudgetList().stream())
+        .min(Comparator.naturalOrder())
+        .map(OverBudget::new)
+        .ifPresent(
+            folder -> {
+              String other = report.getCause() == ReadCause.SLOW_OPENS ? "" : report.getNextStep();
+              report
+                  .addEvidence("Some " + folder.finding() + ".")
+                  .setNextStep((other + " " + folder.advice() + ".").strip());
+            });
   }
 
   private static Words words(String path, ReaderVerdict reader, TimeShare worst) {
     String node = worst.getNode();
     String detail = worst.getDetail();
     String isolate = "`cachectl node isolate " + node + "` sends readers to other nodes.";
-    String warmup = "`cachectl warmup " + shellWord(path) + " --wait`";
+    String warmup = "`cachectl warmup " + VolumePath.shellWord(path) + " --wait`";
     return switch (reader.getCause()) {
       case NO_READS, UNRECOGNIZED ->
           new Words(
               "No reads seen.",
               "",
-              "Check the path and the address, and ask while the job reads. Nodes do not see what a mount serves from its page cache or its file cache.");
+              "Check the path and the address, and ask while the job reads. Nodes do not see what a mount serves from its page cache or its file cache. For a job that only lists or looks up names, ask for the path that is mounted.");
       case NOT_SLOW -> new Words("Nothing is slow.", "", "");
       case SLOW_READER ->
           new Words(
@@ -214,9 +228,18 @@ final class Reports {
               "Run " + warmup + " before the job starts.");
       case SLOW_OPENS ->
           new Words(
-              "Opening the files is slow.",
-              "the reader waited for " + node + " to name the current version of a file",
-              "Raise the volume's `freshness`, or let the job open more files at once.");
+              "The time goes into names and opens.",
+              node.isEmpty()
+                  ? "the reader waited for its mount to look up, open or list files"
+                  : "the reader waited for " + node + " to name the current version of a file",
+              "Let the job open more files at once, or pack small files into large ones. If the waits for the origin grow in `cachectl status`, run `cachectl warmup "
+                  + VolumePath.shellWord(path)
+                  + " --freshness 1h`, or raise the volume's `freshness`.");
+      case SLOW_MOUNT ->
+          new Words(
+              "The reader " + reader.getClient() + " waits for its mount.",
+              "the reader waited for bytes from its mount, and no node held them up",
+              "Check the CPU use and the CPU limit of the mount's daemon (`pidstat 1`). Let the job read larger pieces, or more of them at once.");
     };
   }
 }

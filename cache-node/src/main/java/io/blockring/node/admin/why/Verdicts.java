@@ -3,6 +3,7 @@ package io.blockring.node.admin.why;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReaderVerdict;
+import io.blockring.wire.v1.SampledMount;
 import io.blockring.wire.v1.SampledReader;
 import io.blockring.wire.v1.SampledWait;
 import io.blockring.wire.v1.Stats;
@@ -41,6 +42,9 @@ final class Verdicts {
   /** A reader that asks for less in a window, and takes it at once, only polls. */
   private static final long IDLE_BYTES = 1 << 20;
 
+  /** A reader that waits for its mount for this share of the time reads, whatever nodes see. */
+  static final double BUSY_MOUNT = 0.5;
+
   /** A read causes a fill, and a fill a peek. */
   private static final int MAX_HOPS = 2;
 
@@ -63,6 +67,8 @@ final class Verdicts {
   private final Map<String, Map<String, SampledReader>> clients = new TreeMap<>();
   private final Map<String, Map<String, SampledReader>> members = new HashMap<>();
 
+  private final Map<String, List<SampledMount>> mounts = new HashMap<>();
+
   private Verdicts(Map<String, Stats> byNode, long ageMillis) {
     this.isRecent = ageMillis < Window.MILLIS;
     this.byNode = byNode;
@@ -71,6 +77,13 @@ final class Verdicts {
           for (SampledReader reader : stats.getReads().getReadersList()) {
             var readers = reader.getIsMember() ? members : clients;
             readers.computeIfAbsent(reader.getClient(), _ -> new TreeMap<>()).put(node, reader);
+          }
+          for (SampledMount mount : stats.getReads().getMountsList()) {
+            mounts.computeIfAbsent(mount.getClient(), _ -> new ArrayList<>()).add(mount);
+            // A mount does not say which of its paths it waited for.
+            if (mount.getIsCovered() && !busyTicks(List.of(mount)).isEmpty()) {
+              clients.computeIfAbsent(mount.getClient(), _ -> new TreeMap<>());
+            }
           }
         });
   }
@@ -84,8 +97,8 @@ final class Verdicts {
    */
   static List<ReaderVerdict> of(Map<String, Stats> byNode, long ageMillis) {
     Verdicts verdicts = new Verdicts(byNode, ageMillis);
-    return verdicts.clients.values().stream()
-        .map(verdicts::judge)
+    return verdicts.clients.entrySet().stream()
+        .map(client -> verdicts.judge(client.getKey(), client.getValue()))
         .sorted(
             Comparator.comparing(Verdicts::isHeldUp)
                 .thenComparingLong(ReaderVerdict::getLostMillis)
@@ -93,14 +106,23 @@ final class Verdicts {
         .toList();
   }
 
-  private ReaderVerdict judge(Map<String, SampledReader> atNodes) {
+  private ReaderVerdict judge(String client, Map<String, SampledReader> atNodes) {
+    List<SampledMount> own = mounts.getOrDefault(client, List.of());
     Collection<SampledReader> parts = atNodes.values();
     long bytes = parts.stream().mapToLong(SampledReader::getBytes).sum();
     long bucketBytes = parts.stream().mapToLong(SampledReader::getBucketBytes).sum();
     long reads = parts.stream().mapToLong(SampledReader::getBlockReads).sum();
     BitSet ticks = readingTicks(atNodes);
-    List<TimeShare> shares = shares(atNodes, ticks, bucketBytes > bytes / 2);
-    ReadCause cause = largestCause(shares);
+    ticks.or(busyTicks(own));
+    List<TimeShare> shares = shares(atNodes, own, ticks, bucketBytes > bytes / 2);
+    // The waits for a mount have several causes, and each may be smaller than the reader's own
+    // time.
+    boolean mostlyWaits = !own.isEmpty() && percentOf(ReadCause.SLOW_READER, shares) < 50;
+    ReadCause cause =
+        largestCause(
+            shares.stream()
+                .filter(share -> !mostlyWaits || share.getCause() != ReadCause.SLOW_READER)
+                .toList());
 
     long millis = ticks.cardinality() * Window.TICK_MILLIS;
     long lost = millis - bytes * 1_000 / FAST_BYTES_PER_SECOND - reads * FAST_READ_MILLIS;
@@ -110,10 +132,10 @@ final class Verdicts {
     if (cause == ReadCause.SLOW_READER && bytes < IDLE_BYTES && !leftBytesInSocket(parts)) {
       lost = 0;
     }
-    SampledReader any = parts.iterator().next();
+
     return ReaderVerdict.newBuilder()
-        .setClient(any.getClient())
-        .setPath(any.getPath())
+        .setClient(client)
+        .setPath(parts.isEmpty() ? own.getFirst().getPath() : parts.iterator().next().getPath())
         .setCause(lost < MIN_LOST_MILLIS ? ReadCause.NOT_SLOW : cause)
         .setBytes(bytes)
         .setBucketBytes(bucketBytes)
@@ -147,8 +169,21 @@ final class Verdicts {
     return reading;
   }
 
+  private static BitSet busyTicks(List<SampledMount> mounts) {
+    BitSet busy = new BitSet();
+    for (SampledMount mount : mounts) {
+      for (int tick = 0; tick < mount.getNamesCount(); tick++) {
+        if (mount.getNames(tick) + mount.getBytes(tick) >= BUSY_MOUNT) {
+          busy.set(tick);
+        }
+      }
+    }
+    return busy;
+  }
+
   /** Divides each tick equally among its waits. */
-  private List<TimeShare> shares(Map<String, SampledReader> atNodes, BitSet ticks, boolean isCold) {
+  private List<TimeShare> shares(
+      Map<String, SampledReader> atNodes, List<SampledMount> own, BitSet ticks, boolean isCold) {
     Map<Wait, List<Charge>> charges = new LinkedHashMap<>();
     for (int tick : ticks.stream().toArray()) {
       List<Seen> waits = waitsAt(atNodes, tick);
@@ -162,10 +197,49 @@ final class Verdicts {
             .add(new Charge(seen, 1.0 / waits.size()));
       }
     }
+    chargeMounts(own, ticks, isCold, charges);
     return charges.entrySet().stream()
         .map(one -> share(one.getKey(), one.getValue(), ticks.cardinality()))
         .sorted(Comparator.comparingDouble(TimeShare::getPercent).reversed())
         .toList();
+  }
+
+  /**
+   * Takes from the reader's own time what it waited for its mounts, as far as the waits that nodes
+   * saw do not explain that.
+   */
+  private static void chargeMounts(
+      List<SampledMount> own, BitSet ticks, boolean isCold, Map<Wait, List<Charge>> charges) {
+    double names = 0;
+    double bytes = 0;
+    double waited = 0;
+    for (int tick : ticks.stream().toArray()) {
+      double all = 0;
+      for (SampledMount mount : own) {
+        names += mount.getNames(tick);
+        bytes += mount.getBytes(tick);
+        all += mount.getNames(tick) + mount.getBytes(tick);
+      }
+      waited += Math.min(1, all);
+    }
+    double unexplained =
+        charges.getOrDefault(Wait.READER, List.of()).stream().mapToDouble(Charge::ticks).sum();
+    double idle = ticks.cardinality() - waited;
+    if (waited > 0 && unexplained > idle) {
+      double scale = (unexplained - idle) / (names + bytes);
+      charges.remove(Wait.READER);
+      charge(Wait.READER, idle, charges);
+      charge(isCold ? Wait.BUCKET : Wait.MOUNT_NAMES, names * scale, charges);
+      charge(Wait.MOUNT_BYTES, bytes * scale, charges);
+    }
+  }
+
+  private static void charge(Wait wait, double ticks, Map<Wait, List<Charge>> charges) {
+    if (ticks > 0) {
+      charges
+          .computeIfAbsent(wait, _ -> new ArrayList<>())
+          .add(new Charge(new Seen(wait, 0), ticks));
+    }
   }
 
   private static TimeShare share(Wait wait, List<Charge> charges, int allTicks) {

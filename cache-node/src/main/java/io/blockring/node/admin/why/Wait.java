@@ -12,6 +12,11 @@ record Wait(ReadCause cause, String node, String detail) {
   static final Wait READER = new Wait(ReadCause.SLOW_READER, "", "");
   static final Wait BUCKET = new Wait(ReadCause.NOT_WARM, "", "");
 
+  /** These two are waits inside a mount, which no node saw. */
+  static final Wait MOUNT_NAMES = new Wait(ReadCause.SLOW_OPENS, "", "");
+
+  static final Wait MOUNT_BYTES = new Wait(ReadCause.SLOW_MOUNT, "", "");
+
   /** The detail of a wait for the bucket in place of an owner that did not deliver. */
   static final String DETOUR = "detour";
 

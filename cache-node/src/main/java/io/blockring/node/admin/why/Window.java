@@ -26,6 +26,11 @@ record Window(long untilMillis) {
     return to > from;
   }
 
+  /** Returns how many ticks of this window have ended at a moment. */
+  int ticksBefore(long millis) {
+    return Math.clamp(millis / TICK_MILLIS - (untilMillis / TICK_MILLIS - TICKS), 0, TICKS);
+  }
+
   static ByteString wire(BitSet ticks) {
     return ByteString.copyFrom(ticks.toByteArray());
   }

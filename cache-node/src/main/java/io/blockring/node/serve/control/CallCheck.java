@@ -5,6 +5,7 @@ import io.blockring.client.credentials.Role;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.MountsGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -36,6 +37,7 @@ record CallCheck(boolean needsRole, ConnectionLimit connections, Permits calls)
 
   static final Set<String> FOR_READERS =
       Set.of(
+          MountsGrpc.getReportMethod().getFullMethodName(),
           ControlGrpc.getGetTopologyMethod().getFullMethodName(),
           ControlGrpc.getOpenMethod().getFullMethodName(),
           ControlGrpc.getListMethod().getFullMethodName());

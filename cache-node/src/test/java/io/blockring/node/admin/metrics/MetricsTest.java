@@ -18,6 +18,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.admin.api.EmptyCluster;
+import io.blockring.node.admin.stats.MountReports;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.membership.Cluster;
@@ -31,6 +32,7 @@ import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.KnownVersions;
 import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReadCounters;
@@ -148,6 +150,8 @@ class MetricsTest {
   }
 
   private void bindVolumes(Cluster cluster, ClusterState clusterState) throws Exception {
+    NameMeters.bind(metrics, new MetadataCounters());
+    NameMeters.bindMounts(metrics, new MountReports(() -> 0));
     NodeSettings settings =
         Settings.read(
             List.of(

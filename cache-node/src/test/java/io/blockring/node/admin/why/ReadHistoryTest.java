@@ -10,9 +10,12 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.TierName;
+import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
 import io.blockring.wire.v1.BlockRead;
+import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledReads;
 import java.net.InetAddress;
@@ -36,7 +39,10 @@ class ReadHistoryTest {
 
   private long now = 1_000_000;
   private int socketCalls;
-  private final ReadHistory history = new ReadHistory("a", () -> List.of(VOLUME), () -> now);
+  private final MountReports mounts = new MountReports(() -> now);
+  private final MetadataCounters names = new MetadataCounters();
+  private final ReadHistory history =
+      new ReadHistory("a", () -> List.of(VOLUME), mounts, names, () -> now);
   private final List<ReadTrace> traces = new ArrayList<>();
 
   private ReadTrace connect(int number) {
@@ -77,6 +83,54 @@ class ReadHistoryTest {
             .setNowEpochMillis(callerMillis)
             .setUntilEpochMillis(callerMillis)
             .build());
+  }
+
+  private SampledReads reportOfVolume(String key) {
+    return history.report(
+        ReadsQuery.newBuilder()
+            .setVolume("models")
+            .setKey(key)
+            .setNowEpochMillis(now)
+            .setUntilEpochMillis(now)
+            .build());
+  }
+
+  @Test
+  void a_mounts_last_report_goes_on_counting_only_until_the_next_one_is_due() {
+    mounts.add(
+        "10.0.0.7",
+        MountReport.newBuilder()
+            .setPath("/models/")
+            .setSpanMicros(1_000_000)
+            .setNamesMicros(750_000)
+            .build());
+    now += 500;
+    assertThat(reportOfVolume("").getMounts(0).getNamesList())
+        .filteredOn(share -> share > 0)
+        .hasSize(15)
+        .containsOnly(0.75f);
+    now += 2_000;
+    assertThat(reportOfVolume("").getMounts(0).getNamesList())
+        .filteredOn(share -> share > 0)
+        .hasSize(10);
+    assertThat(reportOfVolume("").getLastReadEpochMillis()).isEqualTo(now - 2_500);
+  }
+
+  @Test
+  void only_mounts_and_folders_that_overlap_the_path_are_reported() {
+    for (String path : List.of("/", "/models/sd/unet/", "/models/sdxl/")) {
+      mounts.add(
+          "10.0.0.7", MountReport.newBuilder().setPath(path).setSpanMicros(1_000_000).build());
+    }
+    names.noteOverBudget("/models/sd/");
+    names.noteOverBudget("/models/sdxl/");
+
+    SampledReads reads = reportOfVolume("sd");
+
+    assertThat(reads.getMountsList())
+        .extracting(mount -> mount.getPath() + " " + mount.getIsCovered())
+        .containsExactlyInAnyOrder("/ false", "/models/sd/unet/ true");
+    assertThat(reads.getFoldersOverBudgetList()).containsExactly("/models/sd/");
   }
 
   @Test

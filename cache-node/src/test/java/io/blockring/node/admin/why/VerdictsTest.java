@@ -18,6 +18,7 @@ import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.PathTraffic;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReadReport;
+import io.blockring.wire.v1.SampledMount;
 import io.blockring.wire.v1.SampledReader;
 import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.SampledWait;
@@ -26,6 +27,7 @@ import io.blockring.wire.v1.TimeShare;
 import io.blockring.wire.v1.Unanswered;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -71,6 +73,56 @@ class VerdictsTest {
 
   private ReadCause cause() {
     return report().getCause();
+  }
+
+  /** The job's mount, which reports to b the same shares for the whole window. */
+  private SampledMount.Builder mount(float names, float bytes) {
+    return b.getReadsBuilder()
+        .clearMounts()
+        .addMountsBuilder()
+        .setClient(JOB)
+        .setPath("/models/")
+        .addAllNames(Collections.nCopies(Window.TICKS, names))
+        .addAllBytes(Collections.nCopies(Window.TICKS, bytes));
+  }
+
+  @Test
+  void a_reader_that_mostly_waits_for_its_mount_is_not_slow_itself() {
+    reader(a, JOB);
+    mount(0.9f, 0.05f);
+    assertThat(cause()).isEqualTo(SLOW_OPENS);
+    assertThat(report().getEvidence(0)).startsWith("For 90 % of the time").contains("its mount");
+    mount(0.25f, 0.35f);
+    assertThat(cause()).isEqualTo(ReadCause.SLOW_MOUNT);
+    mount(0.1f, 0.1f);
+    assertThat(cause()).isEqualTo(SLOW_READER);
+  }
+
+  @Test
+  void a_wait_that_a_node_and_the_mount_both_saw_counts_once() {
+    reader(a, JOB).addWaits(waiting(SLOW_DISK, "a"));
+    mount(0, 0.9f);
+    assertThat(report().getReaders(0).getSharesList())
+        .extracting(TimeShare::getPercent)
+        .containsExactly(80.0, 10.0, 10.0);
+    assertThat(cause()).isEqualTo(SLOW_DISK);
+  }
+
+  @Test
+  void a_mount_that_no_node_saw_is_a_reader_only_of_a_path_that_covers_it() {
+    SampledMount.Builder mount = mount(1, 0);
+    assertThat(cause()).isEqualTo(NO_READS);
+    mount.setIsCovered(true);
+    assertThat(cause()).isEqualTo(SLOW_OPENS);
+  }
+
+  @Test
+  void a_folder_over_its_budget_is_named_with_the_setting() {
+    reader(a, JOB).addWaits(waiting(SLOW_OPENS, "b"));
+    b.getReadsBuilder().addFoldersOverBudget("/models/sd/a b/");
+    assertThat(report().getEvidenceList()).anyMatch(line -> line.contains("/models/sd/a b/"));
+    assertThat(report().getNextStep())
+        .contains("volumes.models.checksPerSecond", "warmup '/models/sd/a b/' --freshness");
   }
 
   @Test

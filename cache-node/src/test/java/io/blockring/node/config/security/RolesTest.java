@@ -35,6 +35,7 @@ import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.DoctorGrpc;
 import io.blockring.wire.v1.ListingGrpc;
 import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.StateExchange;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
@@ -173,9 +174,9 @@ class RolesTest {
 
   @ParameterizedTest
   @MethodSource("modes")
-  void a_reader_may_call_three_methods_and_no_other(Secured mode) {
+  void a_reader_may_call_four_methods_and_no_other(Secured mode) {
     assertThat(allowedMethods(mode.node, mode.reader))
-        .containsExactlyInAnyOrder("GetTopology", "Open", "List");
+        .containsExactlyInAnyOrder("GetTopology", "Open", "List", "Report");
     assertThat(allowedMethods(mode.node, mode.member)).contains("ExchangeState", "OfferBlocks");
   }
 
@@ -226,6 +227,7 @@ class RolesTest {
               ControlGrpc.getServiceDescriptor(),
               BlocksGrpc.getServiceDescriptor(),
               DoctorGrpc.getServiceDescriptor(),
+              MountsGrpc.getServiceDescriptor(),
               ListingGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
           .filter(method -> isAllowed(channel, method))

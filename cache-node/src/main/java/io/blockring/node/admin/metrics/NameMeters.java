@@ -1,0 +1,29 @@
+package io.blockring.node.admin.metrics;
+
+import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.metadata.MetadataCounters;
+
+/** Shows the waits for names, as this node counts them and as mounts report them. */
+public final class NameMeters {
+  private NameMeters() {}
+
+  /** Shows what this node has counted as an owner of names. */
+  public static void bind(Metrics metrics, MetadataCounters names) {
+    metrics.counter(NodeMeter.METADATA_ORIGIN_WAITS, names.originWaits::sum);
+    metrics.counter(
+        NodeMeter.METADATA_ORIGIN_WAIT_SECONDS, () -> names.originWaitNanos.sum() / 1e9);
+    metrics.counter(NodeMeter.METADATA_CHECKS, names.checks::sum);
+    metrics.counter(NodeMeter.METADATA_EVICTED_PAGES, names.evictedPages::sum);
+    metrics.gauge(NodeMeter.METADATA_FOLDERS_OVER_BUDGET, () -> names.overBudget().size());
+  }
+
+  /** Shows the sums of the reports. The mounts' errors count as failed reads too. */
+  public static void bindMounts(Metrics metrics, MountReports mounts) {
+    metrics.counter(NodeMeter.MOUNT_REPORTS, mounts.reports::sum);
+    metrics.counter(NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.namesMicros.sum() / 1e6, "names");
+    metrics.counter(NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.bytesMicros.sum() / 1e6, "bytes");
+    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.ioErrors::sum, "EIO");
+    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.accessErrors::sum, "EACCES");
+    metrics.counter(NodeMeter.READ_FAILURES, mounts::errors, "mount");
+  }
+}
