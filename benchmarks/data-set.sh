@@ -10,7 +10,8 @@
 # Sixteen readers read in shuffled order for three periods, and check every byte. The first period is not counted, except in "many".
 # A reader of the mount drops each file from the page cache, so that the mount is asked every time. The nodes' health probes are not counted.
 # A read has "waited" for each GET and HEAD at the bucket, and for each wait for the origin that a node counted. If the nodes have no such
-# counter, each LIST counts instead. Prints one "goal:" line per goal. Needs 12 GiB of disk and a JDK 25; the mount needs root and /dev/fuse.
+# counter, each LIST counts instead. Readers that share one wait count once, so the reads of 40 ms or more are printed too.
+# Prints one "goal:" line per goal. Needs 12 GiB of disk and a JDK 25; the mount needs root and /dev/fuse.
 launcher=${RELEASE:+$(readlink -f -- "$RELEASE/bin/cachectl")}
 . "$(dirname "$0")/java.sh"
 
