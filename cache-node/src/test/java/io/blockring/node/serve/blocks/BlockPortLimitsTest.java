@@ -67,7 +67,13 @@ class BlockPortLimitsTest {
       try (RawReader reader = fixture.reader()) {
         PortFixture.eventually("connected", () -> fixture.port.connections().size() == 1);
         Connection connection = fixture.port.connections().getFirst();
-        connection.onLoop(() -> awaitQuietly(goesOn));
+        CountDownLatch standsStill = new CountDownLatch(1);
+        connection.onLoop(
+            () -> {
+              standsStill.countDown();
+              awaitQuietly(goesOn);
+            });
+        standsStill.await();
         reader.send(PortFixture.request(OBJECT, 0));
         reader.close();
         PortFixture.eventually("the kernel knows that the reader left", connection::isLeft);
