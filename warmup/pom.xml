@@ -9,13 +9,10 @@
   </parent>
   <artifactId>warmup</artifactId>
   <name>Blockring: warmup</name>
-  <description>Listing indexes, warm sets, their planner and reconcile loop.</description>
+  <description>Warm sets, their planner and reconcile loop.</description>
 
   <dependencies>
     <dependency><groupId>io.blockring</groupId><artifactId>origins</artifactId></dependency>
-    <!-- The listing index compresses its pages as the store does. -->
-    <dependency><groupId>io.blockring</groupId><artifactId>block-store</artifactId></dependency>
-    <dependency><groupId>com.h2database</groupId><artifactId>h2-mvstore</artifactId></dependency>
     <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>

@@ -102,7 +102,7 @@ public interface BlockStore extends AutoCloseable {
   /** Why a block was forgotten. */
   enum DropReason {
     CORRUPT,
-    /** An operator or a warm set asked for it, or the resolver refuted its version. */
+    /** An operator or a warm set asked for it. */
     ASKED
   }
 

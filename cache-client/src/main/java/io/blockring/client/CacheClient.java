@@ -4,11 +4,14 @@ import io.blockring.client.cluster.ClusterWatch;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.Opens;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.metadata.Shard;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
@@ -17,6 +20,7 @@ import io.blockring.client.peer.PeerCounters;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Folders;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
@@ -29,11 +33,11 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import io.blockring.ring.Ring;
+import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +62,8 @@ public final class CacheClient implements Namespace, AutoCloseable {
   private final PeerClient peers;
   private final MemoryTier memory;
   private final ObjectReads reads;
-  private final Opens opens;
+  private final OwnerCalls owners;
+  private final MetadataClient names;
 
   private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile)
       throws ControlException {
@@ -85,7 +90,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
             // With few blocks ahead, a crowd of streaming readers leaves most owners' links idle.
             settings.parallelBlocks(),
             settings.parallelBlocks());
-    this.opens = new Opens(cluster, control, null, peers.health());
+    this.owners = new OwnerCalls(cluster, peers.health());
+    this.names =
+        new MetadataClient(
+            owners,
+            (member, request, scope) -> control.pages(ControlAddress.of(member), request, scope),
+            System::nanoTime);
   }
 
   /**
@@ -146,7 +156,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
       try {
         reads.bulk(version(object), position, part, scope);
       } catch (ReadException e) {
-        opens.readFailed(object, e, scope);
+        names.readFailed(object, e, scope);
         throw e;
       }
       target.position(target.position() + count);
@@ -169,14 +179,14 @@ public final class CacheClient implements Namespace, AutoCloseable {
       throws ReadException {
     OpenObject object;
     do {
-      object = opens.open(volume, key, intent, false, scope);
-    } while (intent == Intent.READ && object.pauseForIdentity(scope));
+      object = names.open(volume, key, intent, scope);
+    } while (intent != Intent.STAT && object.pauseForIdentity(scope));
     return object;
   }
 
-  @Override
-  public void noteLastKnown(OpenObject object, long asOfNanos) {
-    opens.noteLastKnown(object, asOfNanos);
+  /** Returns the names of the volumes, as a file system asks for them. */
+  public Folders folders() {
+    return names;
   }
 
   @Override
@@ -185,7 +195,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
     try {
       return reads.stream(version(object), offset, length, sink, scope);
     } catch (ReadException e) {
-      opens.readFailed(object, e, scope);
+      names.readFailed(object, e, scope);
       throw e;
     }
   }
@@ -199,24 +209,29 @@ public final class CacheClient implements Namespace, AutoCloseable {
       int maxKeys,
       ReadScope scope)
       throws ReadException {
-    long hash = new ObjectName(volume.id(), "list " + prefix).placement().hash(0);
-    ControlException last = null;
-    for (Routes.Member member : cluster.candidates(hash)) {
-      try {
-        return control.list(
-            ControlAddress.of(member), volume.id(), prefix, delimiter, startAfter, maxKeys, scope);
-      } catch (ControlException e) {
-        last = e;
-      } catch (OriginException e) {
-        throw Opens.refusal(volume, prefix, e);
-      }
+    if (delimiter.equals("/")) {
+      return names.list(volume, prefix, startAfter, maxKeys, scope).page();
     }
-    throw new ReadException(
-        ReadException.Kind.UNAVAILABLE,
-        "no node could list /%s/%s%s"
-            .formatted(volume.name(), prefix, last == null ? "" : ": " + last.getMessage()),
-        Duration.ZERO,
-        last);
+    // A listing across folders needs a node, because the origin may have to be asked.
+    Shard shard = new Shard(Folder.ofKey(volume.id(), prefix), "", Folder.END);
+    ListRequest request =
+        ListRequest.newBuilder()
+            .setVolumeId(volume.id().toString())
+            .setVolumeName(volume.name())
+            .setPrefix(prefix)
+            .setDelimiter(delimiter)
+            .setStartAfter(startAfter)
+            .setMaxKeys(maxKeys)
+            .build();
+    try {
+      return ControlWire.page(
+          owners.first(
+              shard, scope, member -> control.list(ControlAddress.of(member), request, scope)));
+    } catch (OriginException e) {
+      throw MetadataClient.refusal(volume, prefix, e);
+    } finally {
+      names.endLeases(); // This process must not go back behind what the listing shows.
+    }
   }
 
   /** What this client has asked of the nodes. */

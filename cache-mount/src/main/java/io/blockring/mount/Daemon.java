@@ -2,7 +2,6 @@ package io.blockring.mount;
 
 import io.blockring.client.CacheClient;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
@@ -16,7 +15,6 @@ import io.blockring.mount.kernel.ThisProcess;
 import io.blockring.mount.serve.BackingFiles;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
-import io.blockring.mount.serve.Timing;
 import io.blockring.ring.Ring;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -136,8 +134,7 @@ final class Daemon {
     }
     ReadScope scope = ReadScope.forReader(options.timeout.toMillis());
     try {
-      ListPage first = cluster.list(volume, options.prefix(), ListPage.ANY_NAME, "", 1, scope);
-      if (first.entries().isEmpty()) {
+      if (cluster.folders().find(volume, options.prefix(), scope).entry() == null) {
         throw new MountFailure(
             MountFailure.NOT_FOUND,
             "/" + options.volume() + "/" + options.prefix() + ": no such directory");
@@ -171,7 +168,8 @@ final class Daemon {
       MountState.Mounted mounted,
       @Nullable BackingFiles backing)
       throws IOException {
-    FileSystem files = new FileSystem(cluster, settings(), backing, Timing.REAL);
+    FileSystem files =
+        new FileSystem(cluster, cluster.folders(), settings(), backing, System::nanoTime);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
     while (channels.size() < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors())) {
       channels.add(device.another());

@@ -81,8 +81,8 @@ final class MountOptions {
       names = "--freshness",
       paramLabel = "TIME",
       description = {
-        "How long names, sizes and the versions of small files are cached.",
-        "Default: the volume's freshness, but from 5s to 1m."
+        "Shortens the time for which the kernel keeps names and sizes.",
+        "Default: as long as they are fresh, but at most 1m."
       })
   @Nullable Duration freshness;
 

@@ -146,10 +146,10 @@ final class AdminParts {
     PeerMeters.bindReplicas(metrics, node.replicas);
     PeerMeters.bindCopies(metrics, node.localCopies);
     WarmupMeters.bind(metrics, node.warmups);
-    WarmupMeters.bindListings(metrics, node.indexes, node.imports, node.versionHandover);
+    WarmupMeters.bindListings(metrics, node.metadata.store, node.imports);
     Writes writes = node.writes;
     EdgeMeters.bindWrites(
-        metrics, node.versions::markedKeys, writes.spool()::bytes, writes.cache()::failures);
+        metrics, node.metadata.marked::count, writes.spool()::bytes, writes.cache()::failures);
   }
 
   /** Returns what this node examines for {@code cachectl doctor}. */
@@ -176,8 +176,7 @@ final class AdminParts {
     Namespace namespace = node.namespace;
     Gatherer gatherer = Gatherer.of(cluster, node.control);
     NodeListings listings =
-        new NodeListings(
-            node.indexes, node.imports, node.volumes, node.versions, node.security.events());
+        new NodeListings(node.metadata, node.imports, node.volumes, node.security.events());
     DoctorHandler doctor =
         new DoctorHandler(
             gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));

@@ -1,9 +1,8 @@
 package io.blockring.node;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.blockring.client.cluster.Opens;
+import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.names.Blocks;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ByteBudget;
@@ -26,17 +25,14 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.config.PeriodicSave;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.StateDirectory;
 import io.blockring.node.config.security.NodeSecurity;
-import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.metadata.ListingIndexes;
-import io.blockring.node.metadata.LocalResolver;
+import io.blockring.node.metadata.EvidenceClock;
+import io.blockring.node.metadata.FirstBlocks;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.metadata.PathFreshness;
-import io.blockring.node.metadata.Resolver;
-import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.BlockTiers;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.NodeBlocks;
@@ -50,7 +46,6 @@ import io.blockring.node.volumes.Budgets;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.LiveVolumes;
 import io.blockring.node.volumes.Mirrors;
-import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
@@ -66,7 +61,6 @@ import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.store.SsdBlockStore;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -113,10 +107,7 @@ final class NodeParts {
   final Fills fills;
   final MetadataCounters metadataCounters = new MetadataCounters();
   final PathFreshness pathFreshness = new PathFreshness();
-  final ListingIndexes indexes;
-  final KnownVersions versions;
-  final LocalResolver resolver;
-  final VersionHandover versionHandover;
+  final MetadataCache metadata;
   final Handoff handoff;
 
   final ReadCounters readCounters;
@@ -167,11 +158,7 @@ final class NodeParts {
     tiers = new BlockTiers(routes, peers, volumes, store);
     replicas = closing(new ReplicaCopies(volumes, routes, control::fill));
     fills = fills(largestBlock);
-    indexes = closing(indexes());
-    versions = versions();
-    resolver = resolver();
-    versionHandover = closing(new VersionHandover(versions, volumes, control, cluster::view));
-    cluster.onChange(versionHandover::follow);
+    metadata = closing(metadata());
     handoff = handoff();
 
     // Read objects.
@@ -185,12 +172,16 @@ final class NodeParts {
     mirrors = new Mirrors(cluster, clusterState, factory::writer, namespace);
     liveVolumes = closing(liveVolumes(factory));
     owners =
-        new OwnerClient(cluster, control, namespace, new ChecksumComparison(namespace, volumes));
+        new OwnerClient(
+            cluster,
+            control,
+            namespace,
+            metadata.listings,
+            new ChecksumComparison(namespace, volumes));
     warmSets = new StoredWarmSets(cluster, clusterState);
     closing(WarmSetFreshness.follow(warmSets, pathFreshness, System::currentTimeMillis));
-    OwnerClient forGates = owners.with(namespace.with(indexes::listAnew));
-    warmups = closing(new Warmups(cluster, control, warmSets, owners, forGates));
-    imports = closing(new Imports(indexes, volumes, cluster));
+    warmups = closing(new Warmups(cluster, control, warmSets, owners));
+    imports = closing(new Imports(metadata.listings, volumes, cluster, clusterState));
     writes = writes();
   }
 
@@ -263,38 +254,21 @@ final class NodeParts {
     return new Fills(buffers, store, tiers, limits, fillCounters, List.of(replicas::filled));
   }
 
-  private ListingIndexes indexes() throws StartException {
-    Path folder = state.path().resolve("listing-indexes");
-    long maxBytes = settings.limits().listingIndex().bytes();
-    return new ListingIndexes(folder, maxBytes, clusterState, volumes, cluster, control);
-  }
-
-  private KnownVersions versions() {
-    KnownVersions known = new KnownVersions(indexes::changed, System::nanoTime);
-    follow(view -> known.follow(view.ring()));
-    String loss = "each key costs one more request to its bucket";
-    closing(
-        new PeriodicSave(state.path().resolve("versions"), known::restore, known::snapshot, loss));
-    return known;
-  }
-
-  private LocalResolver resolver() {
-    Resolver asking =
-        new Resolver(
-            versions,
-            name -> indexes.known(name.volume(), name.key(), "", "", 1),
-            fills::adopt,
-            settings.timeouts().read(),
-            this::mayBeHeld,
-            System::nanoTime);
-    return new LocalResolver(volumes, asking, cluster::view);
-  }
-
-  /** Whether another member may have a key's first block, as its owner or as a previous owner. */
-  private boolean mayBeHeld(ObjectName name) {
-    ClusterView view = cluster.view();
-    long hash = name.placement().hash(0);
-    return !view.isOwner(hash) || !view.previousOwners(hash).isEmpty();
+  private MetadataCache metadata() {
+    state.removeObsolete("versions", "listing-indexes"); // Version 0.2 kept names there.
+    EvidenceClock clock = new EvidenceClock(System::nanoTime, System::currentTimeMillis);
+    FirstBlocks.Blocks blocks =
+        new FirstBlocks.Blocks(key -> store.contains(key) || fills.isRunning(key), fills::adopt);
+    return new MetadataCache(
+        new MetadataCache.Limits(
+            state.path().resolve("metadata"), settings.limits().metadata().bytes()),
+        new MetadataCache.Members(
+            cluster, clusterState, control, new OwnerCalls(routes, peers.health())),
+        volumes,
+        new FirstBlocks(blocks, cluster::view, clock, settings.timeouts().read()),
+        pathFreshness,
+        clock,
+        metadataCounters);
   }
 
   private Handoff handoff() {
@@ -303,7 +277,7 @@ final class NodeParts {
         store,
         volumes::volumes,
         (member, offer) -> control.offer(member.address().control(), nodeId, offer, OFFER_DEADLINE),
-        versionHandover::send,
+        metadata::handOff,
         Handoff.Limits.of(settings.handoff().rate().bytes()));
   }
 
@@ -329,12 +303,9 @@ final class NodeParts {
     NodeReads reads = new NodeReads(volumes, store, memory, tiers, fills, localCopies);
     return new NodeNamespace(
         volumes,
-        new Opens(routes, control, resolver::resolve, peers.health()),
+        metadata,
         new ObjectReads(reads, buffers, READ_AHEAD_BLOCKS, PARALLEL_BLOCKS),
-        blocks,
-        versions,
-        cluster::view,
-        Volume::list);
+        blocks);
   }
 
   private LiveVolumes liveVolumes(VolumeFactory factory) {
@@ -347,8 +318,9 @@ final class NodeParts {
     long spoolBytes = settings.limits().uploadSpool().bytes();
     return new Writes(
         volumes,
-        new WriteMarks(cluster::view, control, versions, settings.timeouts().control()),
+        new WriteMarks(cluster::view, control, settings.timeouts().control()),
         closing(new UploadSpool(state.path().resolve("uploads"), spoolBytes)),
-        closing(new CacheOnWrite(namespace, store, buffers, cluster::view, control)));
+        closing(new CacheOnWrite(namespace, store, buffers, cluster::view, control)),
+        namespace);
   }
 }

@@ -10,22 +10,20 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
-import io.blockring.node.read.NodeNamespace;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
 import io.blockring.node.serve.control.BlockService;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.ControlService;
 import io.blockring.node.serve.control.DoctorService;
-import io.blockring.node.serve.control.ListingService;
 import io.blockring.node.serve.control.MountService;
+import io.blockring.node.serve.control.NamesService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.LibraryLogs;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.serve.s3.Buckets;
 import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.serve.s3.S3Settings;
-import io.blockring.node.volumes.VolumeTable;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.time.Duration;
@@ -44,7 +42,6 @@ final class Ports {
   private final NodeSettings settings;
   private final String host;
   private final ReadHealth health;
-  private final VolumeTable.Listings listings;
 
   Ports(NodeParts node, AdminParts admin) {
     this.node = node;
@@ -52,7 +49,6 @@ final class Ports {
     this.settings = node.settings;
     this.host = settings.ports().host();
     this.health = node.closing(new ReadHealth(Thread::startVirtualThread));
-    this.listings = node.writes.listings(node.indexes::list, node.versions);
   }
 
   /**
@@ -77,16 +73,21 @@ final class Ports {
         new ControlService(
             settings.cluster().name(),
             node.cluster,
-            node.resolver,
-            node.versionHandover,
+            node.volumes,
             admin.stats::stats,
-            listings,
             node.warmups::checkGate);
+    NamesService names = new NamesService(node.volumes, node.metadata);
     BindableService[] services = {
       control,
+      names,
       new BlockService(
-          node.resolver, node.store, node.fills, node.memory, node.takeover(), node.background),
-      new ListingService(node.indexes),
+          node.volumes,
+          node.metadata,
+          node.store,
+          node.fills,
+          node.memory,
+          node.takeover(),
+          node.background),
       new MountService(admin.mounts::add),
       new DoctorService(admin.checks()::examine)
     };
@@ -97,7 +98,7 @@ final class Ports {
             new ControlServer(
                 host, settings.ports().control(), node.security.admission(), limits, services));
     health.watch("control", server.eventLoops());
-    admin.sampler.watch(control::traces);
+    admin.sampler.watch(names::traces);
     ClusterMeters.bindControl(node.metrics, server);
     return server.start();
   }
@@ -136,8 +137,8 @@ final class Ports {
             settings.s3().region(),
             hostNames().withDomain(settings.s3().domain()),
             S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
-    NodeNamespace objects = node.namespace.with(listings);
-    return new S3Endpoint(s3, node.security.tls(), objects, Buckets.of(node.volumes), node.writes);
+    return new S3Endpoint(
+        s3, node.security.tls(), node.namespace, Buckets.of(node.volumes), node.writes);
   }
 
   private int openS3(S3Endpoint endpoint) throws StartException {

@@ -45,14 +45,13 @@ final class RunningNode implements AutoCloseable {
     AdminParts admin = new AdminParts(parts);
 
     parts.liveVolumes.start();
-    parts.indexes.openStored();
-    parts.versionHandover.start();
     admin.history.start();
 
     MemberAddress address = new Ports(parts, admin).open(isReady);
     admin.sampler.start();
 
     parts.cluster.start(LocalWeight.of(settings, parts.store), settings.node().zone(), address);
+    parts.metadata.start();
     parts.mirrors.start();
     parts.warmups.start(SETTLING, parts.background);
     parts.imports.start();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectName;
@@ -16,23 +17,26 @@ import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.StateRecord;
-import io.blockring.wire.v1.IndexRecord;
+import io.blockring.wire.v1.FactData;
+import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.PageData;
+import io.blockring.wire.v1.PageOffer;
+import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
+import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.zip.DeflaterOutputStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,11 +74,17 @@ class HostilePeersTest {
                           WarmSet.newBuilder().setName("rate").addPaths("/a").setBytesPerSecond(-1))
                       .build()
                       .toByteString()),
+              record("listing-index", "x", 1, ByteString.copyFromUtf8("no import")),
               record(
-                  "listing-index",
-                  "x",
+                  "split",
+                  "nowhere",
                   1,
-                  IndexRecord.newBuilder().setSha256("../x").build().toByteString()));
+                  SplitRecord.newBuilder()
+                      .setVolumeId("0".repeat(32))
+                      .setFolder("a/")
+                      .setAfter("b")
+                      .build()
+                      .toByteString()));
       assertThat(send(node, bad)).containsExactly("gpu-01");
 
       ByteString large = ByteString.copyFrom(new byte[StateRecord.MAX_BODY]);
@@ -135,17 +145,81 @@ class HostilePeersTest {
       assertThatThrownBy(() -> peer.fill(at, cutOtherwise, List.of(1), scope, _ -> {}))
           .hasMessageContaining("blocks of 4194304 bytes, not 4096");
 
-      ByteArrayOutputStream bomb = new ByteArrayOutputStream();
-      try (OutputStream out = new DeflaterOutputStream(bomb)) {
-        out.write(new byte[17 << 20]);
-      }
-      assertThatThrownBy(() -> peer.offerVersions(at, "gpu-01", bomb.toByteArray(), minute))
-          .hasMessageContaining("inflate");
-
-      assertThatThrownBy(() -> peer.list(at, volume, "", "", "a".repeat(1 << 20), 1, scope))
-          .isInstanceOf(ControlException.class);
-      assertThat(peer.list(at, volume, "", "", "a".repeat(1024), 1, scope).entries()).isEmpty();
+      ListRequest.Builder list =
+          ListRequest.newBuilder().setVolumeId(volume.toString()).setMaxKeys(1);
+      assertThatThrownBy(
+              () -> peer.list(at, list.setStartAfter("a".repeat(1 << 20)).build(), scope))
+          .hasMessageContaining("more than 32768 bytes");
+      assertRefused(() -> peer.list(at, list.setStartAfter("a".repeat(5_000)).build(), scope));
+      assertThat(
+              ControlWire.page(peer.list(at, list.setStartAfter("a".repeat(1024)).build(), scope))
+                  .entries())
+          .isEmpty();
     }
+  }
+
+  @Test
+  void malformed_questions_and_pages_are_refused_and_change_nothing() throws Exception {
+    Path bucket = Files.createDirectory(folder.resolve("bucket"));
+    Files.writeString(Files.createDirectory(bucket.resolve("d")).resolve("key"), "true");
+    try (TestedNode node =
+        new TestedNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
+      ControlAddress at = node.control();
+      String volume = peer.topology(at, Duration.ofMinutes(1)).getVolumes(0).getId();
+      ReadScope scope = ReadScope.forReader(120_000);
+      PageRequest good =
+          PageRequest.newBuilder()
+              .setVolumeId(volume)
+              .setFolder("d/")
+              .setName("d/key")
+              .setNeed(PageRequest.Need.STAT)
+              .build();
+      for (PageRequest.Builder bad :
+          List.of(
+              good.toBuilder().setVolumeId("no id"),
+              good.toBuilder().setFolder("d"),
+              good.toBuilder().setName("elsewhere/key"),
+              good.toBuilder().setName("d/" + "a".repeat(5_000)),
+              good.toBuilder().setNeedValue(99))) {
+        assertRefused(() -> peer.pages(at, bad.build(), scope));
+      }
+
+      long now = System.currentTimeMillis() * 1_000;
+      PageData empty =
+          PageData.newBuilder()
+              .setVolumeId(volume)
+              .setFolder("d/")
+              .setSent(now)
+              .setAnswered(now)
+              .setLatest(now)
+              .build();
+      FactData fact = FactData.newBuilder().setName("key").build();
+      for (PageData.Builder bad :
+          List.of(
+              empty.toBuilder().setVolumeId("no id"),
+              empty.toBuilder().setFolder("d"),
+              empty.toBuilder().setAfter("d/z").setThrough("d/a"),
+              empty.toBuilder().addFacts(ByteString.copyFromUtf8("no fact")),
+              empty.toBuilder().addFacts(fact.toByteString()).addFacts(fact.toByteString()),
+              empty.toBuilder()
+                  .addFacts(fact.toBuilder().setName("deeper/key").build().toByteString()),
+              empty.toBuilder().addFacts(fact.toBuilder().setTrust(99).build().toByteString()),
+              empty.toBuilder().addFacts(fact.toBuilder().setHeaders(99).build().toByteString()))) {
+        for (boolean isCopy : List.of(false, true)) {
+          PageOffer offer =
+              PageOffer.newBuilder().addPages(bad).setNow(now).setIsCopy(isCopy).build();
+          assertRefused(() -> peer.offerPages(at, offer, scope));
+        }
+      }
+      assertThat(node.get(node.address.s3Port(), "/models/d/key")).asString().isEqualTo("true");
+    }
+  }
+
+  private static void assertRefused(ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            ControlException.class,
+            e -> assertThat(e.kind()).as(e.getMessage()).isEqualTo(ControlException.Kind.REFUSED));
   }
 
   private static String status(TestedNode node) {

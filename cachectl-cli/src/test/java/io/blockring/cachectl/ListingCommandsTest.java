@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the commands about listing indexes ask, show and end with. */
+/** What the commands about imports and listings ask, show and end with. */
 @Timeout(120)
 class ListingCommandsTest {
   private static final String IMPORT = "GET /api/v1/imports/i-1";
@@ -42,30 +42,25 @@ class ListingCommandsTest {
   }
 
   @Test
-  void import_follows_to_the_end_and_reports_refused_names_one_by_one() {
+  void import_follows_to_the_end_and_says_what_changed() {
     node.script(IMPORT, Reply.json(node.example(IMPORT)), ended("done"));
     Cli.Run run = cli.run("import", "/models");
     assertThat(node.requests.getFirst()).isEqualTo("POST /api/v1/imports {\"path\":\"/models\"}");
     assertThat(run.out())
-        .startsWith(
-            "/models/: done: 120000 objects, 1.0 TiB; 2000 new, 3 changed, 1 deleted, in 4 s\n"
-                + "  not taken: /models/")
-        .contains("it is longer than 4096 bytes");
+        .isEqualTo(
+            "/models/: done: 120000 objects, 1.0 TiB; 2000 new, 3 changed, 1 deleted, in 4 s\n");
     assertThat(run.err()).startsWith("listed 0, 0 keys/s");
-    assertThat(run.code()).as("a name was refused").isEqualTo(3);
+    assertThat(run.code()).isZero();
   }
 
   @Test
   void import_says_when_nothing_changed_and_when_the_bucket_broke_off() {
-    String refused = node.example(IMPORT).replaceAll("(?s).*(\"refused\".*)\\}\\s*", "$1");
     node.script(
         IMPORT,
         ended(
             "done",
             "\"added\": 2000, \"changed\": 3, \"deleted\": 1",
-            "\"added\": 0, \"changed\": 0, \"deleted\": 0",
-            refused,
-            "\"refused\": 0, \"firstRefused\": []"),
+            "\"added\": 0, \"changed\": 0, \"deleted\": 0"),
         ended("failed", "\"reason\": \"\"", "\"reason\": \"the page after 'sd/': 500\""));
     Cli.Run same = cli.run("import", "/models");
     assertThat(same.code()).isZero();

@@ -58,7 +58,7 @@ class ArchitectureTest {
                   "client.credentials"),
           "origin", List.of("client", "ring"),
           "mirror", List.of("origin", "client", "ring", "wire"),
-          "warmup", List.of("origin", "store.compression", "client", "ring", "wire"),
+          "warmup", List.of("origin", "client", "ring", "wire"),
           "ui", List.of(),
           "cachectl", List.of("client.credentials", "client.units"),
           "mount", List.of("client", "ring", "wire"),
@@ -101,7 +101,7 @@ class ArchitectureTest {
           entry("io.micrometer", List.of("node.admin.metrics")),
           entry("net.jpountz", List.of("store.compression")),
           entry("org.bouncycastle", List.of("client.credentials.CertificateAuthority")),
-          entry("org.h2", List.of("warmup.listing")),
+          entry("org.h2", List.of("node.metadata.PageStore")),
           entry(
               "java.lang.foreign", List.of("node.warm.Background", "store.disk", "mount.kernel")));
 

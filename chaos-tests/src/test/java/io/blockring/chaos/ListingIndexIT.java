@@ -135,7 +135,6 @@ class ListingIndexIT {
       LocalNode first, LocalNode away, GeneratedBucket bucket) throws Exception {
     String path = "/models/" + CHANGED;
     assertThat(CachectlRun.at(away, "stat", path).out()).contains("(100 bytes)");
-    double before = Stage.metric(first, "blockring_changed_keys_total");
     away.pause();
     try {
       bucket.put(SampleFile.ofBytes(CHANGED, 2000, 2));
@@ -144,9 +143,6 @@ class ListingIndexIT {
               .formatted(Stage.BUCKET, URLEncoder.encode(CHANGED, StandardCharsets.UTF_8));
       assertThat(send(first, event, signature("another body")).statusCode()).isEqualTo(401);
       assertThat(send(first, event, signature(event)).body()).contains("\"taken\":1");
-      while (Stage.metric(first, "blockring_changed_keys_total") == before) {
-        Thread.sleep(50);
-      }
     } finally {
       away.resume();
     }

@@ -93,8 +93,7 @@ class LocalCopiesIT {
 
   /** A node logs each open of a debug trace that it could not answer from its memory. */
   @Test
-  void every_node_answers_a_repeated_open_without_asking_the_resolver(Stage stage)
-      throws Exception {
+  void every_node_answers_a_repeated_open_without_asking_the_owner(Stage stage) throws Exception {
     SampleFile file = SampleFile.ofBytes("LocalCopies/reopened", 100, 1);
     stage.bucket().putAll("", List.of(file), _ -> {});
     AtomicInteger traces = new AtomicInteger();

@@ -505,10 +505,10 @@ class MountIT {
 
   @Test
   void an_error_that_a_program_gets_shows_in_status() throws Exception {
-    Path path = mounted.path(UNREAD.path());
-    assertThat(path).exists();
-    stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(500, "InternalError"));
-    try {
+    try (MountedDirectory impatient =
+        MountedDirectory.mount("/models", directory("impatient"), stage.node(1), "--timeout=2s")) {
+      Path path = impatient.path(UNREAD.path());
+      stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(500, "InternalError"));
       assertThatThrownBy(() -> Files.readAllBytes(path)).hasMessageContaining("Input/output error");
       Await.until(
           "status names the mount",

@@ -49,12 +49,21 @@ final class MountedDirectory implements AutoCloseable {
   /** Mounts through one node; returns when the directory answers. */
   static MountedDirectory mount(String path, Path directory, LocalNode node, String... options)
       throws IOException, InterruptedException {
+    return mount(List.of(), path, directory, node, options);
+  }
+
+  /** The same with more flags for the daemon's JVM. */
+  static MountedDirectory mount(
+      List<String> jvmFlags, String path, Path directory, LocalNode node, String... options)
+      throws IOException, InterruptedException {
     Path log = directory.resolveSibling(directory.getFileName() + ".log");
-    List<String> arguments = new ArrayList<>(List.of("mount", path, directory.toString()));
+    List<String> arguments = new ArrayList<>(javaCommand());
+    arguments.addAll(1, jvmFlags);
+    arguments.addAll(List.of("mount", path, directory.toString()));
     arguments.addAll(
         List.of("--node", node.host().bound() + ":" + node.ports().control(), "--log", "" + log));
     arguments.addAll(List.of(options));
-    Ended ended = cachectl(arguments.toArray(String[]::new));
+    Ended ended = run(arguments.toArray(String[]::new));
     assertThat(ended.status()).as(ended.output()).isZero();
     Matcher said = PROCESS.matcher(ended.output());
     assertThat(said.find()).as(ended.output()).isTrue();

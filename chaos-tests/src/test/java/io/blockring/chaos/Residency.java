@@ -38,7 +38,7 @@ record Residency(Set<String> own, String ring) {
 
   private static final Duration ANSWER = Duration.ofSeconds(60);
 
-  /** The store flushes every second, a resolver keeps what it knows every five. */
+  /** The store flushes every second. This time leaves a margin for a busy machine. */
   private static final Duration FLUSHED = Duration.ofSeconds(6);
 
   /** One for each node, in their order. */
@@ -83,8 +83,8 @@ record Residency(Set<String> own, String ring) {
 
   /**
    * Reads everything again and shows that the bucket sent no byte, but for a few blocks whose owner
-   * was not asked or got no processor in time. A resolver that was restarted asks it once for each
-   * of its keys whether the version that it remembers is still the current.
+   * was not asked or got no processor in time. The owners of names may still ask the bucket whether
+   * the versions that they know are current.
    */
   static void assertAllIsThere(Stage stage, List<SampleFile> samples, String scenario)
       throws Exception {

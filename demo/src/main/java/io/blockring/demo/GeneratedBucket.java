@@ -77,6 +77,11 @@ public final class GeneratedBucket implements CountedBucket {
     files.put(file.path(), file);
   }
 
+  /** Removes an object that was put. */
+  public void delete(String key) {
+    files.remove(key);
+  }
+
   /** Has these objects from now on, and none of those that were put. They need no memory. */
   public void generate(Contents generated) {
     contents = generated;

@@ -53,6 +53,11 @@ public final class SampleFile {
     return new SampleFile(new Stamp(path, seed, 1), _ -> new Layout(new byte[0], size));
   }
 
+  /** A file with these bytes in every version. The caller must not change them afterwards. */
+  public static SampleFile ofContent(String path, byte[] content) {
+    return new SampleFile(new Stamp(path, 0, 1), _ -> new Layout(content, content.length));
+  }
+
   /** Text that names its version and every offset. */
   static Recipe text(int size) {
     return stamp -> {

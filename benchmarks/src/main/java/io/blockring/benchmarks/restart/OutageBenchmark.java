@@ -5,7 +5,6 @@ import io.blockring.benchmarks.Goal;
 import io.blockring.client.CacheClient;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
@@ -18,14 +17,12 @@ import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
-import io.blockring.node.metadata.KnownVersions;
 import io.blockring.ring.Ring;
 import io.blockring.store.BlockStore;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,9 +37,9 @@ import java.util.stream.IntStream;
 /**
  * Opens resident objects while the bucket is away and one of four nodes is dead.
  *
- * <p>To spare a million requests, the set-up writes each node's blocks and known versions with the
- * node's own classes, as a warm-up would leave them. The listing index comes from a real import.
- * The reader is a new client, which remembers no version.
+ * <p>To spare a million requests, the set-up writes each node's blocks with the node's own classes,
+ * as a warm-up would leave them. The names come from a real import. The reader is a new client,
+ * which remembers no version.
  */
 public final class OutageBenchmark {
   private static final int REPLICAS = 2;
@@ -72,7 +69,10 @@ public final class OutageBenchmark {
     try (Fleet fleet = Fleet.open(Path.of(arguments[0]), files, plan, bucket, 4)) {
       makeResident(fleet);
       System.out.print(fleet.cachectl("import", "/" + Fleet.VOLUME).orFail().out());
-      awaitOnEachNode(fleet, "blockring_listing_index_bytes");
+      Await.until(
+          "both owners have each page",
+          WAIT,
+          () -> fleet.metric("blockring_metadata_pages_unsent") == 0 ? null : "some are unsent");
       double blocks = fleet.metric("blockring_store_blocks");
       bucket.close();
       awaitOnEachNode(fleet, "blockring_origin_outage");
@@ -81,8 +81,6 @@ public final class OutageBenchmark {
         measure(client, files);
       }
       Goal.atLeast("outage: resident blocks / objects", blocks / files.size(), REPLICAS);
-      Goal.atLeast(
-          "outage: last known answers", fleet.metric("blockring_stale_answers_total"), OPENS);
     }
   }
 
@@ -110,7 +108,7 @@ public final class OutageBenchmark {
     var disk =
         new StoreSettings.DiskSettings(
             node.directory().resolve("blocks"), new StoreSettings.Budget.Bytes(BUDGET_BYTES), 0);
-    List<KnownVersions.Entry> known = new ArrayList<>();
+    int written = 0;
     BlockingQueue<ByteBuffer> free = new ArrayBlockingQueue<>(CONCURRENT_WRITES);
     for (int i = 0; i < CONCURRENT_WRITES; i++) {
       free.add(ByteBuffer.allocateDirect(BYTES));
@@ -124,9 +122,7 @@ public final class OutageBenchmark {
           continue;
         }
         Identity etag = new Identity(Identity.Kind.ETAG, GeneratedBucket.etag(file));
-        ObjectMetadata metadata =
-            new ObjectMetadata(etag, BYTES, 0, etag.value(), "binary/octet-stream");
-        known.add(new KnownVersions.Entry(name, metadata, System.currentTimeMillis()));
+        written++;
         ByteBuffer bytes = free.take().clear();
         file.read(0, bytes);
         BlockKey key = new Version(name, etag, BYTES, volume.blockBytes()).block(0);
@@ -146,8 +142,7 @@ public final class OutageBenchmark {
         free.take();
       }
     }
-    Files.write(node.directory().resolve("state/versions"), KnownVersions.encode(known.iterator()));
-    System.out.printf("%s has %,d objects%n", node.name(), known.size());
+    System.out.printf("%s has %,d objects%n", node.name(), written);
   }
 
   private static void awaitOnEachNode(Fleet fleet, String metric) throws InterruptedException {

@@ -1,33 +1,32 @@
 package io.blockring.client.cluster;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.names.VolumeId;
-import io.blockring.client.read.Namespace;
-import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.MountsGrpc;
-import io.blockring.wire.v1.OpenReply;
-import io.blockring.wire.v1.OpenRequest;
+import io.blockring.wire.v1.NamesGrpc;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
 /**
- * Makes the calls that a reader needs on the control port of any node: topology, open and list. A
+ * Makes the calls that a reader needs on the control port of any node: topology, pages and list. A
  * node extends it with the calls between members. Calls block (make them on virtual threads), and
  * each has a deadline. Connections are opened as needed and shared. Safe for many threads.
  */
@@ -41,11 +40,10 @@ public class ControlClient implements AutoCloseable {
   private static final Duration SILENCE = Duration.ofMillis(1_500);
 
   private final ControlChannels channels;
-  private volatile boolean isMember;
   private final Duration firstSilence;
   private final Duration silence;
 
-  /** Nodes that have answered an open. */
+  /** Nodes that have answered a watched call. */
   private final Set<ControlAddress> known = ConcurrentHashMap.newKeySet();
 
   /** Creates a client that shows these credentials. */
@@ -54,8 +52,8 @@ public class ControlClient implements AutoCloseable {
   }
 
   /**
-   * @param silence how long a node that was asked to open may show no keep-alive; at least 3 s when
-   *     it has never answered
+   * @param silence how long a node that was asked for pages may show no keep-alive; at least 3 s
+   *     when it has never answered
    */
   public ControlClient(PeerCredentials credentials, Duration silence) {
     this(credentials, silence.compareTo(FIRST_SILENCE) > 0 ? silence : FIRST_SILENCE, silence);
@@ -75,7 +73,6 @@ public class ControlClient implements AutoCloseable {
    * then such calls fail as those to a node that is not up.
    */
   public void answerSelf(BindableService... services) {
-    isMember = true;
     channels.answerSelf(services);
   }
 
@@ -84,94 +81,43 @@ public class ControlClient implements AutoCloseable {
     return call(node, deadline, stub -> stub.getTopology(TopologyRequest.getDefaultInstance()));
   }
 
-  /**
-   * The version that this process last got for a key.
-   *
-   * @param askedNanos when the process asked, on {@link System#nanoTime}'s clock
-   * @param reuse for how long after that time a member may give the version to its own readers
-   */
-  public record LastAnswer(ObjectMetadata metadata, long askedNanos, Duration reuse) {
-    /** An answer that serves only in an outage. */
-    public LastAnswer(ObjectMetadata metadata, long askedNanos) {
-      this(metadata, askedNanos, Duration.ZERO);
-    }
-
-    public long ageMillis() {
-      return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - askedNanos);
-    }
-  }
-
-  /**
-   * Asks a key's resolver which version is current.
-   *
-   * @param isFresh whether the bucket is asked whatever the freshness says
-   * @throws OriginException the bucket's answer to the resolver, NOT_FOUND included
-   */
-  public LastAnswer open(
-      ControlAddress node,
-      VolumeId volume,
-      String key,
-      Namespace.Intent intent,
-      boolean isFresh,
-      @Nullable LastAnswer last,
-      ReadScope scope)
-      throws ControlException, OriginException {
-    OpenRequest.Builder request =
-        OpenRequest.newBuilder()
-            .setVolumeId(volume.toString())
-            .setKey(key)
-            .setIntent(
-                switch (intent) {
-                  case READ, BIND -> OpenRequest.Intent.READ;
-                  case STAT -> OpenRequest.Intent.STAT;
-                })
-            .setFresh(isFresh)
-            .setFromMember(isMember)
+  /** Asks an owner about a name, or about a part of a folder. */
+  public PageReply pages(ControlAddress node, PageRequest request, ReadScope scope)
+      throws ControlException {
+    PageRequest scoped =
+        request.toBuilder()
             .setTraceId(scope.traceId())
             .setDeadlineMillis((int) scope.remainingMillis())
-            .setTrafficClass(scope.trafficClass().label());
-    if (last != null) {
-      request
-          .setLastAnswer(ControlWire.wire(last.metadata()))
-          .setLastAnswerAgeMillis(last.ageMillis());
-    }
+            .setTrafficClass(scope.trafficClass().label())
+            .build();
+    return callWatched(
+        node, scope, (stub, reply) -> stub.getPages(scoped, reply), PageReply::getIsWorking);
+  }
+
+  /** Makes a call that may wait for the origin, and fails soon if the node sends no keep-alive. */
+  protected final <R> R callWatched(
+      ControlAddress node,
+      ReadScope scope,
+      BiConsumer<NamesGrpc.NamesStub, StreamObserver<R>> send,
+      Predicate<R> isKeepAlive)
+      throws ControlException {
     Duration allowed = known.contains(node) ? silence : firstSilence;
-    long askedNanos = System.nanoTime();
-    OpenReply reply =
+    R answer =
         call(
             node,
             remaining(scope),
-            ControlGrpc::newStub,
-            stub -> WatchedOpen.ask(stub, request.build(), allowed));
+            NamesGrpc::newStub,
+            stub -> WatchedCall.ask(reply -> send.accept(stub, reply), isKeepAlive, allowed));
     known.add(node);
-    return new LastAnswer(
-        ControlWire.metadata(key, reply), askedNanos, Duration.ofMillis(reply.getReuseMillis()));
+    return answer;
   }
 
-  /**
-   * Returns one page of a volume's names.
-   *
-   * @throws OriginException the bucket's answer to the node
-   */
-  public ListPage list(
-      ControlAddress node,
-      VolumeId volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope)
-      throws ControlException, OriginException {
-    ListRequest request =
-        ListRequest.newBuilder()
-            .setVolumeId(volume.toString())
-            .setPrefix(prefix)
-            .setDelimiter(delimiter)
-            .setStartAfter(startAfter)
-            .setMaxKeys(maxKeys)
-            .setDeadlineMillis((int) scope.remainingMillis())
-            .build();
-    return ControlWire.page(call(node, remaining(scope), stub -> stub.list(request)));
+  /** Has a node list a volume with any delimiter. */
+  public ListReply list(ControlAddress node, ListRequest request, ReadScope scope)
+      throws ControlException {
+    ListRequest scoped =
+        request.toBuilder().setDeadlineMillis((int) scope.remainingMillis()).build();
+    return call(node, remaining(scope), NamesGrpc::newBlockingStub, stub -> stub.list(scoped));
   }
 
   /** Tells a node what a mount has counted. */

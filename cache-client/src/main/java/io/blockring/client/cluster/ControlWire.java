@@ -11,11 +11,11 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
+import io.blockring.wire.v1.Entry;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ObjectList;
 import io.blockring.wire.v1.OfferedBlock;
-import io.blockring.wire.v1.OpenReply;
 import io.blockring.wire.v1.OriginTrouble;
 import io.blockring.wire.v1.VolumeStatus;
 import java.io.IOException;
@@ -52,15 +52,6 @@ public final class ControlWire {
         .build();
   }
 
-  /** Returns the reply to an open. */
-  public static OpenReply wire(
-      VolumeId volume, String key, int blockBytes, ObjectMetadata metadata) {
-    return OpenReply.newBuilder()
-        .setVersion(
-            wire(metadata).setVolumeId(volume.toString()).setKey(key).setBlockBytes(blockBytes))
-        .build();
-  }
-
   /** A version without its name. */
   public static io.blockring.wire.v1.Version.Builder wire(ObjectMetadata metadata) {
     return io.blockring.wire.v1.Version.newBuilder()
@@ -69,22 +60,6 @@ public final class ControlWire {
         .setLastModifiedEpochMillis(metadata.lastModifiedEpochMillis())
         .setEtag(metadata.etag())
         .putAllHeaders(metadata.headers());
-  }
-
-  /**
-   * Reads the reply to an open.
-   *
-   * @throws OriginException if the reply is a refusal
-   */
-  public static ObjectMetadata metadata(String key, OpenReply reply) throws OriginException {
-    return switch (reply.getOutcomeCase()) {
-      case VERSION -> metadata(reply.getVersion());
-      case TROUBLE -> throw trouble(reply.getTrouble());
-      case NOT_FOUND -> throw new OriginException(OriginException.Kind.NOT_FOUND, "no such key");
-      case WORKING, OUTCOME_NOT_SET ->
-          throw new OriginException(
-              OriginException.Kind.BROKEN, "the resolver of '" + key + "' sent an empty reply");
-    };
   }
 
   public static ObjectMetadata metadata(io.blockring.wire.v1.Version wire) {
@@ -113,7 +88,7 @@ public final class ControlWire {
         .build();
   }
 
-  static OriginException trouble(OriginTrouble wire) {
+  public static OriginException trouble(OriginTrouble wire) {
     OriginException.Kind kind =
         switch (wire.getKind()) {
           case DENIED -> OriginException.Kind.DENIED;
@@ -131,36 +106,42 @@ public final class ControlWire {
         ListReply.newBuilder()
             .setNextStartAfter(page.nextStartAfter())
             .setAsOfEpochMillis(page.asOfEpochMillis());
-    for (ListPage.Entry entry : page.entries()) {
-      reply
-          .addEntriesBuilder()
-          .setName(entry.name())
-          .setIsPrefix(entry.isPrefix())
-          .setSize(entry.size())
-          .setEtag(entry.etag())
-          .setIdentity(entry.identityText())
-          .setLastModifiedEpochMillis(entry.lastModifiedEpochMillis());
-    }
+    page.entries().forEach(entry -> reply.addEntries(wire(entry)));
     return reply.build();
   }
 
-  static ListPage page(ListReply reply) throws OriginException {
+  public static Entry wire(ListPage.Entry entry) {
+    return Entry.newBuilder()
+        .setName(entry.name())
+        .setIsPrefix(entry.isPrefix())
+        .setSize(entry.size())
+        .setEtag(entry.etag())
+        .setIdentity(entry.identityText())
+        .setLastModifiedEpochMillis(entry.lastModifiedEpochMillis())
+        .build();
+  }
+
+  /**
+   * Reads the reply to a listing.
+   *
+   * @throws OriginException if the reply is a refusal
+   */
+  public static ListPage page(ListReply reply) throws OriginException {
     if (reply.hasTrouble()) {
       throw trouble(reply.getTrouble());
     }
-    List<ListPage.Entry> entries =
-        reply.getEntriesList().stream()
-            .map(
-                e ->
-                    new ListPage.Entry(
-                            e.getName(),
-                            e.getIsPrefix(),
-                            e.getSize(),
-                            e.getEtag(),
-                            e.getLastModifiedEpochMillis())
-                        .withIdentityText(e.getIdentity()))
-            .toList();
+    List<ListPage.Entry> entries = reply.getEntriesList().stream().map(ControlWire::entry).toList();
     return new ListPage(entries, reply.getNextStartAfter(), reply.getAsOfEpochMillis());
+  }
+
+  public static ListPage.Entry entry(Entry wire) {
+    return new ListPage.Entry(
+            wire.getName(),
+            wire.getIsPrefix(),
+            wire.getSize(),
+            wire.getEtag(),
+            wire.getLastModifiedEpochMillis())
+        .withIdentityText(wire.getIdentity());
   }
 
   public static ObjectList.Builder wire(List<Version> versions) {

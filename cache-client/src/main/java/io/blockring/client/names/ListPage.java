@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * One page of a listing.
  *
  * @param nextStartAfter where the next page starts; empty after the last
- * @param asOfEpochMillis when the origin was listed; 0 when it was asked now
+ * @param asOfEpochMillis when the oldest of the names was listed; 0 when the origin was asked now
  * @param isSortedHere the bucket has no key order, so a listing that starts at any other name than
  *     {@code nextStartAfter} costs a scan of the whole prefix
  */
@@ -22,7 +22,7 @@ public record ListPage(
    */
   public static final String ANY_NAME = "\0";
 
-  /** Creates a page of an origin or index that lists in key order. */
+  /** Creates a page of an origin that lists in key order. */
   public ListPage(List<Entry> entries, String nextStartAfter, long asOfEpochMillis) {
     this(entries, nextStartAfter, asOfEpochMillis, false);
   }

@@ -36,7 +36,7 @@ public interface Namespace {
   @Nullable VolumeInfo volume(String name);
 
   /**
-   * Asks the key's resolver which version is current. All reads of the result answer from that one
+   * Asks the metadata cache which version is current. All reads of the result answer from that one
    * version.
    *
    * @throws ReadException of kind NOT_FOUND, DENIED, THROTTLED, UNAVAILABLE or BUSY
@@ -48,14 +48,6 @@ public interface Namespace {
   default OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
     return open(volume, key, Intent.STAT, scope);
   }
-
-  /**
-   * Notes a version that the caller learnt from a listing. In an outage, a resolver that knows no
-   * better version answers the next open with this one.
-   *
-   * @param asOfNanos when the version was current, by {@link System#nanoTime}
-   */
-  default void noteLastKnown(OpenObject object, long asOfNanos) {}
 
   /**
    * Delivers {@code length} bytes from {@code offset} to the sink, in order, verified. Each commit

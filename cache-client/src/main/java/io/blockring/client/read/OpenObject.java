@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One version of one object, as its resolver named it.
+ * One version of one object, as the metadata cache named it.
  *
  * @param version null when the origin gives no identity, or none yet: reads then go through to the
  *     origin, uncached

@@ -1,6 +1,8 @@
 package io.blockring.mount.filecache;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
@@ -35,6 +37,7 @@ final class Fetcher implements AutoCloseable {
   static final int MAX_QUEUED = 1024;
   private static final int MAX_FILLING = 256;
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
+  private static final Backoff PAUSES = Backoff.exact(Duration.ofMillis(50), PAUSE_AFTER_FAILURE);
 
   /** Small enough to stay in the processor's cache between the socket and the file. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
@@ -142,10 +145,7 @@ final class Fetcher implements AutoCloseable {
     boolean isPresent = false;
     try {
       if (!cached.file.has(block, BUFFER.get())) {
-        long start = (long) block * cached.version.blockBytes();
-        int length = cached.version.blockLength(block);
-        cluster.read(
-            cached.object, start, length, cached.file.writer(start, length, BUFFER.get()), scope);
+        fetch(cached, block, scope);
       }
       isPresent = true;
     } catch (ReadException e) {
@@ -165,6 +165,37 @@ final class Fetcher implements AutoCloseable {
       }
     }
     return isPresent;
+  }
+
+  /**
+   * Prefetching waits through an interruption. A demand does not, because its program goes on to
+   * wait for the cluster by itself, and other programs need the worker.
+   */
+  private void fetch(CachedFile cached, int block, ReadScope scope)
+      throws ReadException, IOException {
+    long start = (long) block * cached.version.blockBytes();
+    int length = cached.version.blockLength(block);
+    Retry retry = new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
+    while (true) {
+      try {
+        cluster.read(
+            cached.object, start, length, cached.file.writer(start, length, BUFFER.get()), scope);
+        return;
+      } catch (ReadException e) {
+        boolean mayHelp =
+            switch (e.kind()) {
+              case THROTTLED, BUSY, UNAVAILABLE -> scope.trafficClass() == TrafficClass.READ_AHEAD;
+              case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
+            };
+        if (!mayHelp || isClosed() || cached.isDiscarded() || !retry.pause(e.retryAfter())) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private synchronized boolean isClosed() {
+    return isClosed;
   }
 
   /**

@@ -8,8 +8,14 @@ import java.time.Duration;
  * @param inode the number that programs see; not the id that the kernel uses with us
  * @param size bytes; 0 for a directory
  * @param modifiedEpochMillis 0 when unknown
+ * @param changedEpochMillis the change time, which is also shown as the access time
  */
-public record Attributes(long inode, boolean isDirectory, long size, long modifiedEpochMillis) {
+public record Attributes(
+    long inode, boolean isDirectory, long size, long modifiedEpochMillis, long changedEpochMillis) {
+  /** Creates attributes whose times are all the same. */
+  public Attributes(long inode, boolean isDirectory, long size, long epochMillis) {
+    this(inode, isDirectory, size, epochMillis, epochMillis);
+  }
 
   /**
    * An inode for the kernel.

@@ -139,15 +139,23 @@ public record Replies(Ownership owner) {
   }
 
   private ByteBuffer put(ByteBuffer out, Attributes attributes) {
-    long seconds = Math.floorDiv(attributes.modifiedEpochMillis(), 1_000);
-    int nanos = Math.floorMod(attributes.modifiedEpochMillis(), 1_000) * 1_000_000;
+    long modified = attributes.modifiedEpochMillis();
+    long changed = attributes.changedEpochMillis();
     out.putLong(attributes.inode()).putLong(attributes.size());
     out.putLong((attributes.size() + 511) / 512);
-    out.putLong(seconds).putLong(seconds).putLong(seconds);
-    out.putInt(nanos).putInt(nanos).putInt(nanos);
+    out.putLong(seconds(changed)).putLong(seconds(modified)).putLong(seconds(changed));
+    out.putInt(nanos(changed)).putInt(nanos(modified)).putInt(nanos(changed));
     out.putInt(owner.mode(attributes.isDirectory()));
     out.putInt(attributes.isDirectory() ? 2 : 1).putInt(owner.userId()).putInt(owner.groupId());
     return out.putInt(0).putInt(CACHE_PAGE).putInt(0);
+  }
+
+  private static long seconds(long epochMillis) {
+    return Math.floorDiv(epochMillis, 1_000);
+  }
+
+  private static int nanos(long epochMillis) {
+    return Math.floorMod(epochMillis, 1_000) * 1_000_000;
   }
 
   private static ByteBuffer buffer(int bytes) {

@@ -1,6 +1,8 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Attributes;
@@ -10,52 +12,108 @@ import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
+import io.blockring.mount.tree.Stamp;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives names to the kernel, and counts a look-up for each inode that the kernel gets. Safe for
  * many threads.
  */
 final class Directories {
-  /** An inode's attributes never change. Only names expire. */
-  static final Duration ATTRIBUTES_VALID = Duration.ofDays(1);
+  /** A file's attributes never change. Only its name expires. */
+  private static final Duration FILE_ATTRIBUTES_VALID = Duration.ofDays(1);
+
+  /** An open directory that has held its names for longer may be behind later look-ups. */
+  private static final Duration JUST_LISTED = Duration.ofSeconds(1);
 
   private final Namespace cluster;
-  private final Listings listings;
+  private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
+  private final ListingsAhead ahead;
   private final Replies replies;
+  private final LongSupplier nanoTime;
+  private final FolderTimes times;
+  private final Runs walks;
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
 
   Directories(
-      Namespace cluster, Listings listings, Lookups lookups, InodeTable inodes, Replies replies) {
+      Namespace cluster,
+      Folders folders,
+      Lookups lookups,
+      InodeTable inodes,
+      ListingsAhead ahead,
+      FileSystem.Options settings,
+      LongSupplier nanoTime) {
     this.cluster = cluster;
-    this.listings = listings;
+    this.folders = folders;
     this.lookups = lookups;
     this.inodes = inodes;
-    this.replies = replies;
+    this.ahead = ahead;
+    this.replies = new Replies(settings.owner());
+    this.nanoTime = nanoTime;
+    this.times =
+        new FolderTimes(cluster, folders, lookups, nanoTime, settings.stateFile("mounted"));
+    this.walks = new Runs(folders, ahead, ListingsAhead.MAX_RUNNING);
   }
 
-  /** Answers LOOKUP. */
-  void answer(Inode.Directory parent, Lookups.Found found, PendingRequest pending)
+  /**
+   * Answers LOOKUP.
+   *
+   * @param scope null to leave the request unanswered rather than block
+   */
+  void answer(
+      Inode.Directory parent,
+      Lookups.Found found,
+      PendingRequest pending,
+      @Nullable ReadScope scope)
       throws IOException {
     Children.Child child = found.child();
     if (child == null) {
       pending.answer(Replies.noEntry(found.valid()));
       return;
     }
-    Attributes.Entry entry = counted(parent, child, found.valid());
+    FolderTimes.Shown folder = null;
+    if (parent.child(child) instanceof Inode.Directory directory) {
+      folder = attributes(directory, scope);
+      if (folder == null) {
+        return;
+      }
+    }
+    Attributes.Entry entry = entry(inodes.lookUp(parent, child), folder, found.valid());
     if (!pending.answer(replies.entry(entry))) {
       inodes.forget(entry.id(), 1);
     }
   }
 
-  /** An answer ends with its page, because the kernel may ask for a part of the answer again. */
+  /**
+   * Answers GETATTR.
+   *
+   * @param scope null to leave the request unanswered rather than block
+   */
+  void answerAttributes(Inode inode, PendingRequest pending, @Nullable ReadScope scope)
+      throws IOException {
+    FolderTimes.Shown shown =
+        inode instanceof Inode.Directory directory
+            ? attributes(directory, scope)
+            : new FolderTimes.Shown(inode.attributes(), FILE_ATTRIBUTES_VALID);
+    if (shown != null) {
+      pending.answer(replies.attributes(shown.attributes(), shown.valid()));
+    }
+  }
+
+  /**
+   * An answer ends with its part of the listing, because the kernel may ask for a part of the
+   * answer again.
+   */
   void read(
       Inode.Directory directory,
       FuseRequest.ReadDirectory asked,
@@ -71,13 +129,14 @@ final class Directories {
     synchronized (stream) {
       long position = stream.seek(asked.offset(), scope);
       List<Children.Child> children = stream.from(position, scope);
-      Duration valid = stream.valid();
+      Duration valid = lookups.forKernel(stream.valid());
+      boolean isJustListed = stream.age().compareTo(JUST_LISTED) < 0;
       for (Children.Child child : children) {
         if (!names.hasRoomFor(child.name())) {
           break;
         }
         given.add(
-            asked.isWithEntries()
+            asked.isWithEntries() && isCurrent(directory, child, isJustListed)
                 ? counted(directory, child, valid)
                 : shown(directory.child(child).attributes()));
         names.add(
@@ -94,18 +153,82 @@ final class Directories {
   }
 
   /** A stream begins with its first read, so the handles of an earlier daemon work too. */
-  private DirectoryStream stream(Inode.Directory directory, long handle) throws ErrnoException {
+  private DirectoryStream stream(Inode.Directory directory, long handle) {
+    DirectoryStream.Source source = (startAfter, scope) -> list(directory, startAfter, scope);
+    return streams.computeIfAbsent(
+        handle, _ -> new DirectoryStream(directory, source, times, nanoTime));
+  }
+
+  /** Returns the next part of a directory, and has what probably follows listed ahead. */
+  private Folders.Listing list(Inode.Directory directory, String startAfter, ReadScope scope)
+      throws ErrnoException {
     if (directory.isListOfVolumes()) {
-      return streams.computeIfAbsent(handle, _ -> new DirectoryStream(listings, cluster.volumes()));
+      return volumes();
     }
     VolumeInfo volume = lookups.volume(directory.volume());
-    return streams.computeIfAbsent(
-        handle, _ -> new DirectoryStream(listings, volume, directory.prefix()));
+    String prefix = directory.prefix();
+    if (startAfter.isEmpty() && !prefix.isEmpty()) {
+      for (ListPage.Entry sibling : walks.visit(volume, prefix)) {
+        if (sibling.isPrefix()) {
+          ahead.start(volume, sibling.name(), "");
+        }
+      }
+    }
+    Folders.Listing listing =
+        ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, startAfter, scope));
+    if (!listing.page().isLast() && listing.valid().isPositive()) {
+      ahead.start(volume, prefix, listing.page().nextStartAfter());
+    }
+    return listing;
+  }
+
+  private Folders.Listing volumes() {
+    List<ListPage.Entry> entries =
+        cluster.volumes().stream()
+            .map(volume -> new ListPage.Entry(volume.name() + "/", true, 0, "", 0))
+            .toList();
+    return new Folders.Listing(new ListPage(entries, ""), Duration.ZERO);
+  }
+
+  /**
+   * Whether the kernel may replace what it knows of a name with a listed file. Otherwise the mount
+   * could go back behind a version that a look-up has shown since the listing.
+   */
+  private boolean isCurrent(Inode.Directory parent, Children.Child child, boolean isJustListed)
+      throws ErrnoException {
+    Stamp listed = child.stamp();
+    if (listed == null) {
+      return true;
+    }
+    Folders.Found now =
+        folders.findNonBlocking(lookups.volume(parent.volume()), parent.prefix() + child.name());
+    if (now == null) {
+      return isJustListed;
+    }
+    ListPage.Entry entry = now.entry();
+    return entry != null && listed.matches(Stamp.of(entry));
+  }
+
+  private FolderTimes.@Nullable Shown attributes(
+      Inode.Directory directory, @Nullable ReadScope scope) {
+    if (directory.isListOfVolumes()) {
+      CRC32C digest = new CRC32C();
+      FolderTimes.digest(digest, new Children("").of(volumes().page().entries()));
+      times.read(directory, digest.getValue(), Duration.ZERO, true);
+    }
+    return scope == null ? times.cached(directory) : times.current(directory, scope);
   }
 
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {
     Inode inode = inodes.lookUp(parent, child);
-    return new Attributes.Entry(inode.id(), inode.attributes(), valid, ATTRIBUTES_VALID);
+    return entry(inode, inode instanceof Inode.Directory folder ? times.last(folder) : null, valid);
+  }
+
+  private static Attributes.Entry entry(
+      Inode inode, FolderTimes.@Nullable Shown folder, Duration valid) {
+    return folder == null
+        ? new Attributes.Entry(inode.id(), inode.attributes(), valid, FILE_ATTRIBUTES_VALID)
+        : new Attributes.Entry(inode.id(), folder.attributes(), valid, folder.valid());
   }
 
   private static Attributes.Entry shown(Attributes attributes) {

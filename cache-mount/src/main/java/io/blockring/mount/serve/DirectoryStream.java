@@ -2,18 +2,19 @@ package io.blockring.mount.serve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.tree.Children;
-import io.blockring.mount.tree.Page;
+import io.blockring.mount.tree.Inode;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of an open directory. Only one page is kept; going back beyond it starts the listing
- * again. Used by one thread at a time.
+ * The names of an open directory. Only one part of the listing is kept; going back beyond it starts
+ * the listing again. Used by one thread at a time.
  *
  * <p>The cookie after {@code .} is 1, and after {@code ..} 2. Any other cookie has the next
  * position in its lower half and a hash of the name in its upper half. So a new daemon goes on
@@ -22,30 +23,35 @@ import org.jspecify.annotations.Nullable;
 final class DirectoryStream {
   static final long AFTER_DOTS = 2;
 
-  private final Listings listings;
-  private final @Nullable VolumeInfo volume;
-  private final String prefix;
-  private Children rules;
-  private @Nullable Page page;
-  private Page.@Nullable Start next;
-  private List<Children.Child> names = List.of();
-  private long firstPosition = AFTER_DOTS;
-
-  DirectoryStream(Listings listings, VolumeInfo volume, String prefix) {
-    this.listings = listings;
-    this.volume = volume;
-    this.prefix = prefix;
-    this.rules = new Children(prefix);
-    rewind();
+  /** Lists the parts of one directory. */
+  interface Source {
+    Folders.Listing list(String startAfter, ReadScope scope) throws ErrnoException;
   }
 
-  /** Lists the directory of all volumes. */
-  DirectoryStream(Listings listings, List<VolumeInfo> volumes) {
-    this.listings = listings;
-    this.volume = null;
-    this.prefix = "";
-    this.rules = new Children(prefix);
-    this.names = volumes.stream().map(one -> new Children.Child(one.name(), null)).toList();
+  private final Inode.Directory directory;
+  private final Source source;
+  private final FolderTimes times;
+  private final LongSupplier nanoTime;
+  private final CRC32C digest = new CRC32C();
+  private Children rules;
+  private List<Children.Child> names = List.of();
+  private long firstPosition = AFTER_DOTS;
+  private boolean hasListed;
+
+  /** Where the next part starts; null after the last part. */
+  private @Nullable String next = "";
+
+  private long listedNanos;
+  private long expiresNanos;
+  private long firstToExpireNanos;
+
+  DirectoryStream(
+      Inode.Directory directory, Source source, FolderTimes times, LongSupplier nanoTime) {
+    this.directory = directory;
+    this.source = source;
+    this.times = times;
+    this.nanoTime = nanoTime;
+    this.rules = new Children(directory.prefix());
   }
 
   static long cookieAfter(long position, String name) {
@@ -61,7 +67,7 @@ final class DirectoryStream {
       rewind();
     }
     long position = Math.max(AFTER_DOTS, cookie & 0xffff_ffffL);
-    if (page != null || cookie >>> 32 == 0) {
+    if (hasListed || cookie >>> 32 == 0) {
       return position;
     }
     // The cookie is from another daemon. The nearest name with the cookie's hash is meant.
@@ -81,35 +87,54 @@ final class DirectoryStream {
   }
 
   /**
-   * Returns the names from a position to the end of its page; empty at the end of the directory.
+   * Returns the names from a position to the end of its part; empty at the end of the directory.
    */
   List<Children.Child> from(long position, ReadScope scope) throws ErrnoException {
     if (position < firstPosition) {
       rewind();
     }
     while (position >= firstPosition + names.size()) {
-      if (volume == null || next == null) {
+      if (next == null) {
         return List.of();
       }
-      page = listings.get(volume, next, scope);
-      next = page.next();
-      firstPosition += names.size();
-      names = rules.of(page.entries(0, page.size()));
+      listAfter(next, scope);
     }
     return names.subList((int) (position - firstPosition), names.size());
   }
 
-  /** How long the kernel may cache the names that {@link #from} returned last. */
+  /** How much longer the names that {@link #from} returned last are fresh; may be negative. */
   Duration valid() {
-    return volume == null || page == null ? Duration.ZERO : listings.remaining(volume, page);
+    return Duration.ofNanos(expiresNanos - nanoTime.getAsLong());
+  }
+
+  /** How long ago those names came here. */
+  Duration age() {
+    return Duration.ofNanos(nanoTime.getAsLong() - listedNanos);
+  }
+
+  private void listAfter(String startAfter, ReadScope scope) throws ErrnoException {
+    Folders.Listing listing = source.list(startAfter, scope);
+    hasListed = true;
+    listedNanos = nanoTime.getAsLong();
+    expiresNanos = listedNanos + listing.valid().toNanos();
+    if (startAfter.isEmpty() || expiresNanos - firstToExpireNanos < 0) {
+      firstToExpireNanos = expiresNanos;
+    }
+    firstPosition += names.size();
+    names = rules.of(listing.page().entries());
+    FolderTimes.digest(digest, names);
+    next = listing.page().isLast() ? null : listing.page().nextStartAfter();
+    if (next == null) {
+      Duration valid = Duration.ofNanos(firstToExpireNanos - listedNanos);
+      times.read(directory, digest.getValue(), valid, startAfter.isEmpty());
+    }
   }
 
   private void rewind() {
-    if (volume != null) {
-      rules = new Children(prefix);
-      names = List.of();
-      firstPosition = AFTER_DOTS;
-      next = new Page.Start(volume.id(), prefix, "");
-    }
+    rules = new Children(directory.prefix());
+    names = List.of();
+    firstPosition = AFTER_DOTS;
+    next = "";
+    digest.reset();
   }
 }

@@ -6,12 +6,12 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A request that is answered with an error number. */
 final class ErrnoException extends Exception {
   private static final long serialVersionUID = 1L;
-  private static final int MAX_UNAVAILABLE = 4;
   private static final Backoff PAUSES = Backoff.exact(Duration.ofMillis(50), Duration.ofSeconds(1));
 
   private final int errno;
@@ -47,15 +47,32 @@ final class ErrnoException extends Exception {
     T ask() throws ReadException;
   }
 
+  /** Whether no node, or no bucket, has answered. */
+  boolean isUnavailable() {
+    return getCause() instanceof ReadException cause
+        && cause.kind() == ReadException.Kind.UNAVAILABLE;
+  }
+
+  /** Returns the pauses between the attempts of one request. */
+  static Retry pauses(ReadScope scope) {
+    return new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
+  }
+
   /**
-   * Asks the cluster, and retries where that may help: a program that reads a file cannot "try
-   * again later". Retries until the deadline when the cluster or the bucket is busy, and a few
-   * times when no member answered.
+   * Asks the cluster, and retries until the deadline while nodes or the bucket are busy or away: a
+   * program that reads a file cannot "try again later".
    */
   static <T extends @Nullable Object> T retrying(ReadScope scope, Question<T> question)
       throws ErrnoException {
-    int unavailable = 0;
-    Retry retry = new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
+    return retrying(scope, () -> true, question);
+  }
+
+  /**
+   * @param waitsForAnswer says whether to ask again when nobody has answered
+   */
+  static <T extends @Nullable Object> T retrying(
+      ReadScope scope, BooleanSupplier waitsForAnswer, Question<T> question) throws ErrnoException {
+    Retry retry = pauses(scope);
     while (true) {
       try {
         return question.ask();
@@ -63,7 +80,7 @@ final class ErrnoException extends Exception {
         boolean mayHelp =
             switch (e.kind()) {
               case THROTTLED, BUSY -> true;
-              case UNAVAILABLE -> ++unavailable < MAX_UNAVAILABLE;
+              case UNAVAILABLE -> waitsForAnswer.getAsBoolean();
               case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
             };
         if (!mayHelp || !retry.pause(e.retryAfter())) {

@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -8,6 +9,7 @@ import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +26,7 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
     }
   }
 
-  /** Answers with the bytes, fewer only at the end of the file. */
+  /** Answers with the bytes, fewer only at the end of the file. Waits through an interruption. */
   void read(OpenFile file, FuseRequest.Read asked, PendingRequest pending, ReadScope scope)
       throws ErrnoException, IOException {
     OpenObject object = file.object();
@@ -34,11 +36,33 @@ record FileReads(Namespace cluster, Windows windows, long aheadBytes) {
       return;
     }
     long ahead = file.note(asked.offset(), count, aheadBytes);
+    Retry retry = ErrnoException.pauses(scope);
+    while (true) {
+      try {
+        answer(object, asked.offset(), count, ahead, pending, scope);
+        return;
+      } catch (ErrnoException e) {
+        if (!e.isUnavailable() || pending.isAnswered() || !retry.pause(Duration.ZERO)) {
+          throw e;
+        }
+        ahead = -1;
+      }
+    }
+  }
+
+  private void answer(
+      OpenObject object,
+      long offset,
+      int count,
+      long ahead,
+      PendingRequest pending,
+      ReadScope scope)
+      throws ErrnoException, IOException {
     List<Piece> pieces = new ArrayList<>();
     try {
-      collect(object, asked.offset(), count, ahead, pieces, scope);
+      collect(object, offset, count, ahead, pieces, scope);
       if (ahead > 0) {
-        fetchAhead(object, asked.offset() + count, ahead, scope);
+        fetchAhead(object, offset + count, ahead, scope);
       }
       for (int i = 0; i < pieces.size(); i++) {
         pieces.set(i, arrived(object, pieces.get(i), scope));

@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileSystem {
   private final Options settings;
-  private final Replies replies;
+  private final Namespace cluster;
   private final InodeTable inodes;
-  private final Versions versions;
   private final Lookups lookups;
   private final Directories directories;
   private final SmallFiles smallFiles;
@@ -38,21 +39,24 @@ public final class FileSystem {
 
   /**
    * @param backing null for a mount without a file cache
+   * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public FileSystem(
-      Namespace cluster, Options settings, @Nullable BackingFiles backing, Timing timing) {
+      Namespace cluster,
+      Folders folders,
+      Options settings,
+      @Nullable BackingFiles backing,
+      LongSupplier nanoTime) {
+    this.cluster = cluster;
     this.backing = backing;
     this.settings = settings;
-    this.replies = new Replies(settings.owner());
-    Path state = settings.stateDirectory();
     this.inodes =
-        new InodeTable(
-            settings.volume(), settings.prefix(), state == null ? null : state.resolve("inodes"));
-    Listings listings = new Listings(cluster, settings.freshness(), timing.nanoTime());
-    this.versions = new Versions(cluster, listings, timing.nanoTime());
-    this.lookups = new Lookups(cluster, listings, versions, inodes, timing);
-    this.directories = new Directories(cluster, listings, lookups, inodes, replies);
-    this.smallFiles = new SmallFiles(cluster, listings, versions, inodes);
+        new InodeTable(settings.volume(), settings.prefix(), settings.stateFile("inodes"));
+    ListingsAhead ahead = new ListingsAhead(folders, settings.deadline());
+    this.lookups = new Lookups(cluster, folders, inodes, settings.freshness());
+    this.directories =
+        new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
+    this.smallFiles = new SmallFiles(cluster, folders, ahead, inodes);
     this.reads =
         new FileReads(cluster, new Windows(cluster, settings.memoryBytes()), settings.aheadBytes());
   }
@@ -62,13 +66,13 @@ public final class FileSystem {
     return switch (request) {
       case FuseRequest.GetXattr asked -> !BackingFiles.ATTRIBUTE.equals(asked.name());
       case FuseRequest.Lookup _,
+          FuseRequest.GetAttributes _,
           FuseRequest.Open _,
           FuseRequest.Read _,
           FuseRequest.ReadDirectory _ ->
           false;
       case FuseRequest.Init _,
           FuseRequest.Forget _,
-          FuseRequest.GetAttributes _,
           FuseRequest.Release _,
           FuseRequest.OpenDirectory _,
           FuseRequest.ReleaseDirectory _,
@@ -89,13 +93,13 @@ public final class FileSystem {
     switch (pending.request()) {
       case FuseRequest.Lookup asked -> {
         Inode.Directory parent = directory(asked);
-        directories.answer(parent, lookups.find(parent, asked.name(), scope()), pending);
+        ReadScope scope = scope();
+        directories.answer(parent, lookups.find(parent, asked.name(), scope), pending, scope);
       }
       case FuseRequest.Forget forgotten ->
           forgotten.inodes().forEach(one -> inodes.forget(one.inode(), one.lookups()));
       case FuseRequest.GetAttributes asked ->
-          pending.answer(
-              replies.attributes(inode(asked).attributes(), Directories.ATTRIBUTES_VALID));
+          directories.answerAttributes(inode(asked), pending, scope());
       case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
       case FuseRequest.Open asked -> open(asked, pending);
       case FuseRequest.Read asked -> read(asked, pending);
@@ -125,10 +129,13 @@ public final class FileSystem {
       Inode.Directory parent = directory(asked);
       Lookups.Found found = lookups.cached(parent, asked.name());
       if (found != null) {
-        directories.answer(parent, found, pending);
+        directories.answer(parent, found, pending, null);
       }
+    } else if (request instanceof FuseRequest.GetAttributes asked) {
+      directories.answerAttributes(inode(asked), pending, null);
     } else if (request instanceof FuseRequest.Open asked
-        && inode(asked) instanceof Inode.File file) {
+        && inode(asked) instanceof Inode.File file
+        && SmallFiles.isSmall(file)) {
       OpenObject current = smallFiles.openCached(lookups.volume(file.volume()), file, scope());
       if (current != null) {
         open(file, current, pending);
@@ -198,7 +205,7 @@ public final class FileSystem {
     ReadScope scope = scope();
     OpenObject current =
         ErrnoException.retrying(
-            scope, () -> versions.resolve(volume, file.key(), Namespace.Intent.STAT, scope));
+            scope, () -> cluster.open(volume, file.key(), Namespace.Intent.STAT, scope));
     ByteBuffer value = StandardCharsets.US_ASCII.encode("" + backing.fileCache().percent(current));
     if (asked.size() == 0) {
       // The value may grow before the program asks for it.
@@ -213,19 +220,23 @@ public final class FileSystem {
   private OpenObject current(VolumeInfo volume, Inode.File file, ReadScope scope)
       throws ErrnoException {
     try {
-      OpenObject small = smallFiles.open(volume, file, scope);
-      return small != null
-          ? small
-          : ErrnoException.retrying(
-              scope, () -> versions.resolve(volume, file.key(), Namespace.Intent.READ, scope));
+      if (SmallFiles.isSmall(file)) {
+        return smallFiles.open(volume, file, scope);
+      }
+      OpenObject current;
+      do {
+        current =
+            ErrnoException.retrying(
+                scope, () -> cluster.open(volume, file.key(), Namespace.Intent.BIND, scope));
+      } while (current.pauseForIdentity(scope));
+      return current;
     } catch (ErrnoException e) {
       throw e.errno() == Errno.ENOENT || e.errno() == Errno.ESTALE ? stale(file) : e;
     }
   }
 
-  private ErrnoException stale(Inode.File file) throws ErrnoException {
+  private ErrnoException stale(Inode.File file) {
     inodes.retire(file);
-    versions.noteReplaced(lookups.volume(file.volume()), file.key());
     return new ErrnoException(
         Errno.ESTALE, "/" + file.volume() + "/" + file.key() + " was replaced or deleted");
   }
@@ -282,7 +293,7 @@ public final class FileSystem {
    * @param volume the volume's name; empty for a directory of all volumes
    * @param prefix the directory within the volume; empty, or ending with a slash
    * @param deadline the time for each request of the kernel
-   * @param freshness how long names are cached; null to follow each volume's setting
+   * @param freshness shortens the time for which the kernel keeps names; may be null
    * @param memoryBytes the size of all buffers for reads; at least 16 MiB
    * @param aheadBytes how far to read ahead of one reader
    * @param stateDirectory for what the next daemon of this mount must know; null when none follows
@@ -295,5 +306,9 @@ public final class FileSystem {
       long memoryBytes,
       long aheadBytes,
       Ownership owner,
-      @Nullable Path stateDirectory) {}
+      @Nullable Path stateDirectory) {
+    @Nullable Path stateFile(String name) {
+      return stateDirectory == null ? null : stateDirectory.resolve(name);
+    }
+  }
 }

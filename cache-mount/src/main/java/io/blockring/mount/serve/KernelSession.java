@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes requests from the kernel until the directory is unmounted. Each channel has a platform
- * thread, which takes requests and answers those that cannot block. The others run on a bounded
- * number of virtual threads.
+ * thread, which takes requests and answers those that cannot block. The others get virtual threads,
+ * of which a bounded number work at once.
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
@@ -98,14 +98,19 @@ public final class KernelSession {
         return;
       }
       long unique = pending.request().header().unique();
-      permits.acquireUninterruptibly();
       waiting.put(unique, pending);
       Thread.ofVirtual()
           .name("request-" + unique)
           .start(
               () -> {
+                // The channel's thread must go on, or a killed program could not leave. The kernel
+                // bounds the waiting requests: one for each thread of a program, and its
+                // read-ahead.
+                permits.acquireUninterruptibly();
                 try {
-                  run(files::handle, pending);
+                  if (!pending.isAnswered()) {
+                    run(files::handle, pending);
+                  }
                 } finally {
                   waits.ended(pending.request());
                   waiting.remove(unique, pending);

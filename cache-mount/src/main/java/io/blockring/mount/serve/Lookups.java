@@ -1,8 +1,10 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.names.KeyOrder;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -10,25 +12,29 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
-import io.blockring.mount.tree.Page;
 import io.blockring.mount.tree.Stamp;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a name in a directory: in a cached page of the listing, else in a new page, else by asking
- * for that one name. Safe for many threads.
+ * Decides whether a name is a file, a folder or nothing, with few questions to the metadata cache.
+ * A key hides a folder of the same name, but a known folder stays one until that key becomes known.
+ * Safe for many threads.
  */
 final class Lookups {
+  /** Events and writes cannot reach the kernel, and new keys appear in immutable volumes too. */
+  private static final Duration LONGEST = Duration.ofMinutes(1);
+
   /** How long a missing name stays missing: programs wait for files to appear. */
   private static final Duration ABSENCE = Duration.ofSeconds(1);
 
-  /** A LIST costs about as much as this number of HEADs. */
-  private static final int MISSES_PER_PAGE = 12;
+  /**
+   * With a shorter freshness, each system call would cost a request for each folder of its path.
+   */
+  private static final Duration SHORTEST_FOLDER = Duration.ofSeconds(1);
+
+  private static final int MAX_WITNESSES = 10_000;
 
   /**
    * @param child null when the name does not exist
@@ -37,23 +43,24 @@ final class Lookups {
   record Found(Children.@Nullable Child child, Duration valid) {}
 
   private final Namespace cluster;
-  private final Listings listings;
-  private final Versions versions;
+  private final Folders folders;
   private final InodeTable inodes;
-  private final Timing timing;
-  private final ConcurrentMap<String, Request<Found>> running = new ConcurrentHashMap<>();
-  private final AtomicInteger misses = new AtomicInteger();
+  private final Duration longest;
 
-  /** While this request is overdue, look-ups go on to their next source without waiting. */
-  private volatile @Nullable Request<?> overdue;
+  /** The last key that was found below each folder. While that key exists, the folder does. */
+  private final Cache<Folder, String> witnesses =
+      Caffeine.newBuilder().maximumSize(MAX_WITNESSES).executor(Runnable::run).build();
 
-  Lookups(
-      Namespace cluster, Listings listings, Versions versions, InodeTable inodes, Timing timing) {
+  private record Folder(String volume, String prefix) {}
+
+  /**
+   * @param freshness shortens the time for which the kernel keeps an answer; may be null
+   */
+  Lookups(Namespace cluster, Folders folders, InodeTable inodes, @Nullable Duration freshness) {
     this.cluster = cluster;
-    this.listings = listings;
-    this.versions = versions;
+    this.folders = folders;
     this.inodes = inodes;
-    this.timing = timing;
+    this.longest = freshness == null ? LONGEST : shorter(freshness, LONGEST);
   }
 
   /** Looks a name up without blocking. Returns null when the cluster must be asked. */
@@ -62,34 +69,31 @@ final class Lookups {
       throw new ErrnoException(Errno.ENAMETOOLONG, "a name has at most 255 bytes");
     }
     if (name == null || !Children.isPossible(name)) {
-      return new Found(null, ABSENCE);
+      return nothing(ABSENCE);
     }
     if (parent.isListOfVolumes()) {
-      return cluster.volume(name) == null ? new Found(null, ABSENCE) : directory(name, ABSENCE);
+      return cluster.volume(name) == null ? nothing(ABSENCE) : folder(name, ABSENCE);
     }
     VolumeInfo volume = volume(parent.volume());
-    return onPage(
-        volume,
-        listings.before(volume, parent.prefix() + name),
-        name,
-        timing.nanoTime().getAsLong());
+    String key = parent.prefix() + name;
+    Folders.Found file = folders.findNonBlocking(volume, key);
+    if (file == null) {
+      return null;
+    }
+    if (exists(file)) {
+      return file(volume, key, name, file);
+    }
+    Folders.Found folder = folders.findNonBlocking(volume, key + "/");
+    return folder == null ? null : withoutKey(name, file, folder);
   }
 
   Found find(Inode.Directory parent, @Nullable String name, ReadScope scope) throws ErrnoException {
-    long startNanos = timing.nanoTime().getAsLong();
     Found found = cached(parent, name);
     if (found != null || name == null) {
       return Objects.requireNonNull(found);
     }
     VolumeInfo volume = volume(parent.volume());
-    Page old = listings.before(volume, parent.prefix() + name);
-    found = onPage(volume, old, name, startNanos); // The page may have arrived just now.
-    Page.Start start = found == null ? pageToList(volume, parent.prefix(), name, old) : null;
-    if (start != null && !isOverdue()) {
-      found =
-          onPage(volume, soon(listings.renew(volume, start, old, scope), scope), name, startNanos);
-    }
-    return found != null ? found : findAlone(volume, parent, name, scope);
+    return ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope));
   }
 
   /** Returns the volume as it is now. A removed volume leaves stale directories behind. */
@@ -101,141 +105,105 @@ final class Lookups {
     return volume;
   }
 
-  /**
-   * Looks a name up on a page. A key hides the keys below it, as in {@link Children}. Returns null
-   * when the page cannot tell.
-   */
-  private @Nullable Found onPage(
-      VolumeInfo volume, @Nullable Page page, String name, long startNanos) {
-    if (page == null) {
-      return null;
-    }
-    String key = page.start().prefix() + name;
-    Duration valid = listings.remaining(volume, page);
-    if (valid.isZero()
-        || versions.isReplaced(volume, key)
-        || KeyOrder.UTF_8.compare(key, page.start().after()) <= 0) {
-      return null;
-    }
-    Stamp stamp = page.stampOf(key);
-    if (stamp != null || page.indexOf(key + "/") >= 0) {
-      return new Found(new Children.Child(name, stamp), valid);
-    }
-    Duration absence = absence(volume).minusNanos(Math.max(0, startNanos - page.askedNanos()));
-    return page.isFromBucket() && page.reaches(key + "/") && !absence.isNegative()
-        ? new Found(null, absence)
-        : null;
+  /** Returns how long the kernel may keep an answer that is fresh for this time. */
+  Duration forKernel(Duration valid) {
+    return valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
   }
 
-  /**
-   * Returns the page to request; null when a page would not help, or is not worth its request yet.
-   */
-  private Page.@Nullable Start pageToList(
-      VolumeInfo volume, String prefix, String name, @Nullable Page old) {
-    if (listings.lifetime(volume).isZero() || versions.isReplaced(volume, prefix + name)) {
-      return null;
-    }
-    if (old == null) {
-      return new Page.Start(volume.id(), prefix, "");
-    }
-    if (!old.reaches(prefix + name)) {
-      return misses.incrementAndGet() % MISSES_PER_PAGE == 0 ? old.next() : null;
-    }
-    return old.isFromBucket() || listings.remaining(volume, old).isZero() ? old.start() : null;
-  }
-
-  private Found findAlone(VolumeInfo volume, Inode.Directory parent, String name, ReadScope scope)
-      throws ErrnoException {
-    String key = parent.prefix() + name;
-    Page old = listings.before(volume, key);
-    // A known directory stays one until the cluster says otherwise. Its files are checked anyway.
-    boolean isKnownDirectory =
-        inodes.hasDirectory(volume.name(), key + "/")
-            || (old != null && old.indexOf(key) < 0 && old.indexOf(key + "/") >= 0);
-    if (isKnownDirectory && isOverdue()) {
-      return directory(name, ABSENCE);
-    }
-    String path = "/" + volume.name() + "/" + key;
-    Request<Found> request =
-        Request.joined(
-            running,
-            path,
-            path,
-            () ->
-                isKnownDirectory
-                    ? ask(volume, key, name, scope)
-                    : ErrnoException.retrying(scope, () -> ask(volume, key, name, scope)));
-    Found found = soon(request, scope);
-    if (found != null || isKnownDirectory) {
-      return found != null ? found : directory(name, ABSENCE);
-    }
-    if (!request.isDone()) {
-      Thread.ofVirtual().name("look-up").start(() -> hedge(request, volume, key, name, scope));
-    }
-    return request.await(scope.deadlineNanos());
-  }
-
-  /**
-   * Also asks for a listing when the request for a name is slow. When a bucket begins to hang, the
-   * index answers 10 s earlier than an unknown key is refused.
-   */
-  private void hedge(
-      Request<Found> slow, VolumeInfo volume, String key, String name, ReadScope scope) {
-    try {
-      ListPage below = anyBelow(volume, key, scope);
-      if (!below.entries().isEmpty() && below.asOfEpochMillis() != 0) {
-        slow.complete(directory(name, ABSENCE));
-      }
-    } catch (ReadException e) {
-      // The slow request brings its own answer or error.
-    }
-  }
-
+  /** What is known costs no request to the origin, and tells which question is likely enough. */
   private Found ask(VolumeInfo volume, String key, String name, ReadScope scope)
       throws ReadException {
+    String prefix = key + "/";
+    Folders.Found file = known(volume, key, scope);
+    Folders.Found folder = null;
+    if (!exists(file)) {
+      folder = fresh(known(volume, prefix, scope), volume, prefix, scope);
+      if (folder != null && exists(folder)) {
+        return folder(name, keptAsFolder(volume, folder));
+      }
+    }
+    if (file == null || !file.valid().isPositive()) {
+      file = folders.find(volume, key, scope);
+    }
+    if (exists(file)) {
+      return file(volume, key, name, file);
+    }
+    folder = folder != null ? folder : folders.find(volume, prefix, scope);
+    return exists(folder)
+        ? folder(name, keptAsFolder(volume, folder))
+        : withoutKey(name, file, folder);
+  }
+
+  /** With {@code always} nothing that is known can answer, so it is not worth a call. */
+  private Folders.@Nullable Found known(VolumeInfo volume, String name, ReadScope scope)
+      throws ReadException {
+    return volume.freshness().isZero() ? null : folders.findKnown(volume, name, scope);
+  }
+
+  private static Duration keptAsFolder(VolumeInfo volume, Folders.Found folder) {
+    return volume.freshness().compareTo(SHORTEST_FOLDER) < 0 ? SHORTEST_FOLDER : folder.valid();
+  }
+
+  /** Returns a fresh answer for a folder; null if that needs a question and the name was none. */
+  private Folders.@Nullable Found fresh(
+      Folders.@Nullable Found known, VolumeInfo volume, String prefix, ReadScope scope)
+      throws ReadException {
+    if (known != null && known.valid().isPositive()) {
+      return known;
+    }
+    if (!exists(known) && !inodes.hasDirectory(volume.name(), prefix)) {
+      return null;
+    }
+    Folders.Found witness = witness(volume, prefix, scope);
+    return witness != null ? witness : folders.find(volume, prefix, scope);
+  }
+
+  /** Returns the answer for a key below the folder, if that key still exists. */
+  private Folders.@Nullable Found witness(VolumeInfo volume, String prefix, ReadScope scope) {
+    Folder folder = new Folder(volume.name(), prefix);
+    String key = witnesses.getIfPresent(folder);
+    if (key == null) {
+      return null;
+    }
     try {
-      Stamp stamp = Stamp.of(versions.resolve(volume, key, Namespace.Intent.STAT, scope));
-      return new Found(new Children.Child(name, stamp), listings.lifetime(volume));
+      Folders.Found found = folders.find(volume, key, scope);
+      if (exists(found)) {
+        return found;
+      }
     } catch (ReadException e) {
-      boolean isMissing = e.kind() == ReadException.Kind.NOT_FOUND;
-      // In an outage the listing index can show a directory, but not that a name is missing.
-      boolean isOutage =
-          e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED;
-      if ((isMissing || isOutage) && !anyBelow(volume, key, scope).entries().isEmpty()) {
-        return directory(name, listings.lifetime(volume));
-      }
-      if (!isMissing) {
-        throw e;
-      }
-      return new Found(null, absence(volume));
+      // The question for the folder itself brings its own answer or error.
     }
+    witnesses.invalidate(folder);
+    return null;
   }
 
-  private ListPage anyBelow(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
-    return cluster.list(volume, key + "/", ListPage.ANY_NAME, "", 1, scope);
-  }
-
-  /** Waits briefly for a request. Returns null when it fails or is late. */
-  private <T> @Nullable T soon(Request<T> request, ReadScope scope) {
-    T result =
-        request.resultWithin(
-            Duration.ofMillis(Math.min(timing.timeout().toMillis(), scope.remainingMillis() / 3)));
-    if (!request.isDone()) {
-      overdue = request;
+  private Found file(VolumeInfo volume, String key, String name, Folders.Found found) {
+    for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1)) {
+      witnesses.put(new Folder(volume.name(), key.substring(0, slash + 1)), key);
     }
-    return result;
+    ListPage.Entry entry = Objects.requireNonNull(found.entry());
+    return new Found(new Children.Child(name, Stamp.of(entry)), forKernel(found.valid()));
   }
 
-  private boolean isOverdue() {
-    Request<?> request = overdue;
-    return request != null && !request.isDone();
+  private Found withoutKey(String name, Folders.Found key, Folders.Found folder) {
+    return exists(folder)
+        ? folder(name, folder.valid())
+        : nothing(shorter(key.valid(), folder.valid()));
   }
 
-  private Duration absence(VolumeInfo volume) {
-    return Duration.ofNanos(Math.min(ABSENCE.toNanos(), versions.freshnessNanos(volume)));
+  private Found folder(String name, Duration valid) {
+    return new Found(new Children.Child(name, null), forKernel(valid));
   }
 
-  private static Found directory(String name, Duration valid) {
-    return new Found(new Children.Child(name, null), valid);
+  private Found nothing(Duration valid) {
+    return new Found(null, forKernel(shorter(valid, ABSENCE)));
+  }
+
+  private static boolean exists(Folders.@Nullable Found found) {
+    return found != null && found.entry() != null;
+  }
+
+  private static Duration shorter(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
   }
 }

@@ -2,22 +2,17 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.read.ReadException;
 import io.blockring.mount.kernel.Errno;
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A request to the cluster that runs on its own thread, so that several callers can wait for it.
- */
+/** A request to the cluster for which several callers can wait. */
 final class Request<T> {
   private final CompletableFuture<T> result = new CompletableFuture<>();
-  private final long startNanos = System.nanoTime();
   private final String subject;
 
   /**
@@ -27,25 +22,6 @@ final class Request<T> {
     this.subject = subject;
   }
 
-  /** Joins the running request for this key, or starts one. */
-  static <K, T> Request<T> joined(
-      ConcurrentMap<K, Request<T>> running, K key, String subject, Callable<T> work) {
-    Request<T> own = new Request<>(subject);
-    Request<T> other = running.putIfAbsent(key, own);
-    if (other != null) {
-      return other;
-    }
-    own.start(
-        () -> {
-          try {
-            return work.call();
-          } finally {
-            running.remove(key, own);
-          }
-        });
-    return own;
-  }
-
   void start(Callable<T> work) {
     Thread.ofVirtual().name("cluster-request").start(() -> run(work));
   }
@@ -53,19 +29,10 @@ final class Request<T> {
   /** Does the work on the caller's thread. */
   void run(Callable<T> work) {
     try {
-      complete(work.call());
+      result.complete(work.call());
     } catch (Exception | Error e) {
       result.completeExceptionally(e);
     }
-  }
-
-  /** Sets the result, unless there is one already. */
-  void complete(T value) {
-    result.complete(value);
-  }
-
-  boolean isDone() {
-    return result.isDone();
   }
 
   /** Returns the result; null while the request runs, and after a failure. */
@@ -73,13 +40,10 @@ final class Request<T> {
     return result.state() == Future.State.SUCCESS ? result.resultNow() : null;
   }
 
-  /**
-   * Waits until the request is this old at most. Returns null when the request is late or has
-   * failed.
-   */
-  @Nullable T resultWithin(Duration age) {
+  /** Waits for the result. Returns null when the request is late or has failed. */
+  @Nullable T resultBy(long deadlineNanos) {
     try {
-      return await(startNanos + age.toNanos());
+      return await(deadlineNanos);
     } catch (ErrnoException e) {
       return null;
     }

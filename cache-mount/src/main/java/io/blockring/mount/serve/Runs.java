@@ -1,67 +1,141 @@
 package io.blockring.mount.serve;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
-import io.blockring.mount.tree.Page;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
 
 /**
- * Recognises programs that visit the entries of a directory in order, and names the entries to
- * fetch ahead. The threads of one program may overtake each other a little. Safe for many threads.
+ * Recognises programs that visit the names of a folder in order, and says which entries to fetch
+ * ahead. Each run expects the names that follow its last one. The threads of one program may
+ * overtake each other a little. Safe for many threads.
  */
 final class Runs {
   private static final int MAX_RUNS = 32;
   private static final int LONGEST_STEP = 4;
   private static final int SHORTEST_RUN = 3;
 
-  private static final class Run {
-    final Page.Start page;
-    int last;
-    int length = 1;
-    int fetchedUntil;
+  /** After this many visits without a run, reads look shuffled, and few visits begin a run. */
+  private static final int SHUFFLED_AFTER = 64;
 
-    Run(Page.Start page, int first) {
-      this.page = page;
-      this.last = first;
+  private static final int VISITS_PER_TRY = 16;
+
+  /** A run of this length is worth a listing. */
+  private static final int LONG_RUN = 16;
+
+  /** An expected name. The first name of its run has the index 0. */
+  private record Place(Run run, long index, ListPage.Entry entry) {}
+
+  private static final class Run {
+    final VolumeInfo volume;
+    final Deque<Place> places = new ArrayDeque<>();
+    String lastKnownName;
+    String listedAfter = "";
+    long lastKnown;
+    long lastVisited;
+    long lastFetched;
+    long length = 1;
+
+    Run(VolumeInfo volume, String first) {
+      this.volume = volume;
+      this.lastKnownName = first;
     }
   }
 
+  private final Folders folders;
+  private final ListingsAhead listings;
   private final int maxAhead;
-  // The run that grew last is first.
-  private final Deque<Run> runs = new ArrayDeque<>();
 
-  Runs(int maxAhead) {
+  // The run that grew last is last.
+  @GuardedBy("this")
+  private final SequencedSet<Run> runs = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private final Map<String, Place> expected = new HashMap<>();
+
+  @GuardedBy("this")
+  private long strayVisits;
+
+  Runs(Folders folders, ListingsAhead listings, int maxAhead) {
+    this.folders = folders;
+    this.listings = listings;
     this.maxAhead = maxAhead;
   }
 
-  /** Notes a visit. Returns the entries to fetch now; a run names each entry once. */
-  synchronized List<ListPage.Entry> visit(Page page, int index) {
-    for (Run run : runs) {
-      int step = index - run.last;
-      boolean isNear =
-          step > -Math.min(run.length, maxAhead)
-              && (step <= LONGEST_STEP || index < run.fetchedUntil);
-      if (isNear && run.page.equals(page.start())) {
-        return step > 0 ? extend(run, page, index) : List.of();
-      }
+  /**
+   * Notes a visit, without blocking. Returns the entries to fetch now; a run names each entry once.
+   *
+   * @param name a key, or the prefix of a folder
+   */
+  synchronized List<ListPage.Entry> visit(VolumeInfo volume, String name) {
+    Place place = expected.remove(name);
+    if (place != null && place.run().volume.id().equals(volume.id())) {
+      return place.index() > place.run().lastVisited ? extend(place) : List.of();
     }
-    runs.addFirst(new Run(page.start(), index));
-    if (runs.size() > MAX_RUNS) {
-      runs.removeLast();
+    if (++strayVisits <= SHUFFLED_AFTER || strayVisits % VISITS_PER_TRY == 0) {
+      Run run = new Run(volume, name);
+      runs.addLast(run);
+      expect(run, LONGEST_STEP);
+      if (runs.size() > MAX_RUNS) {
+        for (Place old : runs.removeFirst().places) {
+          expected.remove(old.entry().name(), old);
+        }
+      }
     }
     return List.of();
   }
 
-  private List<ListPage.Entry> extend(Run run, Page page, int index) {
-    runs.remove(run);
-    runs.addFirst(run);
-    run.last = index;
+  @GuardedBy("this")
+  private List<ListPage.Entry> extend(Place visited) {
+    Run run = visited.run();
+    runs.addLast(run);
+    run.lastVisited = visited.index();
+    while (run.places.getFirst().index() < run.lastVisited - maxAhead) {
+      Place old = run.places.removeFirst();
+      expected.remove(old.entry().name(), old);
+    }
     if (++run.length < SHORTEST_RUN) {
+      expect(run, run.lastVisited + LONGEST_STEP);
       return List.of();
     }
-    int from = Math.max(run.fetchedUntil, index + 1);
-    run.fetchedUntil = index + 1 + Math.min(maxAhead, 2 * run.length);
-    return page.entries(from, run.fetchedUntil);
+    strayVisits = 0;
+    expect(run, run.lastVisited + Math.min(maxAhead, 2 * run.length));
+    List<ListPage.Entry> ahead = new ArrayList<>();
+    for (Place place : run.places) {
+      if (place.index() > Math.max(run.lastVisited, run.lastFetched)) {
+        ahead.add(place.entry());
+      }
+    }
+    run.lastFetched = run.lastKnown;
+    return ahead;
+  }
+
+  /** Learns the names up to an index. Where the copies end, a long run has the folder listed on. */
+  @GuardedBy("this")
+  private void expect(Run run, long index) {
+    if (run.lastKnown >= index) {
+      return;
+    }
+    int count = (int) (index - run.lastKnown);
+    for (ListPage.Entry entry : folders.following(run.volume, run.lastKnownName, count)) {
+      Place place = new Place(run, ++run.lastKnown, entry);
+      run.places.addLast(place);
+      run.lastKnownName = entry.name();
+      expected.put(entry.name(), place);
+    }
+    String name = run.lastKnownName;
+    if (run.lastKnown < index && run.length >= LONG_RUN && !name.equals(run.listedAfter)) {
+      run.listedAfter = name;
+      String folder = name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
+      listings.start(run.volume, folder, name);
+    }
   }
 }

@@ -81,11 +81,15 @@ final class Window {
     }
   }
 
-  /** Fetches the whole range. A retry continues at the first missing byte. */
+  /**
+   * Fetches the whole range. A retry continues at the first missing byte. When nobody answers and
+   * no byte came, the fetch fails at once, so that the buffer is free while the reader waits.
+   */
   void fetch(Namespace cluster, ReadScope scope) throws ErrnoException {
     Arrival arrival = new Arrival();
     try {
-      ErrnoException.retrying(scope, () -> read(cluster, arrival, scope));
+      ErrnoException.retrying(
+          scope, () -> arrived() > arrival.from, () -> read(cluster, arrival, scope));
       end(null);
     } catch (ErrnoException e) {
       end(e);
@@ -96,8 +100,9 @@ final class Window {
     }
   }
 
-  private TierName read(Namespace cluster, ByteSink arrival, ReadScope scope) throws ReadException {
+  private TierName read(Namespace cluster, Arrival arrival, ReadScope scope) throws ReadException {
     int from = arrived();
+    arrival.from = from;
     try {
       return cluster.read(object, start + from, length - from, arrival, scope);
     } catch (IOException e) {
@@ -166,6 +171,9 @@ final class Window {
 
   /** Takes verified bytes straight into their place. */
   private final class Arrival implements ByteSink {
+    /** Where the current attempt began. */
+    int from;
+
     @Override
     public ByteBuffer claim(int maxBytes) {
       int at = arrived();

@@ -26,6 +26,7 @@ public sealed interface Inode {
       return volume.isEmpty();
     }
 
+    /** The times are 0, because a bucket has none for a prefix. */
     @Override
     public Attributes attributes() {
       return new Attributes(number(volume, prefix), true, 0, 0);

@@ -214,6 +214,17 @@ class BackingFilesTest {
   }
 
   @Test
+  void a_fill_outlasts_an_interruption() throws Exception {
+    OpenObject file = put("f", 12 * BLOCK);
+    cluster.hangAhead = new CountDownLatch(1);
+    assertThat(read(file, 0, BLOCK)).isTrue();
+    cluster.unanswered.set(33);
+    cluster.readFaults.addAll(Collections.nCopies(8, ReadException.Kind.UNAVAILABLE));
+    cluster.hangAhead.countDown();
+    awaitComplete(file);
+  }
+
+  @Test
   void evicts_the_least_recently_used_copy_that_is_not_open() throws Exception {
     List<OpenObject> files = new ArrayList<>();
     for (String key : List.of("open", "used again", "unused")) {

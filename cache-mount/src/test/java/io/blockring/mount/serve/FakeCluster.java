@@ -1,13 +1,13 @@
 package io.blockring.mount.serve;
 
-import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,10 +29,15 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One volume, {@code models}, whose objects have computed bytes; with a script of faults. */
-final class FakeCluster implements Namespace {
+/**
+ * One volume, {@code models}, whose objects have computed bytes; with a script of faults. Its
+ * metadata cache keeps one fact for each name, and the time of each folder's listing.
+ */
+final class FakeCluster implements Namespace, Folders {
   static final int BLOCK = 1 << 20;
   static final VolumeInfo MODELS =
       new VolumeInfo(
@@ -45,8 +50,29 @@ final class FakeCluster implements Namespace {
 
   final Map<String, Stored> objects = new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   final Queue<Fetch> fetches = new ConcurrentLinkedQueue<>();
+  final AtomicLong nanos = new AtomicLong();
+
+  /** Listings that reached the bucket. */
   final AtomicInteger lists = new AtomicInteger();
-  final AtomicInteger opens = new AtomicInteger();
+
+  /** Questions for one name that reached the bucket. */
+  final AtomicInteger checks = new AtomicInteger();
+
+  /** Blocking calls for names and versions. */
+  final AtomicInteger calls = new AtomicInteger();
+
+  final AtomicInteger followings = new AtomicInteger();
+  final Queue<Intent> intents = new ConcurrentLinkedQueue<>();
+
+  /** No node answers this many of the next blocking calls and reads. */
+  final AtomicInteger unanswered = new AtomicInteger();
+
+  private record Fact(ListPage.@Nullable Entry entry, long nanos) {}
+
+  private record Part(ListPage page, long nanos) {}
+
+  private final NavigableMap<String, Fact> facts = new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
+  private final Map<List<String>, Part> parts = new ConcurrentHashMap<>();
 
   /** Thrown by the next reads, one each, after half of their bytes. */
   final Queue<ReadException.Kind> readFaults = new ConcurrentLinkedQueue<>();
@@ -54,10 +80,8 @@ final class FakeCluster implements Namespace {
   /** The bucket refuses its key. */
   volatile boolean isDenied;
 
-  /** The bucket is away: no key is called missing, and listings need {@link #hasIndex}. */
-  volatile boolean isOutage;
-
-  volatile boolean hasIndex;
+  /** False for a writable volume, where only blocking calls answer. */
+  volatile boolean hasCopies = true;
 
   /** While it is not zero, reads wait for it. */
   volatile CountDownLatch hang = new CountDownLatch(0);
@@ -68,16 +92,7 @@ final class FakeCluster implements Namespace {
   /** Text that a key's bytes begin with. */
   final Map<String, String> heads = new ConcurrentHashMap<>();
 
-  volatile CountDownLatch listsHang = new CountDownLatch(0);
-  volatile CountDownLatch opensHang = new CountDownLatch(0);
   volatile Duration freshness = Duration.ZERO;
-  volatile Identity.Kind identities = Identity.Kind.ETAG;
-  final Queue<String> lastKnown = new ConcurrentLinkedQueue<>();
-
-  @Override
-  public void noteLastKnown(OpenObject object, long asOfNanos) {
-    lastKnown.add(object.name().key());
-  }
 
   void put(String key, long size, String etag) {
     objects.put(key, new Stored(size, '"' + etag + '"'));
@@ -101,29 +116,29 @@ final class FakeCluster implements Namespace {
   @Override
   public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
-    opens.incrementAndGet();
-    await(opensHang, scope);
+    intents.add(intent);
+    ListPage.Entry entry = find(volume, key, scope).entry();
     if (isDenied) {
       throw new ReadException(ReadException.Kind.DENIED, key + ": scripted");
     }
-    Stored stored = objects.get(key);
-    if (stored == null) {
-      throw new ReadException(
-          isOutage ? ReadException.Kind.UNAVAILABLE : ReadException.Kind.NOT_FOUND,
-          key + ": no such key");
+    if (entry == null) {
+      throw new ReadException(ReadException.Kind.NOT_FOUND, key + ": no such key");
     }
-    ObjectName name = new ObjectName(volume.id(), key);
-    Version version =
-        stored.etag().startsWith("W/")
-            ? null
-            : new Version(name, new Identity(identities, stored.etag()), stored.size(), BLOCK);
-    return new OpenObject(volume, name, version, stored.size(), 1_000, stored.etag(), Map.of(), "");
+    return object(volume, entry);
+  }
+
+  private static OpenObject object(VolumeInfo volume, ListPage.Entry entry) {
+    return OpenObject.of(
+        volume,
+        new ObjectName(volume.id(), entry.name()),
+        new ObjectMetadata(entry.identity(), entry.size(), 1_000, entry.etag(), ""));
   }
 
   @Override
   public TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
       throws ReadException, IOException {
     fetches.add(new Fetch(offset, length, scope.trafficClass()));
+    answer();
     await(hang, scope);
     if (scope.trafficClass() == TrafficClass.READ_AHEAD) {
       await(hangAhead, scope);
@@ -131,6 +146,7 @@ final class FakeCluster implements Namespace {
     String head = heads.getOrDefault(object.name().key(), "");
     Stored now = objects.get(object.name().key());
     if (now == null || !now.etag().equals(object.etag())) {
+      check(object.name().key());
       throw new ReadException(ReadException.Kind.CHANGED, object.name() + " is gone");
     }
     ReadException.Kind fault = readFaults.poll();
@@ -168,29 +184,119 @@ final class FakeCluster implements Namespace {
       String delimiter,
       String startAfter,
       int maxKeys,
-      ReadScope scope)
+      ReadScope scope) {
+    throw new UnsupportedOperationException("a mount lists folders");
+  }
+
+  @Override
+  public @Nullable Found findNonBlocking(VolumeInfo volume, String name) {
+    Found found = known(name);
+    return hasCopies && found != null && found.valid().isPositive() ? found : null;
+  }
+
+  @Override
+  public @Nullable Found findKnown(VolumeInfo volume, String name, ReadScope scope)
       throws ReadException {
-    lists.incrementAndGet();
-    await(listsHang, scope);
-    if (isOutage && !hasIndex) {
-      throw new ReadException(ReadException.Kind.UNAVAILABLE, "no index");
+    call();
+    return known(name);
+  }
+
+  @Override
+  public Found find(VolumeInfo volume, String name, ReadScope scope) throws ReadException {
+    call();
+    Found found = known(name);
+    return found != null && found.valid().isPositive() ? found : check(name);
+  }
+
+  @Override
+  public @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
+    Found found = findNonBlocking(volume, key);
+    ListPage.Entry entry = found == null ? null : found.entry();
+    return entry == null ? null : object(volume, entry);
+  }
+
+  @Override
+  public synchronized Listing listFolder(
+      VolumeInfo volume, String folder, String startAfter, ReadScope scope) throws ReadException {
+    call();
+    Part part = parts.get(List.of(folder, startAfter));
+    if (part == null || valid(part.nanos()).isZero()) {
+      lists.incrementAndGet();
+      part = new Part(inBucket(folder, startAfter), nanos.get());
+      parts.put(List.of(folder, startAfter), part);
+      part.page().entries().forEach(entry -> facts.put(entry.name(), new Fact(entry, nanos.get())));
     }
+    return new Listing(part.page(), valid(part.nanos()));
+  }
+
+  @Override
+  public List<ListPage.Entry> following(VolumeInfo volume, String name, int count) {
+    followings.incrementAndGet();
+    return facts.tailMap(name, false).values().stream()
+        .flatMap(fact -> Stream.ofNullable(fact.entry()))
+        .filter(entry -> hasCopies && folderOf(entry.name()).equals(folderOf(name)))
+        .limit(count)
+        .toList();
+  }
+
+  private void call() throws ReadException {
+    calls.incrementAndGet();
+    answer();
+  }
+
+  private void answer() throws ReadException {
+    if (unanswered.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, "no node answered");
+    }
+  }
+
+  private @Nullable Found known(String name) {
+    Fact fact = facts.get(name);
+    if (fact != null) {
+      return new Found(fact.entry(), valid(fact.nanos()));
+    }
+    Part whole = parts.get(List.of(folderOf(name), ""));
+    return whole != null && whole.page().isLast() ? new Found(null, valid(whole.nanos())) : null;
+  }
+
+  private Found check(String name) {
+    checks.incrementAndGet();
+    Stored stored = objects.get(name);
+    boolean isFolder = name.endsWith("/") && !inBucket(name, "").entries().isEmpty();
+    ListPage.Entry entry = isFolder || stored != null ? entry(name, stored) : null;
+    facts.put(name, new Fact(entry, nanos.get()));
+    return new Found(entry, freshness);
+  }
+
+  private Duration valid(long askedNanos) {
+    return Duration.ofNanos(Math.max(0, freshness.toNanos() - (nanos.get() - askedNanos)));
+  }
+
+  private ListPage inBucket(String folder, String startAfter) {
     List<ListPage.Entry> entries = new ArrayList<>();
+    String last = startAfter;
     for (Map.Entry<String, Stored> object : objects.entrySet()) {
       String key = object.getKey();
-      int slash = delimiter.isEmpty() ? -1 : key.indexOf('/', prefix.length());
+      int slash = key.indexOf('/', folder.length());
       String name = slash < 0 ? key : key.substring(0, slash + 1);
-      boolean isNew =
-          entries.isEmpty() || !Objects.requireNonNull(entries.getLast()).name().equals(name);
-      boolean isAfter = startAfter.isEmpty() || KeyOrder.UTF_8.compare(name, startAfter) > 0;
-      if (key.startsWith(prefix) && isNew && isAfter) {
-        if (entries.size() == maxKeys) {
-          return new ListPage(entries, entries.getLast().name(), isOutage ? 1 : 0);
+      if (key.startsWith(folder) && KeyOrder.UTF_8.compare(name, last) > 0) {
+        if (entries.size() == 1_000) {
+          return new ListPage(entries, last);
         }
-        Stored stored = object.getValue();
-        entries.add(new ListPage.Entry(name, slash >= 0, stored.size(), stored.etag(), 1_234));
+        entries.add(entry(name, slash < 0 ? object.getValue() : null));
+        last = name;
       }
     }
-    return new ListPage(entries, "", isOutage ? 1 : 0);
+    return new ListPage(entries, "");
+  }
+
+  private static ListPage.Entry entry(String name, @Nullable Stored stored) {
+    return stored == null
+        ? new ListPage.Entry(name, true, 0, "", 0)
+        : new ListPage.Entry(name, false, stored.size(), stored.etag(), 1_234);
+  }
+
+  private static String folderOf(String name) {
+    return name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
   }
 }

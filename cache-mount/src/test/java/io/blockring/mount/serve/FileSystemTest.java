@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -69,6 +69,7 @@ class FileSystemTest {
 
   @Test
   void a_directory_of_many_pages_gives_each_name_once_from_any_cookie() throws Exception {
+    cluster.freshness = Duration.ofSeconds(30);
     List<String> expected = new ArrayList<>(List.of(".", ".."));
     for (int i = 0; i < 2_300; i++) {
       cluster.put("d/%05d".formatted(i), 1, "1");
@@ -81,9 +82,9 @@ class FileSystemTest {
       assertThat(names(directory, handle, 1_500, isWithEntries))
           .isEqualTo(expected.subList(1_500, expected.size()));
     }
-    int asked = cluster.lists.get() + cluster.opens.get();
+    int asked = cluster.lists.get() + cluster.checks.get();
     assertThat(kernel.lookUp(directory, "00017").inode()).isPositive();
-    assertThat(cluster.lists.get() + cluster.opens.get()).as("remembered").isEqualTo(asked);
+    assertThat(cluster.lists.get() + cluster.checks.get()).as("remembered").isEqualTo(asked);
   }
 
   private List<String> names(long inode, long handle, long cookie, boolean isWithEntries)
@@ -183,10 +184,10 @@ class FileSystemTest {
 
   @Test
   void an_overwritten_file_is_stale_until_it_is_looked_up_again() throws Exception {
-    cluster.put("f", 10_000, "1");
+    cluster.put("f", 200_000, "1");
     long old = kernel.lookUp(ROOT, "f").inode();
     long oldHandle = kernel.open(old).handle();
-    cluster.put("f", 10_000, "2");
+    cluster.put("f", 200_000, "2");
     assertThat(kernel.open(old).errno()).isEqualTo(Errno.ESTALE);
     assertThat(kernel.read(oldHandle, 0, 4_096).errno()).isEqualTo(Errno.ESTALE);
     long fresh = kernel.lookUp(ROOT, "f").inode();
@@ -211,6 +212,7 @@ class FileSystemTest {
 
   @Test
   void a_listing_that_proves_old_is_not_believed_any_more() throws Exception {
+    cluster.freshness = Duration.ofSeconds(30);
     cluster.put("d/f", 10, "1");
     long directory = kernel.lookUp(ROOT, "d").inode();
     long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(directory))).handle();
@@ -224,7 +226,7 @@ class FileSystemTest {
   @Test
   void a_cluster_that_hangs_is_an_error_at_the_deadline() throws Exception {
     restart(Duration.ofSeconds(2), process -> false);
-    cluster.put("f", 10_000, "1");
+    cluster.put("f", 200_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);
     assertThat(kernel.read(handle, 0, 4_096).errno()).isEqualTo(Errno.EIO);
@@ -234,7 +236,7 @@ class FileSystemTest {
   void a_read_is_broken_off_for_who_dies_and_for_nobody_else() throws Exception {
     AtomicBoolean isDying = new AtomicBoolean();
     restart(Duration.ofSeconds(20), process -> process == ScriptedKernel.PROCESS && isDying.get());
-    cluster.put("f", 10_000, "1");
+    cluster.put("f", 200_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);
     FuseRequest first = new FuseRequest.Read(kernel.header(0), handle, 0, 100);
@@ -273,31 +275,46 @@ class FileSystemTest {
   }
 
   @Test
-  void in_an_outage_known_directories_lead_to_their_files_and_nothing_is_called_missing()
-      throws Exception {
-    cluster.put("seen/f", 5, "1");
-    AtomicLong nanos = new AtomicLong();
-    kernel.end();
-    kernel = new ScriptedKernel(cluster, new Timing(nanos::get, Duration.ofMinutes(1)));
-    long seen = kernel.lookUp(ROOT, "seen").inode();
-    cluster.put("unseen/f", 5, "1");
-    nanos.set(Duration.ofHours(1).toNanos());
-    cluster.isOutage = true;
-    assertThat(kernel.lookUp(ROOT, "seen").inode()).isEqualTo(seen);
-    assertThat(kernel.open(kernel.lookUp(seen, "f").inode()).errno()).isZero();
-    assertThat(kernel.lookUp(ROOT, "unseen").errno()).isEqualTo(Errno.EIO);
-    assertThat(readDirectory(seen).errno()).isEqualTo(Errno.EIO);
+  void look_ups_opens_and_reads_wait_until_a_node_answers() throws Exception {
+    cluster.put("small", 100, "1");
+    cluster.put("large", FakeCluster.BLOCK, "1");
+    cluster.unanswered.set(4);
+    long large = kernel.find("large");
+    cluster.unanswered.set(4);
+    long handle = kernel.open(large).handle();
+    cluster.unanswered.set(4);
+    assertBytes(kernel.read(handle, 0, 100).bytes(), "1", 0, 100);
+    cluster.unanswered.set(4);
+    assertThat(kernel.list(ROOT)).isZero();
 
-    cluster.hasIndex = true;
-    assertThat(kernel.lookUp(ROOT, "unseen").inode()).isPositive();
-    assertThat(readDirectory(seen).errno()).isZero();
-    cluster.put("seen/newer-than-the-index", 5, "1");
-    assertThat(kernel.lookUp(seen, "newer-than-the-index").inode()).isPositive();
-    assertThat(kernel.lookUp(seen, "missing").errno()).isEqualTo(Errno.EIO);
+    cluster.fetches.clear();
+    cluster.readFaults.addAll(Collections.nCopies(4, ReadException.Kind.UNAVAILABLE));
+    long small = openFile("small");
+    assertThat(cluster.fetches).as("the open has fetched the bytes").hasSize(5);
+    assertBytes(kernel.read(small, 0, 100).bytes(), "1", 0, 100);
   }
 
-  private ScriptedKernel.Answer readDirectory(long inode) throws InterruptedException {
-    long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(inode))).handle();
-    return kernel.ask(new FuseRequest.ReadDirectory(kernel.header(inode), handle, 0, 4_096, true));
+  @Test
+  void a_cluster_that_stays_away_is_an_error_and_never_a_missing_name() throws Exception {
+    restart(Duration.ofSeconds(1), process -> false);
+    cluster.unanswered.set(Integer.MAX_VALUE);
+    assertThat(kernel.lookUp(ROOT, "f").errno()).isEqualTo(Errno.EIO);
+  }
+
+  @Test
+  void a_killed_program_leaves_while_more_requests_wait_than_may_work() throws Exception {
+    restart(Duration.ofMinutes(1), process -> true);
+    cluster.unanswered.set(Integer.MAX_VALUE);
+    try {
+      for (int i = 0; i < 600; i++) {
+        kernel.send(new FuseRequest.Lookup(kernel.header(ROOT), "f"));
+      }
+      FuseRequest last = new FuseRequest.Lookup(kernel.header(ROOT), "f");
+      kernel.send(last);
+      kernel.send(new FuseRequest.Interrupt(kernel.header(0), last.header().unique()));
+      assertThat(kernel.await(last).errno()).isEqualTo(Errno.EINTR);
+    } finally {
+      cluster.unanswered.set(0);
+    }
   }
 }

@@ -4,19 +4,19 @@ import static io.blockring.mount.tree.InodeTable.ROOT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.names.Identity;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,168 +25,186 @@ import org.junit.jupiter.api.Test;
  */
 class NamesTest {
   private final FakeCluster cluster = new FakeCluster();
-  private final AtomicLong nanos = new AtomicLong();
-  private ScriptedKernel kernel = start(Duration.ofMinutes(1));
+  private ScriptedKernel kernel = ScriptedKernel.with(cluster, null, null);
 
-  private ScriptedKernel start(Duration timeout) {
+  @BeforeEach
+  void start() {
     cluster.freshness = Duration.ofSeconds(30);
-    return new ScriptedKernel(cluster, new Timing(nanos::get, timeout));
   }
 
   @AfterEach
   void end() throws Exception {
-    cluster.listsHang.countDown();
-    cluster.opensHang.countDown();
     kernel.end();
   }
 
   @Test
-  void a_path_costs_one_list_per_folder_for_as_long_as_the_mounts_freshness() throws Exception {
+  void with_always_a_look_up_is_one_call_and_the_kernel_keeps_only_folders() throws Exception {
+    cluster.freshness = Duration.ZERO;
+    cluster.put("d/f", 100, "1");
+    long folder = find("d");
+    cluster.calls.set(0);
+
+    assertThat(kernel.lookUp(folder, "f").bytes().getLong(16))
+        .as("seconds for the kernel")
+        .isZero();
+    assertThat(kernel.lookUp(ROOT, "d").bytes().getLong(16)).as("seconds for the kernel").isOne();
+
+    assertThat(cluster.calls).hasValue(2);
+  }
+
+  @Test
+  void one_key_under_five_folders_costs_one_request_each_minute() throws Exception {
     cluster.put("a/b/c/d/e/f", 100, "1");
     read("a/b/c/d/e/f", "1");
-    assertRequests(6, 1, 1);
-    pass(29);
-    assertThat(kernel.open(find("a/b/c/d/e/f")).errno()).isZero();
-    assertThat(kernel.lookUp(ROOT, "a").bytes().getLong(16)).as("seconds for the kernel").isOne();
-    assertRequests(0, 0, 0);
-    pass(1);
-    cluster.put("a/b/c/d/e/f", 100, "2");
-    read("a/b/c/d/e/f", "2");
-    assertRequests(6, 0, 1);
+    assertRequests(0, 11, 1);
+    for (int minute = 0; minute < 3; minute++) {
+      pass(60);
+      assertThat(kernel.open(find("a/b/c/d/e/f")).errno()).isZero();
+      assertRequests(0, 1, 0);
+    }
   }
 
   @Test
-  void sixteen_look_ups_in_one_directory_share_one_list() throws Exception {
-    put(16);
-    cluster.listsHang = new CountDownLatch(1);
-    List<FuseRequest> asked = new ArrayList<>();
-    for (int i = 0; i < 16; i++) {
-      asked.add(new FuseRequest.Lookup(kernel.header(ROOT), name(i)));
-      kernel.send(asked.getLast());
-    }
-    kernel.ask(new FuseRequest.StatFs(kernel.header(ROOT))); // All look-ups have missed the cache.
-    cluster.listsHang.countDown();
-    for (FuseRequest one : asked) {
-      assertThat(kernel.await(one).inode()).isPositive();
-    }
-    assertRequests(1, 0, 0);
-  }
-
-  @Test
-  void missing_names_share_a_list_and_appear_after_a_second() throws Exception {
-    assertThat(List.of(find("a"), find("b"), find("c"))).containsOnly(0L);
-    assertRequests(1, 0, 0);
-    cluster.put("a", 1, "1");
-    pass(2);
-    assertThat(find("a")).isPositive();
-  }
-
-  @Test
-  void a_large_directory_is_listed_only_as_far_as_look_ups_pay_for_it() throws Exception {
-    put(3_000);
-    find(name(2_999));
-    assertRequests(1, 1, 0);
-    for (int i = 2_000; i < 2_200; i++) {
-      assertThat(find(name(i))).isPositive();
-    }
-    assertRequests(2, 23, 0);
+  void a_folder_outlives_its_witness_and_goes_with_its_last_key() throws Exception {
+    cluster.put("d/f", 100, "1");
+    cluster.put("d/g", 100, "1");
+    find("d/f");
+    cluster.objects.remove("d/f");
     pass(30);
-    find(name(2_500));
-    assertRequests(1, 0, 0);
+    assertThat(find("d/g")).isPositive();
+    cluster.objects.remove("d/g");
+    pass(30);
+    assertThat(find("d")).isZero();
   }
 
   @Test
-  void a_directory_on_the_page_after_its_name_is_found() throws Exception {
-    put(999);
-    cluster.put("z.txt", 1, "1");
-    cluster.put("z/f", 1, "1");
-    read("z/f", "1");
+  void a_known_folder_stays_one_until_the_key_of_its_name_is_known() throws Exception {
+    cluster.put("d/f", 100, "1");
+    long folder = find("d");
+    cluster.put("d", 100, "2");
+    pass(30);
+    assertThat(find("d")).isEqualTo(folder);
+    kernel.list(ROOT);
+    read("d", "2");
+    pass(30);
+    read("d", "2");
+  }
+
+  @Test
+  void the_kernel_keeps_a_name_while_it_is_fresh_but_a_minute_at_most() throws Exception {
+    cluster.put("f", 1, "1");
+    assertThat(secondsForKernel("f")).isEqualTo(30);
+    assertThat(secondsForKernel("missing")).isOne();
+    pass(28);
+    assertThat(secondsForKernel("f")).isEqualTo(2);
+    cluster.freshness = Duration.ofHours(1);
+    assertThat(secondsForKernel("f")).isEqualTo(60);
+    kernel.end();
+    kernel = ScriptedKernel.with(cluster, Duration.ofSeconds(7), null);
+    assertThat(secondsForKernel("f")).isEqualTo(7);
+    cluster.freshness = Duration.ZERO;
+    assertThat(List.of(secondsForKernel("f"), secondsForKernel("missing"))).containsOnly(0L);
+  }
+
+  @Test
+  void a_warm_file_costs_no_call_with_copies_and_two_without() throws Exception {
+    put(2);
+    kernel.list(ROOT);
+    cluster.calls.set(0);
+    read(name(0), "e0");
+    assertThat(find("missing")).isZero();
+    assertThat(cluster.calls).hasValue(0);
+    cluster.hasCopies = false;
+    read(name(1), "e1");
+    assertThat(cluster.calls).hasValue(2);
+    assertRequests(1, 0, 2);
+  }
+
+  @Test
+  void only_a_large_file_is_opened_to_bind() throws Exception {
+    cluster.hasCopies = false;
+    cluster.put("small", 128 << 10, "1");
+    cluster.put("large", (128 << 10) + 1, "1");
+    kernel.open(find("small"));
+    kernel.open(find("large"));
+    assertThat(cluster.intents).containsExactly(Namespace.Intent.READ, Namespace.Intent.BIND);
   }
 
   @Test
   void files_that_are_read_in_order_are_fetched_ahead_and_each_once() throws Exception {
     put(100);
+    kernel.list(ROOT);
     for (int i = 0; i < 100; i++) {
       read(name(i), "e" + i);
     }
     assertThat(cluster.fetches)
+        .hasSize(100)
         .filteredOn(f -> f.trafficClass() == TrafficClass.READ_AHEAD)
         .hasSize(97);
-    assertRequests(1, 1, 100);
   }
 
   @Test
-  void scattered_files_cost_one_request_each() throws Exception {
-    put(100);
-    for (int i : new int[] {50, 7, 90, 31, 70}) {
+  void a_long_run_has_its_folder_listed_on_where_the_copies_end() throws Exception {
+    put(1_100);
+    cluster.listFolder(FakeCluster.MODELS, "", "", ReadScope.forReader(1_000));
+    for (int i = 950; i < 990; i++) {
       read(name(i), "e" + i);
     }
-    assertRequests(1, 1, 5);
+    await(() -> cluster.findNonBlocking(FakeCluster.MODELS, name(1_099)) != null);
+    for (int i = 990; i < 1_100; i++) {
+      read(name(i), "e" + i);
+    }
+    assertThat(cluster.fetches).filteredOn(f -> f.trafficClass() == TrafficClass.READ).hasSize(3);
+  }
+
+  @Test
+  void shuffled_files_cost_one_fetch_each_and_few_looks_at_their_neighbours() throws Exception {
+    put(3_000);
+    kernel.list(ROOT);
+    for (int i = 2_999; i >= 1_000; i -= 5) {
+      read(name(i), "e" + i);
+    }
+    assertThat(cluster.fetches).hasSize(400);
+    assertThat(cluster.followings).hasValueLessThan(100);
+    for (int i = 0; i < 30; i++) {
+      read(name(i), "e" + i);
+    }
+    assertThat(cluster.fetches).anyMatch(f -> f.trafficClass() == TrafficClass.READ_AHEAD);
   }
 
   @Test
   void a_listed_version_that_is_gone_fails_the_open_and_not_the_read() throws Exception {
     put(2);
-    read(name(0), "e0");
+    kernel.list(ROOT);
     cluster.put(name(1), 100, "new");
     assertThat(kernel.open(find(name(1))).errno()).isEqualTo(Errno.ESTALE);
     read(name(1), "new");
   }
 
   @Test
-  void a_bucket_that_lists_but_denies_reading_stops_opens_within_a_minute() throws Exception {
+  void an_open_directory_does_not_bring_a_replaced_version_back() throws Exception {
     put(2);
-    read(name(0), "e0");
-    cluster.isDenied = true;
-    pass(60);
-    assertThat(kernel.open(find(name(0))).errno()).isEqualTo(Errno.EACCES);
-    assertThat(kernel.open(find(name(1))).errno()).isEqualTo(Errno.EACCES);
+    kernel.ask(new FuseRequest.ReadDirectory(kernel.header(ROOT), 7, 0, 4_096, true));
+    cluster.put(name(0), 100, "new");
+    kernel.open(find(name(0)));
+    read(name(0), "new");
+    ByteBuffer names =
+        kernel.ask(new FuseRequest.ReadDirectory(kernel.header(ROOT), 7, 2, 4_096, true)).bytes();
+    assertThat(names.getLong(0)).as("the inode of the replaced file").isZero();
+    assertThat(names.getLong(160)).as("the inode of the other file").isEqualTo(find(name(1)));
   }
 
   @Test
-  void version_ids_come_from_the_resolver() throws Exception {
-    cluster.identities = Identity.Kind.VERSION_ID;
-    put(2);
-    read(name(0), "e0");
-    read(name(1), "e1");
-    assertRequests(1, 2, 2);
-  }
-
-  @Test
-  void in_an_outage_the_resolver_learns_what_the_listing_said() throws Exception {
-    put(2);
-    read(name(0), "e0");
-    read(name(1), "e1");
-    pass(100);
-    cluster.isOutage = true;
-    read(name(1), "e1");
-    assertThat(cluster.lastKnown).containsOnly(name(1));
-  }
-
-  @Test
-  void the_index_shows_a_new_directory_while_the_request_for_its_key_hangs() throws Exception {
-    kernel.end();
-    kernel = start(Duration.ofMillis(10));
-    put(1_001);
-    cluster.put("a/f", 1, "1");
-    cluster.put("z/f", 1, "1");
-    cluster.isOutage = true;
-    cluster.hasIndex = true;
-    cluster.opensHang = new CountDownLatch(1);
-    assertThat(find("a")).isPositive();
-    assertThat(find("z")).as("beyond the first page").isPositive();
-  }
-
-  @Test
-  void a_walk_lists_each_directory_once_and_its_look_ups_cost_nothing() throws Exception {
+  void a_walk_has_the_next_folders_listed_ahead() throws Exception {
     for (int i = 0; i < 20; i++) {
       cluster.put(name(i) + "/f", 1, "1");
     }
-    for (int i = 0; i < 20; i++) {
-      kernel.ask(new FuseRequest.ReadDirectory(kernel.header(find(name(i))), i, 0, 4_096, true));
-      assertThat(find(name(i) + "/f")).isPositive();
+    kernel.list(ROOT);
+    for (int i = 0; i < 3; i++) {
+      kernel.list(find(name(i)));
     }
-    assertRequests(21, 0, 0);
+    await(() -> cluster.findNonBlocking(FakeCluster.MODELS, name(8) + "/f") != null);
+    assertThat(cluster.checks).hasValue(0);
   }
 
   @Test
@@ -212,15 +230,23 @@ class NamesTest {
   }
 
   private void pass(int seconds) {
-    nanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
+    cluster.nanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
   }
 
   private long find(String path) throws InterruptedException {
-    long inode = ROOT;
-    for (String name : path.split("/", -1)) {
-      inode = kernel.lookUp(inode, name).inode();
+    return kernel.find(path);
+  }
+
+  private long secondsForKernel(String name) throws InterruptedException {
+    return kernel.lookUp(ROOT, name).bytes().getLong(16);
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime() - deadline).as("nanoseconds after the deadline").isNegative();
+      Thread.sleep(5);
     }
-    return inode;
   }
 
   private void read(String path, String etag) throws InterruptedException {
@@ -232,12 +258,13 @@ class NamesTest {
     }
   }
 
-  /** Counts since the last call. */
-  private void assertRequests(int lists, int opens, int reads) {
+  /** Counts the requests to the bucket, and the fetches, since the last call. */
+  private void assertRequests(int lists, int checks, int reads) {
     assertThat(
-            List.of(cluster.lists.getAndSet(0), cluster.opens.getAndSet(0), cluster.fetches.size()))
-        .as("lists, opens, reads")
-        .containsExactly(lists, opens, reads);
+            List.of(
+                cluster.lists.getAndSet(0), cluster.checks.getAndSet(0), cluster.fetches.size()))
+        .as("lists, checks, reads")
+        .containsExactly(lists, checks, reads);
     cluster.fetches.clear();
   }
 }

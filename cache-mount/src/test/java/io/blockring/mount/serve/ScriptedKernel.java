@@ -4,9 +4,11 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
 import io.blockring.mount.kernel.Ownership;
+import io.blockring.mount.tree.InodeTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -45,21 +47,33 @@ final class ScriptedKernel implements KernelChannel {
   private final KernelSession session;
 
   ScriptedKernel(FakeCluster cluster, Duration deadline, IntPredicate isDying) {
-    this(cluster, deadline, isDying, new Timing(() -> 0, Duration.ofMinutes(1)));
+    this(cluster, deadline, isDying, null, null);
   }
 
-  ScriptedKernel(FakeCluster cluster, Timing timing) {
-    this(cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, timing);
+  static ScriptedKernel with(
+      FakeCluster cluster, @Nullable Duration freshness, @Nullable Path state) {
+    return new ScriptedKernel(
+        cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, freshness, state);
   }
 
   private ScriptedKernel(
-      FakeCluster cluster, Duration deadline, IntPredicate isDying, Timing timing) {
+      FakeCluster cluster,
+      Duration deadline,
+      IntPredicate isDying,
+      @Nullable Duration freshness,
+      @Nullable Path state) {
     FileSystem.Options settings =
         new FileSystem.Options(
-            "models", "", deadline, null, 64L << 20, 4L << 20, new Ownership(0, 0, 0444), null);
-    this.session =
-        KernelSession.start(
-            new FileSystem(cluster, settings, null, timing), List.of(this), isDying);
+            "models",
+            "",
+            deadline,
+            freshness,
+            64L << 20,
+            4L << 20,
+            new Ownership(0, 0, 0444),
+            state);
+    FileSystem files = new FileSystem(cluster, cluster, settings, null, cluster.nanos::get);
+    this.session = KernelSession.start(files, List.of(this), isDying);
   }
 
   ScriptedKernel(FakeCluster cluster) {
@@ -93,6 +107,22 @@ final class ScriptedKernel implements KernelChannel {
 
   Answer lookUp(long parent, String name) throws InterruptedException {
     return ask(new FuseRequest.Lookup(header(parent), name));
+  }
+
+  /** Returns the inode of a path; 0 when its last name is missing. */
+  long find(String path) throws InterruptedException {
+    long inode = InodeTable.ROOT;
+    for (String name : path.split("/", -1)) {
+      inode = lookUp(inode, name).inode();
+    }
+    return inode;
+  }
+
+  /** Reads a directory to its end, and returns the first error; 0 when there is none. */
+  int list(long inode) throws InterruptedException {
+    long handle = ask(new FuseRequest.OpenDirectory(header(inode))).handle();
+    return ask(new FuseRequest.ReadDirectory(header(inode), handle, 1_000_000, 4_096, false))
+        .errno();
   }
 
   Answer open(long inode) throws InterruptedException {

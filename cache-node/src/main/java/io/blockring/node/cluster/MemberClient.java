@@ -7,7 +7,6 @@ import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Version;
-import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.BlockOffer;
@@ -18,25 +17,25 @@ import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.ExamineRequest;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
-import io.blockring.wire.v1.ForgetKnownRequest;
+import io.blockring.wire.v1.FirstReply;
+import io.blockring.wire.v1.FirstRequest;
 import io.blockring.wire.v1.GateRequest;
-import io.blockring.wire.v1.IndexPartRequest;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
-import io.blockring.wire.v1.ListingGrpc;
+import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.ObjectList;
+import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.OfferedBlock;
+import io.blockring.wire.v1.PageChanges;
+import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
-import io.blockring.wire.v1.VersionOffer;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WriteMark;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -46,14 +45,12 @@ import org.roaringbitmap.RoaringBitmap;
 
 /** Adds the calls that only members make to those that every reader makes on a control port. */
 public final class MemberClient extends ControlClient {
-  private static final int PART_BYTES = 1 << 20;
-
   public MemberClient(PeerCredentials credentials) {
     super(credentials);
   }
 
   /**
-   * @param silence how long a node that was asked to open may show no keep-alive
+   * @param silence how long a node that was asked for pages may show no keep-alive
    */
   public MemberClient(PeerCredentials credentials, Duration silence) {
     super(credentials, silence);
@@ -137,7 +134,7 @@ public final class MemberClient extends ControlClient {
   }
 
   /**
-   * Brings objects of one block in on the node that resolves their keys.
+   * Brings objects of one block in on their owner.
    *
    * @param listed the versions that a listing named
    * @return one result for each version, in their order
@@ -157,7 +154,7 @@ public final class MemberClient extends ControlClient {
   }
 
   /**
-   * Makes a node forget versions: their blocks, and that they are current.
+   * Makes a node forget the blocks of versions.
    *
    * @return the blocks and bytes that the node had
    */
@@ -165,25 +162,6 @@ public final class MemberClient extends ControlClient {
       throws ControlException {
     ObjectList request = objectList(versions, scope);
     return callBlocks(node, remaining(scope), stub -> stub.purgeVersions(request));
-  }
-
-  /**
-   * Makes a node forget which versions are current, and returns the versions that it forgot.
-   *
-   * @param prefix what their keys begin with
-   * @param age the minimum age of the knowledge to forget
-   * @return a batch of versions; empty when there are no more
-   */
-  public List<Version> forgetKnown(
-      ControlAddress node, VolumeId volume, String prefix, Duration age, ReadScope scope)
-      throws ControlException {
-    ForgetKnownRequest request =
-        ForgetKnownRequest.newBuilder()
-            .setVolumeId(volume.toString())
-            .setPrefix(prefix)
-            .setAgeMillis(age.toMillis())
-            .build();
-    return ControlWire.versions(call(node, remaining(scope), stub -> stub.forgetKnown(request)));
   }
 
   /**
@@ -208,26 +186,31 @@ public final class MemberClient extends ControlClient {
     return answer;
   }
 
-  /**
-   * Sends the known versions of keys to their new resolver.
-   *
-   * @param versions the versions, in the format that nodes keep over restarts
-   */
-  public void offerVersions(
-      ControlAddress node, String fromMember, byte[] versions, Duration deadline)
+  /** Gives pages to one of their owners, and returns what they have changed there. */
+  public PageChanges offerPages(ControlAddress node, PageOffer offer, ReadScope scope)
       throws ControlException {
-    VersionOffer offer =
-        VersionOffer.newBuilder()
-            .setFromMember(fromMember)
-            .setVersions(ByteString.copyFrom(versions))
+    return this.<OfferReply>callWatched(
+            node, scope, (stub, reply) -> stub.offerPages(offer, reply), OfferReply::getIsWorking)
+        .getChanges();
+  }
+
+  /** Has the owner of a key's block 0 ask the origin about the key. */
+  public FirstReply fetchFirst(ControlAddress node, FirstRequest.Builder request, ReadScope scope)
+      throws ControlException {
+    FirstRequest scoped =
+        request
+            .setTraceId(scope.traceId())
+            .setDeadlineMillis((int) scope.remainingMillis())
+            .setTrafficClass(scope.trafficClass().label())
             .build();
-    call(node, deadline, stub -> stub.offerVersions(offer));
+    return callWatched(
+        node, scope, (stub, reply) -> stub.fetchFirst(scoped, reply), FirstReply::getIsWorking);
   }
 
   /** Marks the keys of a write on a member, or ends the mark. */
   public void markWrite(ControlAddress node, WriteMark mark, Duration deadline)
       throws ControlException {
-    call(node, deadline, stub -> stub.markWrite(mark));
+    call(node, deadline, NamesGrpc::newBlockingStub, stub -> stub.markWrite(mark));
   }
 
   /** Carries a message about the cluster state. */
@@ -246,7 +229,7 @@ public final class MemberClient extends ControlClient {
   /** Returns what a node has counted and is doing. */
   public Stats stats(ControlAddress node, StatsRequest request, Duration deadline)
       throws ControlException {
-    return call(node, deadline, stub -> stub.getFigures(request));
+    return call(node, deadline, stub -> stub.getStats(request));
   }
 
   /** Returns what the node has found out about a gate's path. */
@@ -286,35 +269,6 @@ public final class MemberClient extends ControlClient {
     KeepBlocksRequest request =
         KeepBlocksRequest.newBuilder().setAction(KeepBlocksRequest.Action.UNPIN_ALL).build();
     return callBlocks(node, deadline, stub -> stub.keepBlocks(request));
-  }
-
-  /**
-   * Copies an index file of another member, a part at a time. The caller compares the checksum.
-   *
-   * @param partDeadline the time that each part may take
-   * @throws IOException also when the member does not have the file
-   */
-  public void copyIndex(
-      ControlAddress node, String sha256, OutputStream target, Duration partDeadline)
-      throws IOException {
-    long offset = 0;
-    ByteString part;
-    do {
-      IndexPartRequest request =
-          IndexPartRequest.newBuilder()
-              .setSha256(sha256)
-              .setOffset(offset)
-              .setLength(PART_BYTES)
-              .build();
-      part =
-          call(
-              node,
-              partDeadline,
-              ListingGrpc::newBlockingStub,
-              stub -> stub.getIndexPart(request).getContent());
-      part.writeTo(target);
-      offset += part.size();
-    } while (part.size() == PART_BYTES);
   }
 
   private static ObjectList objectList(List<Version> versions, ReadScope scope) {

@@ -67,13 +67,21 @@ final class GivenSettings {
           "limits.pressure", "a cgroup's cpu.weight and io.max do that: docs/operate/limits.md",
           "limits.diskWritesPerDay",
               "a cgroup's io.max bounds what the node writes: docs/operate/limits.md",
-          "limits.catalogue", "limits.listingIndex bounds the listing indexes",
+          "limits.catalogue", "limits.metadata bounds the metadata cache",
           "linkCompression", "bytes cross the link as they are",
           "placement", "replicas lie in different zones: set replicas to the number of zones");
 
   /** Parts of keys that version 0.2 called otherwise. The old names still work. */
   private static final Map<String, String> RENAMED =
-      Map.of("mounts", "volumes", "ownPatience", "localTimeout", "sourcePatience", "sourceTimeout");
+      Map.of(
+          "mounts",
+          "volumes",
+          "ownPatience",
+          "localTimeout",
+          "sourcePatience",
+          "sourceTimeout",
+          "listingIndex",
+          "metadata");
 
   /** Finds the line number in a problem of a file. */
   private static final Pattern LINE = Pattern.compile("^\\S+:(\\d{1,7}): ");

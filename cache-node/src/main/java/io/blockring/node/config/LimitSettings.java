@@ -11,7 +11,7 @@ public record LimitSettings(
     Amount bytesInFlight,
     int cpu,
     int connections,
-    ByteSize listingIndex,
+    ByteSize metadata,
     ByteSize uploadSpool) {
   /** The limit of the S3 port. No setting changes it. */
   public static final int S3_CONNECTIONS = 1024;

@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,6 +125,23 @@ public final class StateDirectory implements AutoCloseable {
 
   public Path path() {
     return path;
+  }
+
+  /** Removes files and folders that an earlier version has left. A failure only costs room. */
+  public void removeObsolete(String... names) {
+    for (String name : names) {
+      try (Stream<Path> files =
+          Files.exists(path.resolve(name)) ? Files.walk(path.resolve(name)) : Stream.empty()) {
+        for (Path file : files.toList().reversed()) {
+          Files.delete(file);
+        }
+      } catch (IOException | UncheckedIOException e) {
+        LOG.warn(
+            "{} is no longer needed, and could not be removed: {}",
+            path.resolve(name),
+            e.toString());
+      }
+    }
   }
 
   public String nodeId() {

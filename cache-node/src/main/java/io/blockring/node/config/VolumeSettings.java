@@ -28,6 +28,7 @@ public record VolumeSettings(
     IdentityMode identity,
     Freshness freshness,
     Duration staleIfError,
+    int checksPerSecond,
     OriginBudget.Limits budget,
     ByteSize blockBytes,
     Compression compression,
@@ -80,6 +81,11 @@ public record VolumeSettings(
     check(isBlock, "blockBytes", blockBytes, "a power of two between 256KiB and 4MiB");
     check(identity != IdentityMode.NONE, "identity", "none", "auto, version-id or etag");
     check(replicas >= 1 && replicas <= 3, "replicas", replicas, "between 1 and 3");
+    check(
+        checksPerSecond >= 0 && checksPerSecond <= 10_000,
+        "checksPerSecond",
+        checksPerSecond,
+        "between 0 and 10000");
     if (!importSchedule.isEmpty()) {
       try {
         CronSchedule.parse(importSchedule);

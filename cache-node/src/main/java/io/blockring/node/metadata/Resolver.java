@@ -1,320 +1,407 @@
 package io.blockring.node.metadata;
 
-import io.blockring.client.cluster.ControlClient.LastAnswer;
-import io.blockring.client.names.ListPage;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Shard;
+import io.blockring.client.metadata.Span;
+import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.names.ObjectName;
-import io.blockring.client.names.Version;
-import io.blockring.client.read.Namespace.Intent;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TierName;
-import io.blockring.node.config.VolumeSettings.Freshness;
-import io.blockring.node.metadata.KnownVersions.Known;
+import io.blockring.mirror.LocalBucket;
+import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.BucketHealth.LastKnown;
 import io.blockring.node.volumes.Volume;
-import io.blockring.origin.Origin;
-import java.time.Duration;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.PageRequest.Need;
+import java.util.List;
+import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the current versions of the keys whose block 0 this node owns. An answer counts for the
- * volume's freshness. Concurrent opens of one key share one request to the bucket.
- *
- * <p>An unknown key costs one request: a GET of its first block. The header names the version, and
- * the body is filled while the answer already travels. A known key is asked again with HEAD. In an
- * outage the answer is the {@linkplain #lastKnown last known} version.
+ * Answers questions about the names that this node owns: from its pages while they are fresh, else
+ * from the origin, else with the last known state. Concurrent equal questions share one request to
+ * the origin. Safe for many threads.
  */
 public final class Resolver {
+  /** This bounds how long a copy lags behind its owner. */
+  private static final long MAX_LEASE_MICROS = TimeUnit.SECONDS.toMicros(5);
 
-  /** Takes over the body of a cold open, whose first bytes are the version's block 0. */
-  @FunctionalInterface
-  public interface FirstBlocks {
-    void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope);
-  }
+  private static final long OUTAGE_LEASE_MICROS = TimeUnit.SECONDS.toMicros(1);
 
-  /** The freshness of a volume whose keys are never overwritten: an answer is right for ever. */
-  public static final Duration IMMUTABLE = Freshness.FOREVER;
+  /** Copies are renewed this often within their freshness, so the owner learns what is in use. */
+  private static final int LEASES_PER_FRESHNESS = 6;
 
-  /** "There is no such key" counts for a second at most: people create what they miss. */
-  private static final long MAX_ABSENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  /** What the parts of a node say about a volume's names. */
+  record Rules(VolumeTable volumes, PathFreshness freshness, MarkedKeys marked) {}
 
-  /** This bounds how long a member that misses a replacement goes on with the old version. */
-  private static final Duration MAX_REUSE = Duration.ofSeconds(1);
-
-  /** The age of an asker's last answer does not include the time that its request travelled. */
-  private static final long TRAVEL_MILLIS = 2_000;
-
-  /** An open after an event must not join a request from before the event. */
-  private record SharedOpen(ObjectName name, long replacedAt) {}
-
-  private final KnownVersions versions;
-  private final Function<ObjectName, @Nullable ListPage> index;
-  private final FirstBlocks fills;
-  private final Duration originDeadline;
-  private final Predicate<ObjectName> mayBeHeld;
-  private final LongSupplier nanoTime;
-  private final ConcurrentMap<SharedOpen, Future<ObjectMetadata>> asking =
-      new ConcurrentHashMap<>();
+  /** Questions that the same request to the origin answers. */
+  private record Subject(Folder folder, String name, @Nullable String listedPrefix, int maxNames) {}
 
   /**
-   * @param index gives the first name of the listing index that begins with a key; null without an
-   *     index
-   * @param originDeadline how long the bucket may take, whatever the readers' deadlines
-   * @param mayBeHeld names keys whose first block another member may have: they are asked with HEAD
-   * @param nanoTime {@link System#nanoTime} outside of tests
-   */
-  public Resolver(
-      KnownVersions versions,
-      Function<ObjectName, @Nullable ListPage> index,
-      FirstBlocks fills,
-      Duration originDeadline,
-      Predicate<ObjectName> mayBeHeld,
-      LongSupplier nanoTime) {
-    this.versions = versions;
-    this.index = index;
-    this.fills = fills;
-    this.mayBeHeld = mayBeHeld;
-    this.originDeadline = originDeadline;
-    this.nanoTime = nanoTime;
-  }
-
-  public KnownVersions versions() {
-    return versions;
-  }
-
-  /**
-   * Returns the current version of a key.
+   * How a wait for the origin has ended.
    *
-   * @param isFresh the asker saw the known version replaced: only the bucket may answer
-   * @param last the asker's last answer for this key, from any resolver; with {@code isFresh}, the
-   *     replaced version
-   * @throws OriginException when there is no such key, or no version is known
+   * @param found what the origin said; null if no request was needed, or it gave no answer
+   * @param stale the last known state, if the origin gave no answer
    */
-  public ObjectMetadata resolve(
-      ObjectName name,
-      Volume volume,
-      Intent intent,
-      boolean isFresh,
-      @Nullable LastAnswer last,
-      ReadScope scope)
-      throws OriginException {
-    Known known = isFresh ? null : fresh(name, volume);
-    if (known != null) {
-      return found(known.metadata());
-    }
-    try {
-      return volume
-          .health()
-          .ask(
-              () -> startRequest(name, volume, intent, isFresh, last, scope),
-              () -> isFresh ? null : lastKnown(name, volume, last, scope),
-              scope.deadlineNanos());
-    } catch (OriginException e) {
-      if (isFresh && e.kind() != OriginException.Kind.NOT_FOUND && !knowsNewer(name, last)) {
-        versions.announceReplaced(name);
-      }
-      throw e;
-    }
+  private record Outcome(@Nullable Page found, @Nullable PageReply stale) {}
+
+  private final OwnedPages pages;
+  private final OriginLookups lookups;
+  private final Refresher refresher;
+  private final Rules rules;
+  private final EvidenceClock clock;
+  private final MetadataCounters counters;
+  private final ConcurrentMap<Subject, Future<Outcome>> asking = new ConcurrentHashMap<>();
+
+  Resolver(
+      OwnedPages pages,
+      OriginLookups lookups,
+      Refresher refresher,
+      Rules rules,
+      EvidenceClock clock,
+      MetadataCounters counters) {
+    this.pages = pages;
+    this.lookups = lookups;
+    this.refresher = refresher;
+    this.rules = rules;
+    this.clock = clock;
+    this.counters = counters;
   }
 
   /**
-   * Returns how long another member may give an answer of {@link #resolve} to its readers: at most
-   * a second, and never beyond the answer's freshness. See ADR 0047.
+   * Answers a question. A refusal of the origin is part of the reply.
+   *
+   * @throws IllegalArgumentException when the request is malformed, or its volume is unknown here
    */
-  public Duration reuseOf(ObjectName name, Volume volume, ObjectMetadata answer) {
-    Known known = fresh(name, volume);
-    if (known == null || !answer.equals(known.metadata())) {
-      return Duration.ZERO;
+  public PageReply answer(PageRequest request, ReadScope scope) {
+    Folder folder = new Folder(VolumeId.parse(request.getVolumeId()), request.getFolder());
+    if (request.getNeed() == Need.STORED) {
+      Shard all = new Shard(folder, "", Folder.END);
+      int maxNames = Math.clamp(request.getMaxNames(), 1, MetadataClient.LISTING_NAMES);
+      List<Page> stored = pages.readStored(all, request.getName(), Folder.END, maxNames);
+      return with(PageReply.newBuilder().setNow(clock.now()).build(), stored).build();
     }
-    long left = volume.info().freshness().toNanos() - (nanoTime.getAsLong() - known.askedNanos());
-    return Duration.ofNanos(Math.clamp(left, 0, MAX_REUSE.toNanos()));
-  }
-
-  private boolean knowsNewer(ObjectName name, @Nullable LastAnswer replaced) {
-    Known known = versions.get(name);
-    return replaced != null
-        && known != null
-        && known.metadata() != null
-        && !isSame(known.metadata(), replaced.metadata())
-        && known.metadata().lastModifiedEpochMillis()
-            > replaced.metadata().lastModifiedEpochMillis();
-  }
-
-  private @Nullable Known fresh(ObjectName name, Volume volume) {
-    Known known = versions.get(name);
-    // An object without an identity may get one when it is older.
-    if (known == null
-        || !known.isFirstHand()
-        || (known.metadata() != null && known.metadata().identity() == null)) {
-      return null;
+    NavigableSet<String> splits = pages.placement().splitsOf(folder);
+    if (splits.size() > Integer.toUnsignedLong(request.getSplits())) {
+      return PageReply.newBuilder().addAllSplits(splits).build();
     }
-    long age = nanoTime.getAsLong() - known.askedNanos();
-    boolean isOldAbsence = known.metadata() == null && age >= MAX_ABSENCE_NANOS;
-    return age < volume.info().freshness().toNanos() && !isOldAbsence ? known : null;
+    return new Question(
+            rules.volumes().of(request.getVolumeName(), folder.volume()), folder, request, scope)
+        .answer();
   }
 
-  private static ObjectMetadata found(@Nullable ObjectMetadata metadata) throws OriginException {
-    if (metadata == null) {
-      throw new OriginException(OriginException.Kind.NOT_FOUND, "no such key");
+  private static PageReply.Builder with(PageReply terms, List<Page> pages) {
+    return terms.toBuilder().addAllPages(pages.stream().map(Page::data).toList());
+  }
+
+  /** Pages with their terms, as they were at one moment. */
+  private record Known(List<Page> pages, Validity validity) {
+    Page first() {
+      return pages.getFirst();
     }
-    return metadata;
+
+    PageReply.Builder reply() {
+      return with(validity.terms(), pages);
+    }
   }
 
-  /** The request has its own thread, so that a reader that leaves does not break it. */
-  @SuppressWarnings("ReferenceEquality") // It asks whether its own request runs.
-  private Future<ObjectMetadata> startRequest(
-      ObjectName name,
-      Volume volume,
-      Intent intent,
-      boolean isFresh,
-      @Nullable LastAnswer last,
-      ReadScope scope) {
+  /** One question, from its arrival to its answer. */
+  private final class Question {
+    private final Volume volume;
+    private final Folder folder;
+    private final PageRequest request;
+    private final ReadScope scope;
+    private final Need need;
+    private final String name;
+    private final boolean isListing;
+    private final boolean needsDetails;
+    private final int maxNames;
+    private final long begun = clock.now();
 
-    // An earlier request could answer with what was true before this caller asked.
-    boolean mayJoin = !isFresh && !volume.info().freshness().isZero() && !versions.isMarked(name);
-    FutureTask<ObjectMetadata> request =
-        new FutureTask<>(
+    Question(Volume volume, Folder folder, PageRequest request, ReadScope scope) {
+      this.volume = volume;
+      this.folder = folder;
+      this.request = request;
+      this.scope = scope;
+      this.need = request.getNeed();
+      this.name = request.getName();
+      this.isListing = need == Need.LISTING || need == Need.KNOWN_LISTING;
+      this.needsDetails = need == Need.STAT || need == Need.READ || need == Need.BIND;
+      this.maxNames =
+          isListing ? Math.clamp(request.getMaxNames(), 1, MetadataClient.LISTING_NAMES) : 1;
+      boolean isInFolder =
+          isListing
+              ? Folder.ofKey(folder.volume(), request.getPrefix()).equals(folder)
+                  && folder.start(request.getPrefix(), name).equals(name)
+                  && Folder.isBefore(name, end())
+              : folder.holds(name) && !(needsDetails && folder.isChild(name));
+      if (!isInFolder || need == Need.UNRECOGNIZED) {
+        throw new IllegalArgumentException(
+            "%s of '%s' is no question about the folder '%s'"
+                .formatted(need, name, folder.prefix()));
+      }
+    }
+
+    private String end() {
+      return isListing ? folder.bound(Folder.lastWith(request.getPrefix())) : "";
+    }
+
+    PageReply answer() {
+      Known known = known();
+      if (!request.getGoneIdentity().isEmpty()) {
+        known = question(known);
+      }
+      noteUse(known);
+      if (need == Need.KNOWN || need == Need.KNOWN_LISTING) {
+        // In an outage the caller takes what is known for its answer.
+        if (known.validity().terms().getIsOutage()
+            && !known.first().isUnknown()
+            && !isFresh(known)) {
+          volume.health().countStaleAnswer();
+        }
+        return known.reply().build();
+      }
+      if (!request.getAnew() && isFresh(known) && !mayBeGone(known)) {
+        return fresh(known);
+      }
+      long startNanos = System.nanoTime();
+      try {
+        return fromOrigin(known);
+      } catch (OriginException e) {
+        return known().reply().setTrouble(ControlWire.wire(e)).build();
+      } finally {
+        if (scope.trafficClass().isForReader() && !isCold(known)) {
+          counters.originWaits.increment();
+          counters.originWaitNanos.add(System.nanoTime() - startNanos);
+        }
+      }
+    }
+
+    private Known known() {
+      PageReply.Builder terms = PageReply.newBuilder().setSince(clock.now());
+      // A mark that ends meanwhile has left its doubt in the pages before they are read.
+      List<String> marked = rules.marked().in(folder, "", Folder.END);
+      String position = isListing ? Folder.justAfter(name) : name;
+      List<Page> stored = pages.read(volume.info(), folder, position, end(), maxNames);
+      marked.stream()
+          .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))
+          .forEach(terms::addMarked);
+      rules.freshness().describe(volume.info(), folder, terms);
+      BucketHealth health = volume.health();
+      boolean isOutage = health.outage() != null && health.isStaleAllowed();
+      long lease =
+          isOutage
+              ? OUTAGE_LEASE_MICROS
+              : Math.min(MAX_LEASE_MICROS, terms.getFreshnessMicros() / LEASES_PER_FRESHNESS);
+      boolean showsWrites = rules.volumes().showsWrites(volume);
+      // Only members hear of writes. An outage has none, and its answers may be stale anyway.
+      boolean mayMissWrites = showsWrites && !request.getFromMember() && !isOutage;
+      long now = clock.now();
+      terms
+          .setVolumeName(request.getVolumeName())
+          .setNotBefore(showsWrites ? pages.mayHaveMissedUntil(folder, position) : 0)
+          .setIsOutage(isOutage)
+          .setLeaseMicros(mayMissWrites ? 0 : lease)
+          .setCalmMicros(pages.calmMicros(now))
+          .setNow(now);
+      return new Known(stored, new Validity(terms.build()));
+    }
+
+    /** Doubts the version that a reader has found to be gone, unless another is known by now. */
+    private Known question(Known known) {
+      Fact fact = known.first().fact(name);
+      ObjectMetadata version = fact == null || !fact.isSettled() ? null : fact.lastKnown();
+      if (version == null
+          || !String.valueOf(version.identity()).equals(request.getGoneIdentity())) {
+        return known;
+      }
+      Fact doubt = Fact.absent(name, new Span(begun, begun)).with(Fact.Trust.QUESTIONED);
+      pages.apply(List.of(Page.ofFacts(folder, List.of(doubt))));
+      return known();
+    }
+
+    private boolean isFresh(Known known) {
+      Page page = known.first();
+      return isListing
+          ? known.validity().leftOfListing(page) > 0
+          : known.validity().left(page, page.fact(name), needsDetails) > 0;
+    }
+
+    private PageReply fresh(Known known) {
+      Validity validity = known.validity();
+      Predicate<Page> isFresh = page -> !isListing || validity.leftOfListing(page) > 0;
+      return with(validity.terms(), known.pages().stream().takeWhile(isFresh).toList()).build();
+    }
+
+    /** Whether a reader that cannot open again might not get the bytes of a fresh version. */
+    private boolean mayBeGone(Known known) {
+      return need == Need.BIND
+          && known.validity().freshness(name) < Validity.IMMUTABLE
+          && !lookups.isObtainable(volume, known.first().fact(name));
+    }
+
+    /** Whether the reader would wait for the origin's bytes anyway. */
+    private boolean isCold(Known known) {
+      if (need != Need.READ && need != Need.BIND) {
+        return false;
+      }
+      Fact fact = known.first().fact(name);
+      return fact == null || lacksDetails(fact) || isFresh(known);
+    }
+
+    private void noteUse(Known known) {
+      if (!scope.trafficClass().isForReader() || request.getAnew()) {
+        return;
+      }
+      Validity validity = known.validity();
+      if (isListing) {
+        for (Page page : known.pages()) {
+          noteListing(page, validity, validity.leftOfListing(page));
+        }
+        return;
+      }
+      Page page = known.first();
+      Fact fact = page.fact(name);
+      if (need == Need.KNOWN && (fact == null || fact.entry() == null) && page.covers(name + "/")) {
+        Fact asFolder = page.fact(name + "/"); // A look-up does not know what it will find.
+        fact = asFolder != null && asFolder.entry() != null ? asFolder : fact;
+      }
+      long left = validity.left(page, fact, needsDetails);
+      if (left > 0 && fact != null && fact.entry() == null) {
+        noteListing(page, validity, validity.leftOfListing(page));
+      } else if (left > 0 || (need != Need.KNOWN && !isCold(known) && !lacksDetails(fact))) {
+        String used = fact == null ? name : fact.name();
+        refresher.note(
+            volume,
+            new Refresher.Used(page, used, validity.freshness(used), left, request.getNamesUsed()));
+      }
+    }
+
+    /** Whether the question needs what no listing tells. */
+    private boolean lacksDetails(@Nullable Fact fact) {
+      return needsDetails && fact != null && fact.entry() != null && fact.details() == null;
+    }
+
+    private void noteListing(Page page, Validity validity, long left) {
+      if (left > 0) {
+        refresher.note(
+            volume, new Refresher.Used(page, null, validity.listingFreshness(), left, 0));
+      }
+    }
+
+    /** A request that was sent before this question came may answer only through the pages. */
+    private PageReply fromOrigin(Known before) throws OriginException {
+      for (boolean isFirst = true; ; isFirst = false) {
+        boolean mayJoin = isFirst;
+        Outcome outcome =
+            volume
+                .health()
+                .ask(() -> start(before, mayJoin), this::lastKnown, scope.deadlineNanos());
+        if (outcome.stale() != null) {
+          return outcome.stale();
+        }
+        Known known = known();
+        Page found = outcome.found();
+        if (isFresh(known)) {
+          return fresh(known);
+        }
+        if (found != null && (isListing ? found.listed() : found.fact(0).span()).sent() > begun) {
+          PageReply terms = known.validity().terms();
+          return with(terms, List.of(found)).setIsDirect(true).build();
+        }
+      }
+    }
+
+    /** The request has its own thread, so that a reader that leaves does not break it. */
+    @SuppressWarnings("ReferenceEquality") // It asks whether its own request runs.
+    private Future<Outcome> start(Known before, boolean isFirst) {
+      boolean mayJoin = isFirst && !request.getAnew() && before.validity().freshness(name) > 0;
+      FutureTask<Outcome> own =
+          new FutureTask<>(
+              () -> {
+                // Another request may have ended since the caller looked.
+                boolean isAnswered = mayJoin && !isFresh(before) && isFresh(known());
+                return new Outcome(isAnswered ? null : ask(before, isFirst), null);
+              });
+      Subject subject = new Subject(folder, name, isListing ? request.getPrefix() : null, maxNames);
+      Future<Outcome> running =
+          mayJoin ? asking.merge(subject, own, (old, _) -> old.isDone() ? own : old) : own;
+      if (running == own) {
+        Runnable run =
             () -> {
-              // Another request may have ended since the caller looked.
-              Known known = mayJoin ? fresh(name, volume) : null;
-              return found(
-                  known != null ? known.metadata() : askBucket(name, volume, intent, last, scope));
-            });
-    SharedOpen key = new SharedOpen(name, versions.replacedAt(name));
-    Future<ObjectMetadata> running =
-        mayJoin ? asking.merge(key, request, (old, _) -> old.isDone() ? request : old) : request;
-    if (running == request) {
-      Runnable run =
-          () -> {
-            request.run();
-            asking.remove(key, request);
-          };
-      Thread.ofVirtual().name("resolve-" + scope.traceId()).start(run);
-    }
-    return running;
-  }
-
-  /** Returns null when there is no such key. */
-  private @Nullable ObjectMetadata askBucket(
-      ObjectName name, Volume volume, Intent intent, @Nullable LastAnswer last, ReadScope scope)
-      throws OriginException {
-    // The answer dates from before the request, because it may have been true only then.
-    long askedNanos = nanoTime.getAsLong();
-    long replacedAt = versions.replacedAt(name);
-    Known before = versions.get(name);
-    boolean isCold = before == null ? replacedAt == 0 : before.metadata() == null;
-    Duration headTimeout =
-        volume.tier() == TierName.SOURCE_REGION ? volume.health().timeout() : originDeadline;
-    ObjectMetadata metadata = null;
-    try {
-      metadata =
-          intent == Intent.READ && isCold && volume.localBucket() == null && !mayBeHeld.test(name)
-              ? getFirst(name, volume, System.nanoTime() + originDeadline.toNanos(), scope)
-              : volume.origin().head(name.key(), System.nanoTime() + headTimeout.toNanos());
-    } catch (OriginException e) {
-      if (e.kind() != OriginException.Kind.NOT_FOUND) {
-        throw e;
+              own.run();
+              asking.remove(subject, own);
+            };
+        Thread.ofVirtual().name("resolve-" + scope.traceId()).start(run);
       }
+      return running;
     }
-    Known old = versions.get(name);
-    old = old != null ? old : latest(name, last);
-    boolean isReplacement =
-        old != null && old.metadata() != null && !isSame(old.metadata(), metadata);
-    versions.put(name, metadata, askedNanos, replacedAt, isReplacement);
-    return metadata;
-  }
 
-  /**
-   * Returns the version to serve in an outage: the {@link #latest}, else the version of a mirror's
-   * copy. Only the bucket can say that a key does not exist, so a known absence gives null.
-   */
-  private @Nullable LastKnown<ObjectMetadata> lastKnown(
-      ObjectName name, Volume volume, @Nullable LastAnswer last, ReadScope scope) {
-    Known known = latest(name, last);
-    if (known == null && volume.localBucket() != null && !versions.isReplacedSince(name, 0)) {
-      known = Known.secondHand(volume.localBucket().recorded(name.key(), scope.deadlineNanos()), 0);
-    }
-    return known == null || known.metadata() == null || known.metadata().identity() == null
-        ? null
-        : new LastKnown<>(known.metadata(), known.asOfEpochMillis());
-  }
-
-  /**
-   * Returns what this node knows, else the asker's last answer, else the listing index; but nothing
-   * that a member or a later import saw replaced.
-   */
-  private @Nullable Known latest(ObjectName name, @Nullable LastAnswer last) {
-    Known known = versions.get(name);
-    if (known == null && last != null) {
-      long asOf = System.currentTimeMillis() - last.ageMillis() - TRAVEL_MILLIS;
-      known = versions.isReplacedSince(name, asOf) ? null : Known.secondHand(last.metadata(), asOf);
-    }
-    ListPage page = index.apply(name);
-    if (page == null || (known != null && known.asOfEpochMillis() >= page.asOfEpochMillis())) {
-      return known;
-    }
-    ObjectMetadata listed = listed(name, page);
-    if (known != null && isSame(known.metadata(), listed)) {
-      return known; // The index has neither version ids nor headers.
-    }
-    boolean isUnknown =
-        (known == null && listed == null) || versions.isReplacedSince(name, page.asOfEpochMillis());
-    return isUnknown ? null : Known.secondHand(listed, page.asOfEpochMillis());
-  }
-
-  private static @Nullable ObjectMetadata listed(ObjectName name, ListPage page) {
-    if (page.entries().isEmpty() || !page.entries().getFirst().name().equals(name.key())) {
-      return null;
-    }
-    ListPage.Entry entry = page.entries().getFirst();
-    return new ObjectMetadata(
-        entry.identity(), entry.size(), entry.lastModifiedEpochMillis(), entry.etag(), "");
-  }
-
-  /** Compares by the strongest evidence that both have: a listing may lack the identity. */
-  private static boolean isSame(@Nullable ObjectMetadata a, @Nullable ObjectMetadata b) {
-    if (a == null || b == null || a.size() != b.size()) {
-      return false;
-    }
-    if (a.identity() != null
-        && b.identity() != null
-        && a.identity().kind() == b.identity().kind()) {
-      return a.identity().equals(b.identity());
-    }
-    return (a.etag().startsWith("\"") && b.etag().startsWith("\""))
-        ? a.etag().equals(b.etag())
-        : a.lastModifiedEpochMillis() / 1_000 == b.lastModifiedEpochMillis() / 1_000;
-  }
-
-  private ObjectMetadata getFirst(
-      ObjectName name, Volume volume, long deadlineNanos, ReadScope scope) throws OriginException {
-    Origin origin = volume.origin().askedFor(scope.forWhom());
-    Origin.Body body;
-    try {
-      body = origin.getFirst(name.key(), volume.info().blockBytes(), deadlineNanos);
-    } catch (OriginException e) {
-      if (e.kind() == OriginException.Kind.THROTTLED && !e.isOfOrigin()) {
-        // The budget allows no bytes now, but a HEAD names the version too.
-        return origin.head(name.key(), deadlineNanos);
+    private Page ask(Known before, boolean isFirst) throws OriginException {
+      Page page = before.first();
+      if (isListing) {
+        Shard range =
+            new Shard(
+                folder, name, pages.placement().shardOf(folder, Folder.justAfter(name)).through());
+        return lookups.listing(volume, page, range, request.getPrefix(), maxNames, scope).page();
       }
-      throw e;
+      Fact fact = page.fact(name);
+      boolean needsBytes =
+          need == Need.BIND || (need == Need.READ && (fact == null || fact.details() == null));
+      return isFirst && needsBytes
+          ? lookups.first(volume, page, name, scope)
+          : lookups.name(volume, page, name, scope);
     }
-    ObjectMetadata metadata = body.metadata();
-    if (metadata.identity() == null || metadata.size() == 0) {
-      body.close();
-    } else {
-      Version version =
-          new Version(name, metadata.identity(), metadata.size(), volume.info().blockBytes());
-      fills.adopt(version, body, volume.tier(), scope);
+
+    /** Returns what may stand in for the origin's answer; null when nothing may. */
+    private @Nullable LastKnown<Outcome> lastKnown() {
+      if (request.getAnew()) {
+        return null;
+      }
+      Known known = known();
+      PageReply terms = known.validity().terms();
+      List<Page> stale = known.pages();
+      long asOfEpochMillis = 0; // Only a settled entry also stands in for one failed request.
+      if (isListing) {
+        stale = stale.stream().takeWhile(page -> !page.listed().isNever()).toList();
+      } else {
+        Fact fact = known.first().fact(name);
+        if (fact == null) {
+          stale = copied();
+        } else if (!MetadataClient.serves(fact, needsDetails)
+            || (terms.getMarkedList().contains(name) && !folder.isChild(name))) {
+          return null;
+        } else if (fact.isSettled() && fact.entry() != null) {
+          asOfEpochMillis = fact.span().sent() / 1_000;
+        }
+      }
+      Outcome outcome = new Outcome(null, with(terms, stale).setIsStale(true).build());
+      return stale.isEmpty() ? null : new LastKnown<>(outcome, asOfEpochMillis);
     }
-    return metadata;
+
+    /** Returns the version of a mirror's copy, which is not kept. */
+    private List<Page> copied() {
+      LocalBucket own = volume.localBucket();
+      ObjectMetadata copy =
+          own == null || folder.isChild(name) ? null : own.recorded(name, scope.deadlineNanos());
+      if (copy == null || copy.identity() == null) {
+        return List.of();
+      }
+      Fact fact = Fact.described(name, copy, new Span(1, 1)).with(Fact.Trust.DOUBTED);
+      return List.of(Page.of(folder, Folder.justBefore(name), name, Span.NEVER, List.of(fact)));
+    }
   }
 }

@@ -1,7 +1,6 @@
 package io.blockring.node.read;
 
-import io.blockring.client.cluster.ControlClient.LastAnswer;
-import io.blockring.client.cluster.Opens;
+import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
@@ -16,9 +15,8 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
-import io.blockring.node.cluster.membership.ClusterView;
-import io.blockring.node.metadata.KnownVersions;
+import io.blockring.node.metadata.Listings;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
@@ -26,7 +24,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the cluster's volumes through this node's read path, for the S3 port and the admin API. */
@@ -35,40 +32,20 @@ public final class NodeNamespace implements ServedObjects {
 
   private final ReadLog log = new ReadLog();
   private final VolumeTable volumes;
-  private final Opens opens;
+  private final MetadataClient names;
+  private final Listings listings;
   private final ObjectReads reads;
   private final NodeBlocks blocks;
   private final ReadCounters counters;
-  private final KnownVersions versions;
-  private final Supplier<ClusterView> cluster;
-  private final VolumeTable.Listings listings;
 
-  /**
-   * @param versions the versions that this node knows, which are asked first
-   * @param cluster gives the current view
-   * @param listings says which names there are
-   */
   public NodeNamespace(
-      VolumeTable volumes,
-      Opens opens,
-      ObjectReads reads,
-      NodeBlocks blocks,
-      KnownVersions versions,
-      Supplier<ClusterView> cluster,
-      VolumeTable.Listings listings) {
-    this.versions = versions;
-    this.cluster = cluster;
+      VolumeTable volumes, MetadataCache metadata, ObjectReads reads, NodeBlocks blocks) {
     this.volumes = volumes;
-    this.opens = opens;
+    this.names = metadata.client;
+    this.listings = metadata.listings;
     this.reads = reads;
     this.blocks = blocks;
     this.counters = blocks.counters();
-    this.listings = listings;
-  }
-
-  /** Returns the same namespace with other listings. */
-  public NodeNamespace with(VolumeTable.Listings others) {
-    return new NodeNamespace(volumes, opens, reads, blocks, versions, cluster, others);
   }
 
   @Override
@@ -85,25 +62,15 @@ public final class NodeNamespace implements ServedObjects {
   @Override
   public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
-    OpenObject current = openNonBlocking(volume, key);
+    boolean mayUseCopy = intent != Intent.BIND && scope.trafficClass().isForReader();
+    OpenObject current = mayUseCopy ? openNonBlocking(volume, key) : null;
     if (current != null) {
       return current;
     }
     long begun = System.nanoTime();
     String failure = null;
     try {
-      ClusterView now = cluster.get();
-      OpenObject open = opens.open(volume, key, intent, false, scope);
-      long home = open.name().placement().hash(0);
-      if (now.isOwner(home) && !now.belongsToAnother(home)) {
-        versions.opened(open, bound(volume).info().freshness(), now.ring());
-      } else if (scope.trafficClass() == TrafficClass.READ) {
-        LastAnswer answer = opens.lastAnswer(open.name());
-        if (answer != null) {
-          versions.reuse(volume, open.name(), answer, now.ring());
-        }
-      }
-      return open;
+      return names.open(volume, key, intent, scope);
     } catch (ReadException e) {
       // Otherwise any reader could raise an alert with a made-up name.
       if (!ObjectName.hasParentSegment(key)) {
@@ -118,7 +85,7 @@ public final class NodeNamespace implements ServedObjects {
 
   @Override
   public @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
-    return key.isEmpty() ? null : versions.current(volume, new ObjectName(volume.id(), key));
+    return names.openNonBlocking(volume, key);
   }
 
   @Override
@@ -132,11 +99,7 @@ public final class NodeNamespace implements ServedObjects {
 
   @Override
   public OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
-    try {
-      return opens.open(volume, key, Intent.STAT, true, scope);
-    } finally {
-      versions.stopReusing(new ObjectName(volume.id(), key));
-    }
+    return names.openAnew(volume, key, scope);
   }
 
   @Override
@@ -160,8 +123,7 @@ public final class NodeNamespace implements ServedObjects {
           begun,
           "read of /" + object.volume().name() + "/" + object.name().key(),
           e.getMessage());
-      opens.readFailed(object, e, scope);
-      versions.stopReusing(object.name());
+      names.readFailed(object, e, scope);
       throw e;
     } finally {
       counters.onDelivered(counted.deepest(), scope.trafficClass(), counted.delivered());
@@ -177,12 +139,7 @@ public final class NodeNamespace implements ServedObjects {
       int maxKeys,
       ReadScope scope)
       throws ReadException {
-    try {
-      return listings.list(
-          bound(volume), prefix, delimiter, startAfter, maxKeys, scope.deadlineNanos());
-    } catch (OriginException e) {
-      throw Opens.refusal(volume, prefix, e);
-    }
+    return listings.list(volume, new Listings.Query(prefix, delimiter, startAfter, maxKeys), scope);
   }
 
   /**
@@ -236,7 +193,7 @@ public final class NodeNamespace implements ServedObjects {
       }
       return tier;
     } catch (OriginException e) {
-      throw Opens.refusal(object.volume(), object.name().key(), e);
+      throw MetadataClient.refusal(object.volume(), object.name().key(), e);
     }
   }
 

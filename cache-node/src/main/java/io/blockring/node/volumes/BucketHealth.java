@@ -332,8 +332,13 @@ public final class BucketHealth {
   }
 
   private <T> T use(LastKnown<T> old) {
-    staleAnswers.increment();
+    countStaleAnswer();
     return old.answer();
+  }
+
+  /** Counts a last known answer that was given without {@link #ask}. */
+  public void countStaleAnswer() {
+    staleAnswers.increment();
   }
 
   private synchronized boolean isSilentFor(long nanos) {

@@ -1,11 +1,9 @@
 package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.OriginException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,20 +18,6 @@ import org.jspecify.annotations.Nullable;
  * under way can end.
  */
 public final class VolumeTable {
-
-  /** Says which names a volume has: its bucket, or a listing index. */
-  @FunctionalInterface
-  public interface Listings {
-    /** See {@link Volume#list}. */
-    ListPage list(
-        Volume volume,
-        String prefix,
-        String delimiter,
-        String startAfter,
-        int maxKeys,
-        long deadlineNanos)
-        throws OriginException;
-  }
 
   private record Contents(SortedMap<String, Volume> byName, Map<VolumeId, Volume> byId) {}
 
@@ -91,6 +75,28 @@ public final class VolumeTable {
 
   public @Nullable Volume byId(VolumeId id) {
     return contents.byId().get(id);
+  }
+
+  /**
+   * Returns the volume that a caller means: the one with this name if it has this id, else any with
+   * this id.
+   *
+   * @throws IllegalArgumentException when there is none
+   */
+  public Volume of(String name, VolumeId id) {
+    Volume named = byName(name);
+    Volume volume = named != null && named.id().equals(id) ? named : byId(id);
+    if (volume == null) {
+      throw new IllegalArgumentException(
+          "this node has no volume with id " + id + ": its settings differ");
+    }
+    return volume;
+  }
+
+  /** Whether a writable volume shares this volume's bucket. */
+  public boolean showsWrites(Volume volume) {
+    return contents.byName().values().stream()
+        .anyMatch(other -> other.settings().writable() && other.sharesBucket(volume));
   }
 
   /** The volume of a version. */

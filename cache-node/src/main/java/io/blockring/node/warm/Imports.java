@@ -1,47 +1,62 @@
 package io.blockring.node.warm;
 
+import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.node.config.VolumeSettings;
-import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.metadata.Listings;
+import io.blockring.node.metadata.OwnedPages;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.CronSchedule;
-import io.blockring.warmup.listing.ListingImport;
+import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.Import;
-import io.blockring.wire.v1.IndexRecord;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.blockring.wire.v1.ImportRecord;
+import io.blockring.wire.v1.PageChanges;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the imports of volumes: one at a time for each volume, on the node that took the order. The
- * cluster state has the last one of each volume, so every node can show and cancel it, and an
- * import whose node was killed is started again. Safe for many threads.
+ * Runs imports, which list a whole volume into the metadata cache. One runs at a time for each
+ * volume, on the node that took the order. The cluster state has the last one of each volume, so
+ * every node can show and cancel it, and an import whose node was killed is started again. Safe for
+ * many threads.
  */
 public final class Imports implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
+  private static final String KIND = "listing-index";
   private static final int MAX_RUNNING = 4;
+  private static final int ATTEMPTS = 5;
+  private static final Backoff PAUSES = new Backoff(Duration.ofMillis(200), Duration.ofSeconds(10));
+  private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration TICK = Duration.ofSeconds(2);
   private static final Duration GOSSIP_TIME = Duration.ofMillis(200);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-  private final ListingIndexes indexes;
+  private final Listings listings;
+  private final ClusterState clusterState;
   private final VolumeTable volumes;
   private final Cluster cluster;
   private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
@@ -49,32 +64,86 @@ public final class Imports implements AutoCloseable {
   private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::tick);
   private volatile boolean isClosed;
 
-  public Imports(ListingIndexes indexes, VolumeTable volumes, Cluster cluster) {
-    this.indexes = indexes;
+  public Imports(
+      Listings listings, VolumeTable volumes, Cluster cluster, ClusterState clusterState) {
+    this.listings = listings;
+    this.clusterState = clusterState;
     this.volumes = volumes;
     this.cluster = cluster;
   }
 
+  /** Returns a volume's record in the cluster state; the default if nothing was imported. */
+  public ImportRecord record(VolumeId volume) {
+    return parsed(clusterState.get(new RecordKey(KIND, volume.toString())));
+  }
+
+  private static ImportRecord parsed(@Nullable StateRecord record) {
+    return StateRecord.read(record, ImportRecord.parser(), ImportRecord.getDefaultInstance());
+  }
+
+  /**
+   * Changes a volume's record in the cluster state.
+   *
+   * @param edit returns its argument if nothing is to change
+   */
+  void edit(VolumeId volume, UnaryOperator<ImportRecord> edit) {
+    clusterState.edit(
+        new RecordKey(KIND, volume.toString()),
+        before -> {
+          ImportRecord old = parsed(before);
+          ImportRecord now = edit.apply(old);
+          return now.equals(old) ? null : new ClusterState.Content(false, now.toByteString());
+        });
+  }
+
   /** An import that runs here. */
   private final class Job {
+    private final VolumeInfo info;
     private final VolumeId volume;
     private final Import order;
-    private final Path file;
-    private final @Nullable Path indexHere;
-    private final ListingImport listing;
+    private final ParallelListing listing = new ParallelListing(this::page, "");
+    private final AtomicReference<PageChanges> changes =
+        new AtomicReference<>(PageChanges.getDefaultInstance());
     private final Thread thread;
 
     Job(Volume open, Import order) {
+      this.info = open.info();
       this.volume = open.id();
       this.order = order;
-      this.file = indexes.newFile(order.getId());
-      this.indexHere = indexes.file(volume);
-      this.listing = new ListingImport(open.origin(), file, indexes.bytesFor(volume), indexHere);
       this.thread = Thread.ofVirtual().name(order.getId()).unstarted(this::run);
     }
 
+    private ListPage page(String prefix, String delimiter, String startAfter, int maxKeys)
+        throws ReadException, InterruptedException {
+      // A budget that is spent for the day asks for hours: it is better to fail and name it.
+      Retry retry = new Retry(PAUSES).maxAttempts(ATTEMPTS).maxRetryAfter(PAGE_TIMEOUT);
+      Listings.Query query = new Listings.Query(prefix, delimiter, startAfter, maxKeys);
+      while (true) {
+        try {
+          Listings.Loaded loaded =
+              listings.load(info, query, ReadScope.of(TrafficClass.WARM_UP, PAGE_TIMEOUT));
+          changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);
+          return loaded.page();
+        } catch (ReadException e) {
+          boolean mayPass =
+              e.kind() == ReadException.Kind.UNAVAILABLE
+                  || e.kind() == ReadException.Kind.THROTTLED;
+          if (!mayPass || !retry.pause(e.retryAfter())) {
+            if (Thread.interrupted()) {
+              throw new InterruptedException("cancelled while listing after '" + startAfter + "'");
+            }
+            throw new ReadException(
+                e.kind(),
+                "the bucket refused the page after '%s': %s".formatted(startAfter, e.getMessage()),
+                e.retryAfter(),
+                e);
+          }
+        }
+      }
+    }
+
     /** Whether the cluster state still says that this node runs it. */
-    private boolean isIn(IndexRecord record) {
+    private boolean isIn(ImportRecord record) {
       Import last = record.getLastImport();
       return last.getId().equals(order.getId()) && last.getNode().equals(order.getNode());
     }
@@ -86,20 +155,25 @@ public final class Imports implements AutoCloseable {
               .setReason(reason)
               .setElapsedMillis(
                   Math.max(0, System.currentTimeMillis() - order.getStartedEpochMillis()));
-      listing.countInto(now);
-      return now.build();
+      PageChanges changed = changes.get();
+      return now.setListed(listing.names())
+          .setBytes(listing.bytes())
+          .setAdded(changed.getAdded())
+          .setChanged(changed.getChanged())
+          .setDeleted(changed.getDeleted())
+          .build();
     }
 
     private void run() {
       Import end;
       try {
-        end = list();
-      } catch (IOException | InterruptedException | RuntimeException e) {
+        listing.run();
+        end = now(Import.State.DONE, "");
+      } catch (ReadException | InterruptedException | RuntimeException e) {
         if (isClosed) {
           return; // The import starts again with the node.
         }
-        boolean isCancelled =
-            indexes.record(volume).getLastImport().getState() == Import.State.CANCELLED;
+        boolean isCancelled = record(volume).getLastImport().getState() == Import.State.CANCELLED;
         if (!isCancelled) {
           log.warn("import {} of {} failed: {}", order.getId(), order.getPath(), e.toString());
         }
@@ -113,36 +187,9 @@ public final class Imports implements AutoCloseable {
       ended.merge(end.getState(), 1L, Long::sum);
     }
 
-    private Import list() throws IOException, InterruptedException {
-      try {
-        Files.deleteIfExists(file); // The import was begun before this node was killed.
-        long asOf = System.currentTimeMillis();
-        boolean isNew = listing.run();
-        Import end = now(Import.State.DONE, "");
-        publish(end, asOf, isNew);
-        return end;
-      } finally {
-        Files.deleteIfExists(file); // A failed import must not keep the disk full.
-      }
-    }
-
-    private void publish(Import end, long asOf, boolean isNew) throws IOException {
-      IndexRecord record =
-          indexes.record(volume).toBuilder()
-              .setAsOfEpochMillis(asOf)
-              .setIsComplete(end.getRefused() == 0)
-              .setLastImport(end)
-              .build();
-      // This node may not have had the last index yet: then it compared with an older one.
-      boolean isLast = indexHere != null && indexHere.endsWith(record.getSha256());
-      IndexRecord now = isNew || !isLast ? indexes.keep(file, record) : record;
-      indexes.edit(volume, before -> isIn(before) ? now : before);
-      indexes.use(volume, indexes.record(volume));
-    }
-
     /** Records the progress, or stops the import if it was cancelled or another node runs it. */
     private void reportOrStop() {
-      IndexRecord record = indexes.record(volume);
+      ImportRecord record = record(volume);
       if (!isIn(record) || record.getLastImport().getState() == Import.State.CANCELLED) {
         thread.interrupt();
       } else {
@@ -151,27 +198,25 @@ public final class Imports implements AutoCloseable {
     }
 
     private void report(Import now) {
-      indexes.edit(
+      edit(
           volume,
           record ->
               isIn(record) && (isRunning(record.getLastImport()) || !isRunning(now))
-                  ? record.toBuilder().setLastImport(now).build()
+                  ? record.toBuilder()
+                      .setLastImport(now)
+                      .setIsImported(record.getIsImported() || now.getState() == Import.State.DONE)
+                      .build()
                   : record);
     }
   }
 
-  /** Begins to follow the cluster state: copies indexes, and starts imports that are due. */
+  /** Begins to follow the cluster state: it starts the imports that are due. */
   public void start() {
     ticks.start();
   }
 
   private void tick() {
-    try {
-      indexes.copyMissing();
-      look(System.currentTimeMillis());
-    } catch (IOException e) {
-      log.warn("listing indexes could not be looked after: {}", e.toString());
-    }
+    look(System.currentTimeMillis());
   }
 
   /**
@@ -181,7 +226,7 @@ public final class Imports implements AutoCloseable {
     for (Volume open : volumes.all()) {
       VolumeId volume = open.id();
       Job job = running.get(volume);
-      Import last = indexes.record(volume).getLastImport();
+      Import last = record(volume).getLastImport();
       if (job != null) {
         job.reportOrStop();
       } else if (isBrokenOff(volume, last)) {
@@ -236,10 +281,10 @@ public final class Imports implements AutoCloseable {
             .setNode(cluster.view().selfId())
             .setPath("/" + open.name() + "/")
             .setStartedEpochMillis(startedEpochMillis)
-            .setExpected(indexes.record(open.id()).getLastImport().getListed())
+            .setExpected(record(open.id()).getLastImport().getListed())
             .build();
     Job job = new Job(open, order);
-    indexes.edit(job.volume, record -> record.toBuilder().setLastImport(order).build());
+    edit(job.volume, record -> record.toBuilder().setLastImport(order).build());
     running.put(job.volume, job);
     job.thread.start();
     return job;
@@ -267,7 +312,7 @@ public final class Imports implements AutoCloseable {
 
   private Import now(VolumeId volume) {
     Job job = running.get(volume);
-    return job == null ? indexes.record(volume).getLastImport() : job.now(Import.State.LISTING, "");
+    return job == null ? record(volume).getLastImport() : job.now(Import.State.LISTING, "");
   }
 
   /** Returns the last import of each volume, the newest first. */
@@ -286,7 +331,7 @@ public final class Imports implements AutoCloseable {
    */
   public Import cancel(String id) throws OperationException {
     for (Volume open : volumes.all()) {
-      if (indexes.record(open.id()).getLastImport().getId().equals(id)) {
+      if (record(open.id()).getLastImport().getId().equals(id)) {
         return cancel(open.id(), id);
       }
     }
@@ -297,7 +342,7 @@ public final class Imports implements AutoCloseable {
   private Import cancel(VolumeId volume, String id) throws OperationException {
     Import now;
     do {
-      indexes.edit(
+      edit(
           volume,
           record -> {
             Import last = record.getLastImport();
@@ -319,7 +364,7 @@ public final class Imports implements AutoCloseable {
         throw new OperationException(
             OperationException.Kind.UNAVAILABLE, "interrupted while import " + id + " was stopped");
       }
-      now = indexes.record(volume).getLastImport();
+      now = record(volume).getLastImport();
     } while (isRunning(now) && now.getId().equals(id));
     return now;
   }
@@ -337,7 +382,7 @@ public final class Imports implements AutoCloseable {
     running.values().forEach(job -> job.thread.interrupt());
     try {
       for (Job job : running.values()) {
-        job.thread.join(CLOSE_TIMEOUT); // It writes to the state directory until it has ended.
+        job.thread.join(CLOSE_TIMEOUT); // It writes pages until it has ended.
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

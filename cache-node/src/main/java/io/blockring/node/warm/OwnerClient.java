@@ -17,6 +17,7 @@ import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.Listings;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.store.StoreStatistics;
 import io.blockring.warmup.WarmupCluster;
@@ -46,6 +47,7 @@ public record OwnerClient(
     Cluster cluster,
     MemberClient control,
     Namespace namespace,
+    Listings listings,
     ChecksumComparison comparison,
     int replicas)
     implements WarmupCluster {
@@ -55,24 +57,32 @@ public record OwnerClient(
   private static final String NOBODY = "nobody";
 
   public OwnerClient(
-      Cluster cluster, MemberClient control, Namespace namespace, ChecksumComparison comparison) {
-    this(cluster, control, namespace, comparison, 1);
+      Cluster cluster,
+      MemberClient control,
+      Namespace namespace,
+      Listings listings,
+      ChecksumComparison comparison) {
+    this(cluster, control, namespace, listings, comparison, 1);
   }
 
   @Override
   public OwnerClient withReplicas(int wanted) {
-    return new OwnerClient(cluster, control, namespace, comparison, wanted);
-  }
-
-  /** Returns a client that lists and opens through another namespace. */
-  public OwnerClient with(Namespace other) {
-    return new OwnerClient(cluster, control, other, comparison, replicas);
+    return new OwnerClient(cluster, control, namespace, listings, comparison, wanted);
   }
 
   @Override
   public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
       throws ReadException {
-    return list(prefix, "", startAfter, PAGE, scope);
+    VolumePath path = VolumePath.of(namespace, prefix);
+    // Of a path without a slash, only the first name was listed: it tells whether the path is an
+    // object.
+    Listings.Query query =
+        prefix.endsWith("/")
+            ? new Listings.Query(path.key(), "", key(startAfter), PAGE)
+            : new Listings.Query(path.key(), "/", key(startAfter), 1);
+    ListPage known = listings.known(path.volume(), query, scope);
+    return withPaths(
+        path, known != null ? known : listings.load(path.volume(), query, scope).page());
   }
 
   @Override
@@ -80,8 +90,16 @@ public record OwnerClient(
       String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
       throws ReadException {
     VolumePath path = VolumePath.of(namespace, prefix);
-    String after = startAfter.isEmpty() ? "" : VolumePath.of(namespace, startAfter).key();
-    ListPage page = namespace.list(path.volume(), path.key(), delimiter, after, maxKeys, scope);
+    Listings.Query query = new Listings.Query(path.key(), delimiter, key(startAfter), maxKeys);
+    return withPaths(path, listings.load(path.volume(), query, scope).page());
+  }
+
+  private String key(String path) throws ReadException {
+    return path.isEmpty() ? "" : VolumePath.of(namespace, path).key();
+  }
+
+  /** Leaves out the objects that only mark folders. */
+  private static ListPage withPaths(VolumePath path, ListPage page) {
     List<ListPage.Entry> entries =
         page.entries().stream()
             .filter(entry -> entry.isPrefix() || !entry.name().endsWith("/"))

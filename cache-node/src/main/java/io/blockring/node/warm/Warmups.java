@@ -54,21 +54,13 @@ public final class Warmups implements AutoCloseable {
   /** The last progress that the runner of each set reported, by the id of the record. */
   private final Map<String, Warmup> lastHeard = new ConcurrentHashMap<>();
 
-  /**
-   * @param forGates also lists during an outage, so that pods can start as long as they can read
-   */
-  public Warmups(
-      Cluster cluster,
-      MemberClient control,
-      StoredWarmSets sets,
-      WarmupCluster owners,
-      WarmupCluster forGates) {
+  public Warmups(Cluster cluster, MemberClient control, StoredWarmSets sets, WarmupCluster owners) {
     this.cluster = cluster;
     this.control = control;
     this.sets = sets;
     this.runner =
         new WarmSetRunner(sets, owners, run -> ended.merge(run.getState(), 1L, Long::sum));
-    this.gates = new GateChecks(forGates, sets::owners);
+    this.gates = new GateChecks(owners, sets::owners);
     sets.onChange(runner::wake);
     sets.onChange(lastHeard::clear);
   }

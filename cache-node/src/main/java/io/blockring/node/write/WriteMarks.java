@@ -1,11 +1,12 @@
 package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
-import io.blockring.node.metadata.KnownVersions;
 import io.blockring.wire.v1.WriteMark;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,16 +14,15 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Asks every live member to mark the keys of a write, because any member may become a key's
- * resolver, and each answers listings. See {@link KnownVersions#mark} and ADR 0041.
+ * Asks every live member to mark the keys of a write, because each may have a copy of their pages.
+ * See {@link io.blockring.node.metadata.MarkedKeys} and ADR 0041.
  *
- * @param versions the versions that this node knows
  * @param deadline the timeout for a member's answer
  */
-public record WriteMarks(
-    Supplier<ClusterView> view, MemberClient control, KnownVersions versions, Duration deadline) {
+public record WriteMarks(Supplier<ClusterView> view, MemberClient control, Duration deadline) {
   private static final Duration RENEW_AFTER = Duration.ofSeconds(5);
 
   /**
@@ -35,7 +35,10 @@ public record WriteMarks(
     try {
       mark.send();
     } catch (IOException e) {
-      Thread.startVirtualThread(mark::end); // The client need not wait for that member twice.
+      Thread.startVirtualThread(
+          () ->
+              mark.end(
+                  WriteMark.Outcome.KEPT, null)); // The client need not wait for that member twice.
       throw e;
     }
     return mark;
@@ -67,14 +70,21 @@ public record WriteMarks(
       }
     }
 
-    /** Ends the mark. Call it when the bucket has done the write, or never will. */
-    public void end() {
-      message.setHasEnded(true);
+    /**
+     * Ends the mark. Call it when the bucket has done the write, or never will.
+     *
+     * @param written what is known of the written object
+     */
+    public void end(WriteMark.Outcome outcome, ListPage.@Nullable Entry written) {
+      message.setOutcome(outcome);
+      if (written != null) {
+        message.setWritten(ControlWire.wire(written));
+      }
       try {
         send();
       } catch (IOException e) {
-        // A member that has the mark keeps asking the bucket. One that came since catches up.
-        names.forEach(versions::announceReplaced);
+        // A member that has the mark keeps asking the bucket. The other owner tells one that has
+        // not.
       }
     }
 

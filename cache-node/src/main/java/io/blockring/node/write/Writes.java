@@ -1,23 +1,48 @@
 package io.blockring.node.write;
 
-import io.blockring.client.names.ListPage;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ObjectName;
-import io.blockring.client.read.OriginException;
-import io.blockring.node.metadata.KnownVersions;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the S3 endpoint needs for writes. */
-public record Writes(VolumeTable volumes, WriteMarks marks, UploadSpool spool, CacheOnWrite cache) {
+public record Writes(
+    VolumeTable volumes,
+    WriteMarks marks,
+    UploadSpool spool,
+    CacheOnWrite cache,
+    Namespace namespace) {
+  private static final Duration LEARN_TIMEOUT = Duration.ofSeconds(5);
+  private static final int MAX_CONCURRENT = 16;
 
   /** Returns null when no volume of a bucket has this name. */
   public @Nullable Volume volume(String name) {
     Volume volume = volumes.byName(name);
     return volume == null || !volume.location().provider().takesWrites() ? null : volume;
+  }
+
+  /** Has the metadata cache ask the bucket about keys that were just written, for 5 s at most. */
+  public void learn(Volume volume, List<String> keys) {
+    ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, LEARN_TIMEOUT);
+    try {
+      BoundedThreads.forEach(
+          MAX_CONCURRENT,
+          keys,
+          key -> namespace.open(volume.info(), key, Namespace.Intent.STAT, scope));
+    } catch (ReadException e) {
+      // A key is absent, or its next reader asks again.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Returns the names of these keys in every volume that shows them: volumes may overlap. */
@@ -33,30 +58,5 @@ public record Writes(VolumeTable volumes, WriteMarks marks, UploadSpool spool, C
           .forEach(key -> names.add(new ObjectName(volume.id(), key.substring(prefix.length()))));
     }
     return names;
-  }
-
-  /**
-   * Returns listings that never come from an index that may lack a write, not even in an outage.
-   */
-  public VolumeTable.Listings listings(VolumeTable.Listings indexed, KnownVersions versions) {
-    return (volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos) -> {
-      ListPage page = indexed.list(volume, prefix, delimiter, startAfter, maxKeys, deadlineNanos);
-      long asOf = page.asOfEpochMillis();
-      if (asOf == 0
-          || !showsWrites(volume)
-          || !versions.isAnyReplacedSince(volume.id(), prefix, asOf)) {
-        return page;
-      }
-      OriginException outage = volume.health().totalOutage();
-      if (outage != null) {
-        throw outage;
-      }
-      return volume.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos);
-    };
-  }
-
-  private boolean showsWrites(Volume listed) {
-    return volumes.all().stream()
-        .anyMatch(volume -> volume.settings().writable() && volume.sharesBucket(listed));
   }
 }

@@ -175,9 +175,9 @@ limits:
   # Connections of the block port, and again of the control port. A full port shares them equally among addresses.
   connections: 4096             # at least 1
 
-  # What the listing indexes of all volumes may take of the disk with node.stateDir, at most 120 bytes an object.
-  # An import that needs more fails. A new index takes its part beside the old one until the import has ended.
-  listingIndex: 4GiB
+  # What this node's pages of the metadata cache may take of the disk with node.stateDir. A name takes about 80 bytes on
+  # each of two nodes. Beyond the limit, the pages that were not used for longest are evicted.
+  metadata: 4GiB
 
   # What uploads to volumes with cacheOnWrite may take of the same disk until they are complete. An object that does not
   # fit is read back from the bucket.
@@ -277,12 +277,17 @@ volumes:
     # Files always use size and modification time.
     identity: auto
 
-    # How long the current version of a key may be taken for granted: immutable, always (ask at every open), or ttl:30s.
+    # How long a version, a listing or a missing name may be taken for granted: immutable, always (ask every time), or
+    # ttl:30s. With immutable, new names show within a minute. A warm set can give its paths another freshness.
     freshness: ttl:30s
 
-    # How long the last known versions and the listing index stay valid while the bucket is unreachable, throttles, or
+    # How long the last known versions and listings stay valid while the bucket is unreachable, throttles, or
     # refuses the credentials. 0s: opens fail as soon as freshness has run out.
     staleIfError: 24h
+
+    # How many requests a second each node may send to check the names in use before they expire. One request checks up to
+    # 1,000 names of one folder. When that does not suffice, readers wait for the bucket. 0: names are never checked ahead.
+    checksPerSecond: 100        # 0 to 10000
 
     # What the cluster may take from the bucket; of a mirror, from the source region. Each node has a share, by weight.
     budget:
@@ -308,7 +313,7 @@ volumes:
     # With fewer nodes than this each node has every block. Equal on all nodes.
     replicas: 1                 # 1 to 3
 
-    # When one node of the cluster imports the volume into its listing index: minute, hour, day of the month, month,
+    # When one node of the cluster imports the volume into the metadata cache: minute, hour, day of the month, month,
     # weekday, in UTC, such as 0 3 * * *. Empty: only when cachectl import asks for it.
     importSchedule: ""
 

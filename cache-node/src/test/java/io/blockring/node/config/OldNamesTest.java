@@ -99,6 +99,14 @@ class OldNamesTest {
   }
 
   @Test
+  void the_limit_of_the_listing_indexes_bounds_the_metadata_cache() throws Exception {
+    NodeSettings settings = read(Map.of(), file("limits: {listingIndex: 3GiB}"));
+    assertThat(settings.limits().metadata().bytes()).isEqualTo(3L << 30);
+    assertThat(warnings)
+        .containsExactly("the setting 'listingIndex' is called 'metadata' now; please rename it");
+  }
+
+  @Test
   void a_declaration_that_the_cluster_stored_with_an_old_name_still_counts() throws Exception {
     Map<String, String> stored =
         Map.of("origin.url", "s3://near", "source.url", "s3://far", "mirror.ownPatience", "7s");

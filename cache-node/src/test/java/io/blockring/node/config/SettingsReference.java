@@ -35,7 +35,7 @@ final class SettingsReference {
       - **Durations** are whole numbers with `ms`, `s`, `m`, `h` or `d`.
       - **Secrets** come from the environment or from files of their own, never from this file or from flags.
       - **Old names** still work, in the file, in flags and in the environment, and cost one warning each at the start:
-        `mounts` (now `volumes`), `ownPatience` (`localTimeout`) and `sourcePatience` (`sourceTimeout`). One file cannot have both names of a key.
+        `mounts` (now `volumes`), `listingIndex` (`metadata`), `ownPatience` (`localTimeout`) and `sourcePatience` (`sourceTimeout`). One file cannot have both names of a key.
       """;
 
   private static final String THREADS =

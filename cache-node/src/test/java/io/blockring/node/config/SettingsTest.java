@@ -410,6 +410,7 @@ class SettingsTest {
                     mirror.identity(),
                     mirror.freshness(),
                     Duration.ofHours(24),
+                    mirror.checksPerSecond(),
                     mirror.budget(),
                     plain.blockBytes(),
                     mirror.compression(),

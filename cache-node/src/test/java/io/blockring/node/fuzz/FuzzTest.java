@@ -7,17 +7,24 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.AppenderBase;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Page;
 import io.blockring.node.TestedNode;
 import io.blockring.wire.v1.ControlGrpc;
-import io.blockring.wire.v1.OpenRequest;
+import io.blockring.wire.v1.NamesGrpc;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.Version;
+import io.blockring.wire.v1.VolumeStatus;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -96,12 +103,25 @@ class FuzzTest {
 
   private static Version open(ManagedChannel channel) {
     var control = ControlGrpc.newBlockingStub(channel).withDeadlineAfter(1, TimeUnit.MINUTES);
-    String volume = control.getTopology(TopologyRequest.getDefaultInstance()).getVolumes(0).getId();
-    Version.Builder version = Version.newBuilder();
-    control
-        .open(OpenRequest.newBuilder().setVolumeId(volume).setKey(KEY).build())
-        .forEachRemaining(reply -> version.mergeFrom(reply.getVersion()));
-    return version.build();
+    VolumeStatus volume = control.getTopology(TopologyRequest.getDefaultInstance()).getVolumes(0);
+    PageRequest request =
+        PageRequest.newBuilder()
+            .setVolumeId(volume.getId())
+            .setFolder("sd/")
+            .setName(KEY)
+            .setNeed(PageRequest.Need.STAT)
+            .build();
+    PageReply.Builder reply = PageReply.newBuilder();
+    NamesGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(1, TimeUnit.MINUTES)
+        .getPages(request)
+        .forEachRemaining(reply::mergeFrom);
+    Fact fact = Objects.requireNonNull(Page.of(reply.getPages(0)).fact(KEY));
+    return ControlWire.wire(Objects.requireNonNull(fact.details()))
+        .setVolumeId(volume.getId())
+        .setKey(KEY)
+        .setBlockBytes(volume.getBlockBytes())
+        .build();
   }
 
   /** Takes over the log and the uncaught exceptions of this process, so no other test may run. */

@@ -8,32 +8,30 @@ import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.DeclaredRecord;
-import io.blockring.wire.v1.IndexRecord;
-import io.blockring.wire.v1.KnownVersion;
-import io.blockring.wire.v1.ListingGrpc;
+import io.blockring.wire.v1.FactData;
+import io.blockring.wire.v1.ImportRecord;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.NamesGrpc;
+import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.Record;
+import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.Version;
 import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
+import io.blockring.wire.v1.WrittenKey;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import java.util.zip.DeflaterOutputStream;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -45,7 +43,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       Stream.of(
               ControlGrpc.getServiceDescriptor(),
               BlocksGrpc.getServiceDescriptor(),
-              ListingGrpc.getServiceDescriptor())
+              NamesGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
           .toList();
 
@@ -56,7 +54,8 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
           Map.entry("mount", VolumeRecord.getDefaultInstance()),
           Map.entry("declared", DeclaredRecord.getDefaultInstance()),
           Map.entry("mirror", MirrorStatus.getDefaultInstance()),
-          Map.entry("listing-index", IndexRecord.getDefaultInstance()),
+          Map.entry("listing-index", ImportRecord.getDefaultInstance()),
+          Map.entry("split", SplitRecord.getDefaultInstance()),
           Map.entry("warm-up", WarmSetRecord.getDefaultInstance()),
           Map.entry("warm-up-state", WarmSetState.getDefaultInstance()));
 
@@ -127,7 +126,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       case STRING ->
           name.equals("host")
               ? (odd.oneIn(8) ? "no host" : "127.0.9.9")
-              : odd.sometimes(8, text(name));
+              : odd.sometimes(8, text(message, name));
       case ENUM ->
           field
               .getEnumType()
@@ -136,8 +135,8 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       case MESSAGE -> filled(message.newBuilderForField(field), odd);
       case BYTE_STRING -> {
         byte[] good =
-            name.equals("versions")
-                ? knownVersion(odd)
+            name.equals("facts")
+                ? filled(FactData.newBuilder(), odd).toByteArray()
                 : ControlWire.wire(RoaringBitmap.bitmapOf(0, (int) number("block", odd)))
                     .toByteArray();
         yield ByteString.copyFrom(odd.oneIn(3) ? odd.bytes(good) : good);
@@ -159,29 +158,22 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
         };
   }
 
-  private String text(String field) {
+  /** Offers and marks name other keys, because a node believes what members say about names. */
+  private String text(Message.Builder message, String field) {
     return switch (field) {
+      case "name" -> message instanceof PageRequest.Builder ? version.getKey() : "sd";
       case "volume_id", "volume_ids" -> version.getVolumeId();
-      case "key" -> version.getKey();
+      case "key" -> message instanceof WrittenKey.Builder ? "sd/none" : version.getKey();
       case "identity" -> version.getIdentity();
       case "cluster" -> "blockring";
       case "from_member", "node" -> "gpu-02";
       case "paths", "path" -> "/models/sd/";
-      case "sha256" -> "ab".repeat(32);
+      case "volume_name" -> "models";
+      case "folder", "prefix" -> "sd/";
+      case "after" -> "sd/a";
+      case "through" -> "sd/t";
       case "traffic_class", "priority", "schedule", "delimiter" -> "";
       default -> "sd";
     };
-  }
-
-  /** The version has another key, because a node believes what members say about versions. */
-  private byte[] knownVersion(Mutator odd) {
-    KnownVersion known = (KnownVersion) filled(KnownVersion.newBuilder(), odd);
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (OutputStream out = new DeflaterOutputStream(bytes)) {
-      known.toBuilder().setKey("sd/none").build().writeDelimitedTo(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return bytes.toByteArray();
   }
 }

@@ -12,7 +12,7 @@ import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
-import io.blockring.node.metadata.Resolver;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.volumes.TestVolumes;
@@ -57,7 +57,7 @@ class BlockTiersTest {
   private BlockTiers tiers(int replicas, Routes.Member... order) {
     VolumeTable volumes =
         new VolumeTable(
-            List.of(TestVolumes.of(volume(replicas), new FakeOrigin(), Resolver.IMMUTABLE)));
+            List.of(TestVolumes.of(volume(replicas), new FakeOrigin(), Freshness.FOREVER)));
     volumes.bypass(bypassed);
     return new BlockTiers(new FixedRoutes(order), peers, volumes, store);
   }

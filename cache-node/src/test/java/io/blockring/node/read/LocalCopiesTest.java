@@ -21,8 +21,8 @@ import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.config.security.PeerAdmission;
-import io.blockring.node.metadata.Resolver;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
@@ -65,7 +65,7 @@ class LocalCopiesTest {
   @TempDir Path folder;
   private final FakeOrigin bucket = new FakeOrigin();
   private final VolumeTable volumes =
-      new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, Resolver.IMMUTABLE)));
+      new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, Freshness.FOREVER)));
   private final PeerClient peers =
       new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), PeerCredentials.none(), (_, _) -> {});
   private final ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);

@@ -11,7 +11,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Routes;
 import io.blockring.node.cluster.membership.Eventually;
-import io.blockring.node.metadata.Resolver;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
@@ -39,7 +39,7 @@ class ReplicaCopiesTest {
   private static final Routes.Member HUNG = new Routes.Member("hung", "h", 1, 3, false, true);
 
   private final VolumeTable volumes =
-      new VolumeTable(List.of(TestVolumes.of(VOLUME, new FakeOrigin(), Resolver.IMMUTABLE)));
+      new VolumeTable(List.of(TestVolumes.of(VOLUME, new FakeOrigin(), Freshness.FOREVER)));
   private final AtomicInteger copied = new AtomicInteger();
   private final AtomicInteger begun = new AtomicInteger();
   private final CountDownLatch hang = new CountDownLatch(1);

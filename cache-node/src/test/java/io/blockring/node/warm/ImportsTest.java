@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.node.TestMetadata;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
@@ -16,7 +20,8 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.VolumeSettings;
-import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.metadata.Listings;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.TestVolumes;
@@ -26,6 +31,9 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.wire.v1.Import;
+import io.blockring.wire.v1.PageData;
+import io.blockring.wire.v1.PageOffer;
+import io.blockring.wire.v1.PageRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +54,7 @@ class ImportsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final long NOW = Instant.parse("2026-12-17T12:00:00Z").toEpochMilli();
   private static final long MINUTE = 60_000;
+  private static final Listings.Query ALL = new Listings.Query("", "", "", 10);
 
   @TempDir Path directory;
   private Volume volume;
@@ -53,7 +62,7 @@ class ImportsTest {
   private MemberClient client;
   private Cluster cluster;
   private ClusterState clusterState;
-  private ListingIndexes indexes;
+  private MetadataCache metadata;
   private Imports imports;
 
   @BeforeEach
@@ -87,16 +96,27 @@ class ImportsTest {
             System::nanoTime,
             System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
+    openParts();
+  }
+
+  private void openParts() {
     VolumeTable volumes = new VolumeTable(List.of(volume));
-    indexes =
-        new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, volumes, cluster, client);
-    imports = new Imports(indexes, volumes, cluster);
+    metadata =
+        new TestMetadata(cluster, clusterState, client)
+            .open(directory.resolve("metadata"), volumes);
+    imports = new Imports(metadata.listings, volumes, cluster, clusterState);
+  }
+
+  private void restart() {
+    imports.close();
+    metadata.close();
+    openParts();
   }
 
   @AfterEach
   void stop() {
     imports.close();
-    indexes.close();
+    metadata.close();
     cluster.close();
     client.close();
   }
@@ -107,85 +127,94 @@ class ImportsTest {
     }
   }
 
-  private List<String> listed() throws OriginException {
-    long deadlineNanos = System.nanoTime() + 10 * SECOND.toNanos();
-    return indexes.list(volume, "", "", "", 10, deadlineNanos).entries().stream()
-        .map(ListPage.Entry::name)
-        .toList();
+  private List<String> listed() throws ReadException {
+    return names(metadata.listings.list(volume.info(), ALL, ReadScope.forReader(30_000)));
   }
 
-  @Test
-  void readers_get_a_young_index_until_an_event_names_a_key() throws Exception {
+  private List<String> known() throws ReadException {
+    return names(
+        Objects.requireNonNull(
+            metadata.listings.known(volume.info(), ALL, ReadScope.forReader(30_000))));
+  }
+
+  private static List<String> names(ListPage page) {
+    return page.entries().stream().map(ListPage.Entry::name).toList();
+  }
+
+  /** The file b comes after the import. */
+  private void importThenAdd() throws Exception {
     assertThat(imports.start(volume.info()).getNode()).isEqualTo("a");
     awaitState(Import.State.DONE);
     Files.writeString(directory.resolve("files/b"), "b");
+  }
+
+  private void eventAbout(String key) {
+    metadata.question(List.of(new ObjectName(id, key)));
+  }
+
+  @Test
+  void readers_get_the_imported_names_until_an_event_names_a_key() throws Exception {
+    importThenAdd();
     assertThat(listed()).containsExactly("a");
-    indexes.changed(id);
+    eventAbout("b");
     assertThat(listed()).containsExactly("a", "b");
   }
 
   @Test
-  void a_node_that_restarted_asks_the_bucket_as_it_may_have_forgotten_an_event() throws Exception {
-    imports.start(volume.info());
-    awaitState(Import.State.DONE);
-    Files.writeString(directory.resolve("files/b"), "b");
-    indexes.close();
-    VolumeTable volumes = new VolumeTable(List.of(volume));
-    indexes =
-        new ListingIndexes(directory.resolve("i"), 1 << 20, clusterState, volumes, cluster, client);
-    indexes.copyMissing();
-    assertThat(listed()).containsExactly("a", "b");
-    assertThat(indexes.known(id, "", "", "", 10)).isNotNull();
-  }
-
-  @Test
-  void readers_of_an_immutable_volume_get_an_index_for_a_minute() throws Exception {
-    imports.start(volume.info());
-    awaitState(Import.State.DONE);
-    Files.writeString(directory.resolve("files/b"), "b");
-    indexes.edit(
-        id,
-        record ->
-            record.toBuilder().setAsOfEpochMillis(record.getAsOfEpochMillis() - MINUTE).build());
-    indexes.use(id, indexes.record(id));
-    assertThat(listed()).containsExactly("a", "b");
-    ListPage known = Objects.requireNonNull(indexes.known(id, "", "", "", 10));
-    assertThat(known.entries()).as("operators get it however old it is").hasSize(1);
-  }
-
-  @Test
-  void an_index_from_a_member_whose_clock_is_ahead_hides_no_event() throws Exception {
-    imports.start(volume.info());
-    awaitState(Import.State.DONE);
-    Files.writeString(directory.resolve("files/b"), "b");
-    long ahead = System.currentTimeMillis() + 20 * MINUTE;
-    indexes.edit(id, record -> record.toBuilder().setAsOfEpochMillis(ahead).build());
-    indexes.use(id, indexes.record(id));
-    indexes.changed(id);
+  void a_node_that_restarted_remembers_the_import_and_the_event() throws Exception {
+    importThenAdd();
+    restart();
+    assertThat(listed()).containsExactly("a");
+    eventAbout("b");
+    restart();
     assertThat(listed()).containsExactly("a", "b");
   }
 
   @Test
-  void an_interrupted_reader_leaves_the_index_open_for_the_others() throws Exception {
-    imports.start(volume.info());
-    awaitState(Import.State.DONE);
-    Files.writeString(directory.resolve("files/b"), "b");
+  void readers_get_the_names_only_while_they_are_fresh_and_operators_at_any_age() throws Exception {
+    volume = TestVolumes.of(volume.info(), volume.origin(), Duration.ZERO);
+    restart();
+    importThenAdd();
+    assertThat(known()).containsExactly("a");
+    assertThat(listed()).containsExactly("a", "b");
+  }
+
+  @Test
+  void a_listing_from_a_member_whose_clock_is_ahead_hides_no_event() throws Exception {
+    long ahead = (System.currentTimeMillis() + 20 * MINUTE) * 1_000;
+    PageData empty =
+        PageData.newBuilder()
+            .setVolumeId(id.toString())
+            .setSent(ahead)
+            .setAnswered(ahead)
+            .setLatest(ahead)
+            .build();
+    metadata.pages.take(PageOffer.newBuilder().addPages(empty).setNow(ahead).build());
+    assertThat(listed()).isEmpty();
+    eventAbout("a");
+    assertThat(listed()).containsExactly("a");
+  }
+
+  @Test
+  void an_interrupted_reader_leaves_the_store_open_for_the_others() throws Exception {
+    importThenAdd();
+    restart();
     Thread.currentThread().interrupt();
-    indexes.known(id, "", "", "", 10);
+    metadata.resolver.answer(
+        PageRequest.newBuilder().setVolumeId(id.toString()).setName("a").build(),
+        ReadScope.forReader(30_000));
     assertThat(Thread.interrupted()).isTrue();
     assertThat(listed()).containsExactly("a");
   }
 
   @Test
-  void an_import_that_fails_leaves_the_index_before() throws Exception {
-    imports.start(volume.info());
-    awaitState(Import.State.DONE);
-    String index = indexes.record(id).getSha256();
+  void an_import_that_fails_leaves_the_names_before() throws Exception {
+    importThenAdd();
     moveAway();
     imports.start(volume.info());
     awaitState(Import.State.FAILED);
     assertThat(imports.all().getFirst().getReason()).contains("files");
-    assertThat(indexes.record(id).getSha256()).isEqualTo(index);
+    assertThat(imports.record(id).getIsImported()).isTrue();
     assertThat(listed()).containsExactly("a");
   }
 
@@ -197,7 +226,7 @@ class ImportsTest {
   void an_import_whose_node_was_killed_is_started_again() throws Exception {
     Import broken =
         Import.newBuilder().setId("i-1").setNode("a").setStartedEpochMillis(NOW).build();
-    indexes.edit(id, record -> record.toBuilder().setLastImport(broken).build());
+    imports.edit(id, record -> record.toBuilder().setLastImport(broken).build());
     imports.look(NOW);
     awaitState(Import.State.DONE);
     assertThat(imports.all().getFirst().getId()).isEqualTo("i-1");
@@ -215,8 +244,9 @@ class ImportsTest {
   }
 
   @Test
-  void in_an_outage_only_a_complete_index_answers_and_it_does_right_after_a_restart()
+  void in_an_outage_only_imported_names_answer_and_they_do_right_after_a_restart()
       throws Exception {
+    Volume working = volume;
     FakeOrigin away = new FakeOrigin();
     away.refusal = OriginException.Kind.UNAVAILABLE;
     BucketHealth health =
@@ -227,27 +257,17 @@ class ImportsTest {
             SECOND,
             Duration.ofHours(24),
             () -> 0);
-    // The imports keep the working origin.
-    volume = TestVolumes.of(volume.info(), away, Duration.ZERO, TierName.ORIGIN, null, health);
+    Volume down = TestVolumes.of(volume.info(), away, Duration.ZERO, TierName.ORIGIN, null, health);
+    volume = down;
+    restart();
     assertThatThrownBy(this::listed).hasMessageContaining("UNAVAILABLE");
-    imports.start(volume.info());
-    while (imports.ended(Import.State.DONE) == 0) {
-      Thread.sleep(5);
-    }
-    indexes.close();
 
-    indexes =
-        new ListingIndexes(
-            directory.resolve("i"),
-            1 << 20,
-            clusterState,
-            new VolumeTable(List.of(volume)),
-            cluster,
-            client);
-    indexes.openStored();
+    volume = working;
+    restart();
+    importThenAdd();
+
+    volume = down;
+    restart();
     assertThat(listed()).containsExactly("a");
-
-    indexes.use(id, indexes.record(id).toBuilder().setIsComplete(false).build());
-    assertThatThrownBy(this::listed).hasMessageContaining("UNAVAILABLE");
   }
 }

@@ -12,6 +12,9 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.TestMetadata;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.StoreStatistics;
@@ -70,6 +73,7 @@ class OwnerClientTest {
       new ReadScope(
           "test", TrafficClass.WARM_UP, System.nanoTime() + Duration.ofSeconds(50).toNanos());
   private TwoMembers members;
+  private MetadataCache metadata;
   private OwnerClient calls;
 
   private interface Answers {
@@ -96,16 +100,23 @@ class OwnerClientTest {
     members.meet();
     members.control.answerSelf(new HasAll().blocks());
 
+    VolumeTable volumes = new VolumeTable(List.of());
+    ClusterState state = ClusterState.open(folder.resolve("splits"), "a");
+    metadata =
+        new TestMetadata(members.a, state, members.control)
+            .open(folder.resolve("metadata"), volumes);
     calls =
         new OwnerClient(
             members.a,
             members.control,
             NAMESPACE,
-            new ChecksumComparison(NAMESPACE, new VolumeTable(List.of())));
+            metadata.listings,
+            new ChecksumComparison(NAMESPACE, volumes));
   }
 
   @AfterEach
   void stop() {
+    metadata.close();
     members.close();
   }
 

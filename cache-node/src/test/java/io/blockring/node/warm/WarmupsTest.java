@@ -67,7 +67,7 @@ class WarmupsTest {
             System::currentTimeMillis);
     cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, 2, 3, 4, 0));
     sets = new StoredWarmSets(cluster, clusterState);
-    warmups = new Warmups(cluster, control, sets, new SlowBucket(), new EmptyCluster());
+    warmups = new Warmups(cluster, control, sets, new SlowBucket());
   }
 
   @AfterEach
@@ -182,8 +182,7 @@ class WarmupsTest {
 
     StoredWarmSets reread =
         new StoredWarmSets(cluster, ClusterState.open(folder.resolve("cluster-state"), "a"));
-    Warmup run =
-        new Warmups(cluster, control, reread, new EmptyCluster(), new EmptyCluster()).one("w-1");
+    Warmup run = new Warmups(cluster, control, reread, new EmptyCluster()).one("w-1");
 
     assertThat(run.getState()).isEqualTo(State.COMPLETE);
     assertThat(run.getNode()).isEqualTo("a");

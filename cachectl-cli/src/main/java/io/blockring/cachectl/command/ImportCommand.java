@@ -20,10 +20,9 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "import",
     description = {
-      "Lists a bucket into the volume's listing index, from which ls, du, find and stat answer."
+      "Lists a bucket into the metadata cache, from which ls, du, find and stat answer."
           + " Reads no object.",
-      "Exits with status 0: the index is complete; 3: the import was cancelled, or some names were"
-          + " refused;",
+      "Exits with status 0: every name is known; 3: the import was cancelled;",
       "69: the bucket could not be listed to the end. Ctrl-C leaves the import running."
     },
     synopsisSubcommandLabel = "[COMMAND]",
@@ -75,7 +74,7 @@ final class ImportCommand implements Callable<Integer> {
     invocation.print(answer, this::printEnd);
     ExitCode end =
         switch (answer.text("state")) {
-          case "done" -> answer.number("refused") == 0 ? ExitCode.OK : ExitCode.INCOMPLETE;
+          case "done" -> ExitCode.OK;
           case "failed" -> ExitCode.UNAVAILABLE;
           default -> ExitCode.INCOMPLETE;
         };
@@ -107,27 +106,8 @@ final class ImportCommand implements Callable<Integer> {
         one.number("changed"),
         one.number("deleted"),
         Human.millis(one.number("elapsedMillis")));
-    printRefused(one);
     if (!one.text("reason").isEmpty()) {
       invocation.err().println("cachectl: " + one.text("reason"));
-    }
-  }
-
-  private void printRefused(Json one) throws CommandFailure {
-    PrintStream out = invocation.out();
-    List<Json> first = one.objects("firstRefused");
-    for (Json refused : first) {
-      out.println(
-          Human.oneLine(
-              "  not taken: "
-                  + one.text("path")
-                  + refused.text("key")
-                  + ": "
-                  + refused.text("reason")));
-    }
-    long others = one.number("refused") - first.size();
-    if (others > 0) {
-      out.println("  and " + others + " more");
     }
   }
 
@@ -146,11 +126,8 @@ final class ImportCommand implements Callable<Integer> {
 
   private void printOne(Json one) throws CommandFailure {
     invocation.print(one, List.of(one), columns());
-    if (!invocation.isJson()) {
-      printRefused(one);
-      if (!one.text("reason").isEmpty()) {
-        invocation.out().println("  " + one.text("reason"));
-      }
+    if (!invocation.isJson() && !one.text("reason").isEmpty()) {
+      invocation.out().println("  " + one.text("reason"));
     }
   }
 
@@ -162,15 +139,13 @@ final class ImportCommand implements Callable<Integer> {
     invocation.print(answer, answer.objects("imports"), columns());
   }
 
-  @Command(
-      description = "Shows one import, and the names that were refused.",
-      footer = "  cachectl import show i-1")
+  @Command(description = "Shows one import.", footer = "  cachectl import show i-1")
   void show(@Parameters(paramLabel = "ID", description = KNOWN) String id) throws CommandFailure {
     printOne(invocation.client().ask(Request.get("imports", id)));
   }
 
   @Command(
-      description = "Stops an import; the index before it stays.",
+      description = "Stops an import; what it has listed stays known.",
       footer = "  cachectl import cancel i-1")
   void cancel(@Parameters(paramLabel = "ID", description = KNOWN) String id) throws CommandFailure {
     printOne(invocation.client().ask(Request.delete("imports", id)));

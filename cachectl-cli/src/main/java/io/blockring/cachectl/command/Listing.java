@@ -12,7 +12,7 @@ class Listing {
 
   /** The constants have the names that the admin API uses. */
   enum Place {
-    /** The volume's listing index, where it has one; else the bucket. */
+    /** The metadata cache answers. The names of an imported volume may have any age. */
     index,
     bucket
   }
@@ -24,8 +24,8 @@ class Listing {
       names = "--from",
       paramLabel = "PLACE",
       description =
-          "index: as the last import listed them, where there was one; or bucket: ask it now."
-              + " Default: index.")
+          "index: the metadata cache answers, at any age after an import; bucket: the bucket"
+              + " answers now. Default: index.")
   private Place place = Place.index;
 
   private boolean isPrinted;

@@ -3,6 +3,7 @@ package io.blockring.node.admin.api;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -18,6 +19,7 @@ import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.Listings;
 import io.blockring.node.serve.http.ByteRange;
 import io.blockring.node.serve.http.ObjectResponse;
 import io.blockring.node.volumes.OperationException;
@@ -30,13 +32,15 @@ import io.blockring.wire.v1.ObjectStatus;
 import io.blockring.wire.v1.ResidencyEstimate;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
@@ -113,14 +117,18 @@ public record BlocksHandler(
       status.setIdentity(version.identity().toString()).setBlocks(version.blockCount());
       addNodes(version, status, call.scope());
     }
-    addListed(object, status);
+    addListed(object, status, call.scope());
     return status.build();
   }
 
-  /** Adds what the last import listed. A key comes first among the names that begin with it. */
-  private void addListed(OpenObject object, ObjectStatus.Builder status) {
+  /** Adds the entry of the last listing. A key comes first among the names that begin with it. */
+  private void addListed(OpenObject object, ObjectStatus.Builder status, ReadScope scope)
+      throws ReadException {
     String key = object.name().key();
-    ListPage page = listings.list(object.volume(), key, "", "", 1);
+    ListPage page =
+        listings.isImported(object.volume())
+            ? listings.listKnown(object.volume(), new Listings.Query(key, "/", "", 1), scope)
+            : null;
     if (page != null) {
       List<ListPage.Entry> same =
           page.entries().stream().filter(entry -> entry.name().equals(key)).toList();
@@ -252,19 +260,19 @@ public record BlocksHandler(
       return tally.page(path, 0, "");
     }
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
-    ListPage page = list(found, fields, call);
+    ListPage page = listings.listAnew(found.volume(), query(found, fields, call), call.scope());
     List<String> keys = keys(found, page);
     BoundedThreads.forEach(
         MAX_CONCURRENT, keys, key -> keep(action, found.volume(), key, tally, call.scope()));
     return tally.page(path, keys.size(), next(found, page));
   }
 
-  private ListPage list(VolumePath path, Call.Fields fields, Call call)
-      throws OperationException, ReadException {
+  private Listings.Query query(VolumePath path, Call.Fields fields, Call call)
+      throws OperationException {
     String after = fields.text("startAfter", "");
     String key =
         after.isEmpty() ? "" : VolumePath.of(namespace, call.asker(), "startAfter", after).key();
-    return namespace.list(path.volume(), path.key(), "", key, PAGE, call.scope());
+    return new Listings.Query(path.key(), "", key, PAGE);
   }
 
   private static List<String> keys(VolumePath path, ListPage page) {
@@ -325,60 +333,39 @@ public record BlocksHandler(
   }
 
   /**
-   * Makes every node forget the blocks, pinned or not, and the current versions. The last page also
-   * purges the objects that nodes know but the bucket lists no more.
+   * Makes every node forget the blocks, pinned or not, of the current versions and of the known
+   * ones. Each key is asked about again before its next read.
    */
   private KeptPage purge(Call call) throws OperationException, ReadException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("path", "startAfter"));
     String path = fields.text("path");
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
-    ListPage page = list(found, fields, call);
-    List<String> keys = keys(found, page);
-    Queue<Version> listed = new ConcurrentLinkedQueue<>();
+    Listings.Query query = query(found, fields, call);
+    ReadScope scope = call.scope();
+    // A listing makes the cluster forget deleted keys, so it must not pass those that are still
+    // due.
+    List<Version> known = listings.knownVersions(found.volume(), query, scope);
+    String knownUntil = known.size() < PAGE ? Folder.END : known.getLast().name().key();
+    ListPage page = listings.listUnkept(found.volume(), query, scope);
+    String until = Folder.earlier(knownUntil, page.isLast() ? Folder.END : page.nextStartAfter());
+    Predicate<String> isDue = key -> isObject(found, key) && !Folder.isBefore(until, key);
+    Set<Version> versions = ConcurrentHashMap.newKeySet();
+    known.stream().filter(version -> isDue.test(version.name().key())).forEach(versions::add);
+    List<String> listed = keys(found, page).stream().filter(isDue).toList();
     BoundedThreads.forEach(
         MAX_CONCURRENT,
-        keys,
-        key -> {
-          Version version = current(found.volume(), key, call.scope());
-          if (version != null) {
-            listed.add(version);
-          }
-        });
+        listed,
+        key -> Optional.ofNullable(current(found.volume(), key, scope)).ifPresent(versions::add));
+    Set<ObjectName> names = new HashSet<>();
+    versions.forEach(version -> names.add(version.name()));
+    listed.forEach(key -> names.add(new ObjectName(found.volume().id(), key)));
+    listings.question(names); // This comes first, so that no new reader asks for the old blocks.
     Tally tally = new Tally();
-    purge(List.copyOf(listed), tally, call.scope());
-    long unlisted = page.isLast() ? purgeKnown(found, tally, call.scope()) : 0;
-    return tally.page(path, keys.size() + unlisted, next(found, page));
-  }
-
-  private void purge(List<Version> versions, Tally tally, ReadScope scope)
-      throws ReadException, InterruptedException {
     BoundedThreads.forEach(
         MAX_CONCURRENT,
         cluster.view().members(),
-        member -> tally.keep(member, node -> control.purge(node, versions, scope)));
-  }
-
-  /** Purges the versions that members know below a path, and returns their number. */
-  private long purgeKnown(VolumePath path, Tally tally, ReadScope scope)
-      throws ReadException, InterruptedException {
-    long begunNanos = System.nanoTime();
-    long objects = 0;
-    for (Member member : cluster.view().members()) {
-      List<Version> known;
-      do {
-        // Versions that readers opened since the purge began are current, so they stay.
-        Duration age = Duration.ofNanos(System.nanoTime() - begunNanos);
-        known =
-            tally.ask(
-                member,
-                node -> control.forgetKnown(node, path.volume().id(), path.key(), age, scope));
-        if (known != null && !known.isEmpty()) {
-          purge(known, tally, scope);
-          objects += known.size();
-        }
-      } while (known != null && !known.isEmpty());
-    }
-    return objects;
+        member -> tally.keep(member, node -> control.purge(node, List.copyOf(versions), scope)));
+    return tally.page(path, names.size(), until.equals(Folder.END) ? "" : found.pathOf(until));
   }
 
   /** What a member is asked over its control port. */

@@ -9,6 +9,7 @@ import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.metadata.Listings;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.warmup.Glob;
@@ -23,10 +24,10 @@ import java.util.Set;
 
 /** The endpoints that list names, imports, and events of buckets. */
 public record ListingHandler(ListingOperations listings, Namespace namespace) {
-  /** One request looks at this many names of an index. The next one goes on from there. */
+  /** One request looks at this many known names. The next one goes on from there. */
   private static final int MAX_INDEXED = 200_000;
 
-  /** The same limit without an index, where each thousand names cost a request to the bucket. */
+  /** The same limit where each thousand names cost a request to the bucket. */
   private static final int MAX_LISTED = 10_000;
 
   private static final int PAGE = 1_000;
@@ -107,19 +108,24 @@ public record ListingHandler(ListingOperations listings, Namespace namespace) {
     return VolumePath.of(namespace, call.asker(), "path", path);
   }
 
-  /** Lists from the index if the caller asks for that and there is one, else from the bucket. */
+  /** With {@code from=index}, the names of an imported volume may have any age. */
   private ListPage page(Call call, VolumePath in, String delimiter, String startAfter, int limit)
       throws OperationException, ReadException {
+    Listings.Query query = new Listings.Query(in.key(), delimiter, startAfter, limit);
     String from = call.parameter("from", "bucket");
-    ListPage indexed =
-        switch (from) {
-          case "bucket" -> null;
-          case "index" -> listings.list(in.volume(), in.key(), delimiter, startAfter, limit);
-          default -> throw OperationException.badInput("parameter from", from, "bucket or index");
-        };
-    return indexed == null
-        ? namespace.list(in.volume(), in.key(), delimiter, startAfter, limit, call.scope())
-        : indexed;
+    if (from.equals("bucket")) {
+      return listings.listAnew(in.volume(), query, call.scope());
+    }
+    if (!from.equals("index")) {
+      throw OperationException.badInput("parameter from", from, "bucket or index");
+    }
+    ListPage known =
+        listings.isImported(in.volume())
+            ? listings.listKnown(in.volume(), query, call.scope())
+            : null;
+    return known != null
+        ? known
+        : namespace.list(in.volume(), in.key(), delimiter, startAfter, limit, call.scope());
   }
 
   private static int maxNames(ListPage page) {

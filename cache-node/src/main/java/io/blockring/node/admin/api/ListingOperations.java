@@ -1,14 +1,20 @@
 package io.blockring.node.admin.api;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.api.BucketEvents.ChangedObject;
+import io.blockring.node.metadata.Listings;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.Import;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the admin API asks of listing indexes and of buckets' events. */
+/** What the admin API asks of the metadata cache, of imports and of buckets' events. */
 public interface ListingOperations {
 
   /** Starts to list a volume, or returns the import that runs already; does not wait. */
@@ -24,13 +30,30 @@ public interface ListingOperations {
    */
   Import cancelImport(String id) throws OperationException;
 
+  /** Whether an import of the volume has ever ended well. */
+  boolean isImported(VolumeInfo volume);
+
   /**
-   * A page of names as the last import listed them, see {@link io.blockring.origin.Origin#list}.
+   * Returns a page of names of any age, and does not ask the bucket.
    *
-   * @return null when this node has no index of the volume
+   * @return null when a part of it was never listed
    */
-  @Nullable ListPage list(
-      VolumeInfo volume, String prefix, String delimiter, String startAfter, int limit);
+  @Nullable ListPage listKnown(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException;
+
+  /** Returns a page of names from the bucket. */
+  ListPage listAnew(VolumeInfo volume, Listings.Query query, ReadScope scope) throws ReadException;
+
+  /** Like {@link #listAnew}, but the metadata cache learns nothing from it. */
+  ListPage listUnkept(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException;
+
+  /** Returns the first keys with a prefix that the cluster has a version of, listed or not. */
+  List<Version> knownVersions(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException;
+
+  /** Lets the next question about these keys go to the bucket. */
+  void question(Collection<ObjectName> names);
 
   /** Whether events need a signature, unless they come with a key. */
   boolean mustBeSigned();

@@ -1,17 +1,23 @@
 package io.blockring.node.admin.api;
 
+import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.api.BucketEvents.ChangedObject;
 import io.blockring.node.config.security.EventSecret;
-import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.metadata.Listings;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.wire.v1.Import;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,16 +26,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the admin API asks of this node's listing indexes, imports and known versions.
+ * What the admin API asks of this node's metadata cache and imports.
  *
  * @param secret that events are signed with
  */
 public record NodeListings(
-    ListingIndexes indexes,
-    Imports imports,
-    VolumeTable volumes,
-    KnownVersions versions,
-    EventSecret secret)
+    MetadataCache metadata, Imports imports, VolumeTable volumes, EventSecret secret)
     implements ListingOperations {
 
   @Override
@@ -48,9 +50,48 @@ public record NodeListings(
   }
 
   @Override
-  public @Nullable ListPage list(
-      VolumeInfo volume, String prefix, String delimiter, String startAfter, int limit) {
-    return indexes.known(volume.id(), prefix, delimiter, startAfter, limit);
+  public boolean isImported(VolumeInfo volume) {
+    return imports.record(volume.id()).getIsImported();
+  }
+
+  @Override
+  public @Nullable ListPage listKnown(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    return metadata.listings.known(volume, query, scope);
+  }
+
+  @Override
+  public ListPage listAnew(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    return metadata.listings.load(volume, query, scope).page();
+  }
+
+  @Override
+  public ListPage listUnkept(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    try {
+      return volumes
+          .of(volume.name(), volume.id())
+          .list(
+              query.prefix(),
+              query.delimiter(),
+              query.startAfter(),
+              query.maxKeys(),
+              scope.deadlineNanos());
+    } catch (OriginException e) {
+      throw MetadataClient.refusal(volume, query.prefix(), e);
+    }
+  }
+
+  @Override
+  public List<Version> knownVersions(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    return metadata.listings.knownVersions(volume, query, scope);
+  }
+
+  @Override
+  public void question(Collection<ObjectName> names) {
+    metadata.question(names);
   }
 
   @Override
@@ -69,7 +110,7 @@ public record NodeListings(
     for (ChangedObject object : objects) {
       names.addAll(names(object));
     }
-    names.forEach(versions::announceReplaced);
+    question(names);
   }
 
   /**

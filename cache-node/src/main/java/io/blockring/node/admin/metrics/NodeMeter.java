@@ -297,17 +297,12 @@ public enum NodeMeter {
       "Bytes of the warm-ups that run now: total (known so far), resident, failed.",
       "part"),
 
-  LISTING_INDEX_BYTES(
-      Type.GAUGE, "Bytes of the listing indexes on this node, which limits.listingIndex bounds."),
-  LISTING_INDEXES_MISSING(
-      Type.GAUGE, "Volumes that have a listing index which this node could not copy yet."),
-  IMPORTS(Type.COUNTER, "Imports that ended here: done, failed, cancelled.", "outcome"),
-  CHANGED_KEYS_WAITING(
+  METADATA_BYTES(
       Type.GAUGE,
-      "New versions and replaced keys that this node has yet to send to other members."),
-  CHANGED_KEYS(
-      Type.COUNTER,
-      "Keys that this node saw replaced, in an event or at the bucket, and sent to other members."),
+      "Bytes of this node's pages of the metadata cache, which limits.metadata bounds."),
+  METADATA_PAGES_UNSENT(
+      Type.GAUGE, "Changed pages that this node has yet to send to their other owners."),
+  IMPORTS(Type.COUNTER, "Imports that ended here: done, failed, cancelled.", "outcome"),
 
   JVM_HEAP_USED_BYTES(Type.GAUGE, "Java heap in use."),
   JVM_HEAP_MAX_BYTES(Type.GAUGE, "Largest Java heap allowed."),

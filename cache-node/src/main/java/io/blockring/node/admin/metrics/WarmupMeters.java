@@ -1,7 +1,6 @@
 package io.blockring.node.admin.metrics;
 
-import io.blockring.node.metadata.ListingIndexes;
-import io.blockring.node.metadata.VersionHandover;
+import io.blockring.node.metadata.PageStore;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.Warmups;
 import io.blockring.warmup.WarmSets;
@@ -11,7 +10,9 @@ import io.blockring.wire.v1.WarmupAmount;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-/** Shows the warm sets that run at this node, and its listing indexes and imports. */
+/**
+ * Shows the warm sets that run at this node, and its pages of the metadata cache, and its imports.
+ */
 public final class WarmupMeters {
   private WarmupMeters() {}
 
@@ -36,16 +37,13 @@ public final class WarmupMeters {
         part);
   }
 
-  /** Shows listing indexes, imports and changed keys on this node. */
-  public static void bindListings(
-      Metrics metrics, ListingIndexes indexes, Imports imports, VersionHandover changed) {
-    metrics.gauge(NodeMeter.LISTING_INDEX_BYTES, indexes::bytes);
-    metrics.gauge(NodeMeter.LISTING_INDEXES_MISSING, indexes::missing);
+  /** Shows the pages and the imports of this node. */
+  public static void bindListings(Metrics metrics, PageStore pages, Imports imports) {
+    metrics.gauge(NodeMeter.METADATA_BYTES, pages::bytes);
+    metrics.gauge(NodeMeter.METADATA_PAGES_UNSENT, pages::unsentRanges);
     for (Import.State state :
         List.of(Import.State.DONE, Import.State.FAILED, Import.State.CANCELLED)) {
       metrics.counter(NodeMeter.IMPORTS, () -> imports.ended(state), ReadMeters.label(state));
     }
-    metrics.gauge(NodeMeter.CHANGED_KEYS_WAITING, changed::waiting);
-    metrics.counter(NodeMeter.CHANGED_KEYS, changed::sent);
   }
 }

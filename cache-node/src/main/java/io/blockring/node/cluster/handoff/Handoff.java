@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
@@ -98,7 +97,7 @@ public final class Handoff implements AutoCloseable {
   final Counters counters = new Counters();
 
   private final Cluster cluster;
-  private final Consumer<ClusterView> versions;
+  private final PeriodicTask.Step names;
   private final Limits limits;
   private final PeriodicTask task =
       new PeriodicTask(
@@ -122,21 +121,21 @@ public final class Handoff implements AutoCloseable {
 
   /**
    * @param volumes the volumes of this node
-   * @param versions sends the known versions of keys to their new resolvers
+   * @param names sends the pages of the metadata cache to their new owners
    */
   public Handoff(
       Cluster cluster,
       BlockStore store,
       Supplier<List<VolumeInfo>> volumes,
       Offers offers,
-      Consumer<ClusterView> versions,
+      PeriodicTask.Step names,
       Limits limits) {
     this.cluster = cluster;
     this.store = store;
     this.volumes = new Volumes(volumes);
     this.settled = cluster.view();
     this.offers = offers;
-    this.versions = versions;
+    this.names = names;
     this.limits = limits;
     this.rate = new TokenBucket(this::bytesPerSecond, CREDIT, System::nanoTime);
   }
@@ -260,7 +259,7 @@ public final class Handoff implements AutoCloseable {
     // A node with empty disks has nothing to give, so it need not wait.
     if (phase == Phase.IDLE && store.statistics().blocks() > 0) {
       TimeUnit.NANOSECONDS.sleep(limits.settling().toNanos());
-      versions.accept(view());
+      names.run();
     }
     ClusterView begun = view();
     HandoffWalk walk;

@@ -4,13 +4,16 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.names.VolumeId;
 import io.blockring.ring.RingMember;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.DeclaredRecord;
-import io.blockring.wire.v1.IndexRecord;
+import io.blockring.wire.v1.ImportRecord;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
@@ -48,7 +51,8 @@ final class RecordRules {
     switch (kind) {
       case "member" -> checkMember(MemberRecord.parseFrom(body));
       case "held" -> checkSlots(ControlWire.blocks(body));
-      case "listing-index" -> checkIndex(IndexRecord.parseFrom(body));
+      case "listing-index" -> ImportRecord.parseFrom(body);
+      case "split" -> checkSplit(SplitRecord.parseFrom(body));
       case "warm-up" -> WarmSets.checked(WarmSetRecord.parseFrom(body).getSet());
       case "warm-up-state" -> WarmSetState.parseFrom(body);
       case "bypass" -> BypassRecord.parseFrom(body);
@@ -80,10 +84,10 @@ final class RecordRules {
     }
   }
 
-  private static void checkIndex(IndexRecord index) {
-    between("size of the index", index.getFileBytes(), 0, Long.MAX_VALUE);
-    if (!index.getSha256().matches("([0-9a-f]{64})?")) { // It becomes the name of a file.
-      throw new IllegalArgumentException("the checksum of the index is not 64 hex digits");
+  private static void checkSplit(SplitRecord split) {
+    Folder folder = new Folder(VolumeId.parse(split.getVolumeId()), split.getFolder());
+    if (split.getAfter().isEmpty() || !folder.bound(split.getAfter()).equals(split.getAfter())) {
+      throw new IllegalArgumentException("'" + split.getAfter() + "' is no place in its folder");
     }
   }
 

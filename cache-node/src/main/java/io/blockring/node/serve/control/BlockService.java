@@ -1,20 +1,22 @@
 package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.metadata.Fact;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.MemoryTier;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.cluster.handoff.Takeover;
-import io.blockring.node.metadata.LocalResolver;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.Fills.FillEnd;
 import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockStore.KeepCounts;
@@ -36,7 +38,9 @@ import io.blockring.wire.v1.RoomRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -63,7 +67,8 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
 
   private static final FillResult UNRESOLVED = failed(0, "");
 
-  private final LocalResolver keys;
+  private final VolumeTable volumes;
+  private final MetadataCache metadata;
   private final BlockStore store;
   private final Fills fills;
   private final MemoryTier memory;
@@ -74,17 +79,19 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
   private final Semaphore smallObjects;
 
   /**
-   * @param keys says which versions are current
+   * @param metadata keeps the versions that fills of small objects find
    * @param takeover takes blocks over from other members
    */
   public BlockService(
-      LocalResolver keys,
+      VolumeTable volumes,
+      MetadataCache metadata,
       BlockStore store,
       Fills fills,
       MemoryTier memory,
       Takeover takeover,
       ThreadFactory background) {
-    this.keys = keys;
+    this.volumes = volumes;
+    this.metadata = metadata;
     this.store = store;
     this.fills = fills;
     this.memory = memory;
@@ -132,7 +139,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
 
   private Version version(io.blockring.wire.v1.Version wire) {
     Version version = ControlWire.version(wire);
-    Volume bound = keys.volumes().byId(version.name().volume());
+    Volume bound = volumes.byId(version.name().volume());
     // A block's key does not contain its size, so another size would store other bytes under it.
     if (bound != null && bound.info().blockBytes() != version.blockBytes()) {
       throw new IllegalArgumentException(
@@ -239,8 +246,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
         () -> {
           KeepCounts sum = KeepCounts.NONE;
           for (Version version : versions(request)) {
-            // The version goes first, so that no new reader asks for the blocks that go next.
-            keys.resolver().versions().forget(version.name());
+
             for (int block = 0; block < version.blockCount(); block++) {
               if (store.contains(version.block(block))) {
                 store.drop(version.block(block), BlockStore.DropReason.ASKED);
@@ -289,7 +295,10 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
     FillResult[] filled = new FillResult[listed.size()];
     Arrays.fill(filled, UNRESOLVED);
-    forEachConcurrently(filled.length, smallObjects, i -> filled[i] = object(listed.get(i), scope));
+    Map<ObjectName, Fact> found = new ConcurrentHashMap<>();
+    forEachConcurrently(
+        filled.length, smallObjects, i -> filled[i] = object(listed.get(i), found, scope));
+    metadata.keep(found);
     return FilledObjects.newBuilder().addAllObjects(List.of(filled)).build();
   }
 
@@ -311,27 +320,30 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     }
   }
 
-  private FillResult object(Version listed, ReadScope scope) {
+  private FillResult object(Version listed, Map<ObjectName, Fact> found, ReadScope scope) {
     if (listed.blockCount() == 1 && store.contains(listed.block(0))) {
       return bringInObject(listed, scope);
     }
     try {
       // One request returns the version and the bytes.
-      ObjectMetadata current =
-          keys.resolve(listed.name(), Namespace.Intent.READ, false, null, scope);
-      if (!current.etag().equals(listed.identity().value())) {
-        // What was known here is older than the listing.
-        current = keys.resolve(listed.name(), Namespace.Intent.READ, true, null, scope);
-      }
-      if (current.identity() == null
+      Volume volume = volumes.of("", listed.name().volume());
+      Fact fact = metadata.firstBlocks.fetch(volume, listed.name().key(), listed, scope);
+      found.put(listed.name(), fact);
+      ObjectMetadata current = fact.details();
+      if (current == null
+          || current.identity() == null
           || current.size() == 0
           || current.size() > listed.blockBytes()) {
         return UNRESOLVED;
       }
       Version version =
           new Version(listed.name(), current.identity(), current.size(), listed.blockBytes());
-      return bringInObject(version, scope);
-    } catch (OriginException e) {
+      FillResult filled = bringInObject(version, scope);
+      // The block may have arrived with that request before anybody looked for it.
+      return filled.getOutcome() == Outcome.RESIDENT_BEFORE
+          ? filled.toBuilder().setOutcome(Outcome.FETCHED).build()
+          : filled;
+    } catch (OriginException | IllegalArgumentException e) {
       return UNRESOLVED;
     }
   }

@@ -6,6 +6,7 @@ import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.MountsGrpc;
+import io.blockring.wire.v1.NamesGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -39,8 +40,8 @@ record CallCheck(boolean needsRole, ConnectionLimit connections, Permits calls)
       Set.of(
           MountsGrpc.getReportMethod().getFullMethodName(),
           ControlGrpc.getGetTopologyMethod().getFullMethodName(),
-          ControlGrpc.getOpenMethod().getFullMethodName(),
-          ControlGrpc.getListMethod().getFullMethodName());
+          NamesGrpc.getGetPagesMethod().getFullMethodName(),
+          NamesGrpc.getListMethod().getFullMethodName());
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(

@@ -1,6 +1,6 @@
 package io.blockring.node.serve.s3;
 
-import io.blockring.client.cluster.Opens;
+import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -30,7 +30,7 @@ public interface Buckets {
       S3Origin bucket = volume.origin().unwrap(S3Origin.class);
       OriginException outage = bucket == null ? null : volume.health().totalOutage();
       if (outage != null) {
-        throw Opens.refusal(info, "", outage);
+        throw MetadataClient.refusal(info, "", outage);
       }
       return bucket == null ? null : bucket.details();
     };

@@ -2,7 +2,7 @@ package io.blockring.node.serve.s3;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.blockring.client.cluster.Opens;
+import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
@@ -82,7 +82,7 @@ final class Details {
     } catch (OriginException e) {
       throw e.kind() == OriginException.Kind.CHANGED
           ? new ReadException(ReadException.Kind.CHANGED, String.valueOf(e.getMessage()))
-          : Opens.refusal(volume, key, e);
+          : MetadataClient.refusal(volume, key, e);
     }
   }
 

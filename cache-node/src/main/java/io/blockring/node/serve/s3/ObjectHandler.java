@@ -60,7 +60,7 @@ final class ObjectHandler {
     OpenObject known =
         wantsChecksums(request) ? null : namespace.openNonBlocking(volume, request.key());
     try {
-      return known != null && send(known, request, reply);
+      return known != null && !expectsAnother(known, request) && send(known, request, reply);
     } catch (ReadException e) {
       throw S3Exception.of(e, request);
     }
@@ -74,6 +74,9 @@ final class ObjectHandler {
       OpenObject object = null;
       try {
         object = namespace.open(volume, request.key(), intent, reply.newScope());
+        if (expectsAnother(object, request)) {
+          object = openAnew(object, reply);
+        }
         send(object, request, reply);
         return;
       } catch (ReadException e) {
@@ -82,6 +85,28 @@ final class ObjectHandler {
           throw S3Exception.of(e, request);
         }
       }
+    }
+  }
+
+  /** Whether the client names another version than ours. It may have seen a newer one. */
+  private boolean expectsAnother(OpenObject known, S3Request request) {
+    String etag = request.header("if-match");
+    String version = request.isPlainRead() ? null : request.parameter("versionId");
+    return (version != null && !version.equals(nameOfVersion(known)))
+        || (etag != null
+            && ObjectResponse.of(known, details.withEtag(known).etag(), request.headers()).status()
+                == 412);
+  }
+
+  /** If the bucket cannot be asked, the known version stands. */
+  private OpenObject openAnew(OpenObject known, S3Reply reply) throws ReadException {
+    try {
+      return namespace.openAnew(known.volume(), known.name().key(), reply.newScope());
+    } catch (ReadException e) {
+      if (e.kind() == Kind.NOT_FOUND) {
+        throw e;
+      }
+      return known;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.node.config.security.ApiKey;
@@ -11,6 +12,7 @@ import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
+import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,6 +54,9 @@ final class Write {
 
   /** The keys whose current version this write may change. */
   private final List<String> changed = new ArrayList<>();
+
+  /** Whether a DeleteObjects names a version. */
+  private boolean namesVersions;
 
   /** The spooled body belongs to this write until the spool or the cache takes it over. */
   private UploadSpool.@Nullable Body spooled;
@@ -124,17 +129,56 @@ final class Write {
       S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
       WriteResult answer = WriteResult.of(bucket.relay().send(sent));
       if (answer.isFinal()) {
-        mark.end();
+        end(mark, answer, body.length());
       }
       return answer;
     } catch (IOException e) {
       if (e instanceof ConnectException || (upload != null && !upload.isReleased())) {
-        mark.end();
+        mark.end(Outcome.KEPT, null);
         S3Exception refusal = upload == null ? null : upload.refusal();
         throw refusal != null ? refusal : cutOff(e);
       }
       throw unavailable("The bucket's answer was lost, so the write may have happened: " + e);
     }
+  }
+
+  /** Tells the metadata cache what the write has left, so that an outage finds that known. */
+  private void end(WriteMarks.Mark mark, WriteResult answer, long size) {
+    boolean isPlainPut =
+        operation == WriteOperation.PUT_OBJECT && !headers.containsKey(COPY_SOURCE);
+    Outcome outcome = answer.isSuccess() ? outcome(answer) : Outcome.KEPT;
+    if (outcome == Outcome.WRITTEN && isPlainPut && !answer.etag().isEmpty()) {
+      String etag = "\"" + answer.etag() + "\"";
+      mark.end(outcome, new ListPage.Entry("", false, size, etag, System.currentTimeMillis()));
+      return;
+    }
+    mark.end(outcome, null);
+    // The answer to a copy or a completion has no size, and a deletion may have uncovered a
+    // version.
+    if (outcome == Outcome.WRITTEN || outcome == Outcome.UNKNOWN) {
+      writes.learn(volume, changed);
+    }
+  }
+
+  private Outcome outcome(WriteResult success) {
+    XmlElement document = success.document();
+    boolean hasErrors = document != null && !document.all("Error").isEmpty();
+    return switch (operation) {
+      case PUT_OBJECT, COMPLETE_UPLOAD -> Outcome.WRITTEN;
+      // The deletion of one version may uncover another.
+      case DELETE_OBJECT, DELETE_OBJECTS ->
+          hasErrors || namesVersions || query.containsKey("versionId")
+              ? Outcome.UNKNOWN
+              : Outcome.DELETED;
+      case CREATE_UPLOAD,
+          UPLOAD_PART,
+          ABORT_UPLOAD,
+          LIST_PARTS,
+          LIST_UPLOADS,
+          PUT_TAGS,
+          DELETE_TAGS ->
+          Outcome.KEPT;
+    };
   }
 
   /**
@@ -265,6 +309,7 @@ final class Write {
                 .formatted(changed.size() + 1, S3Request.MAX_KEY_BYTES));
       }
       changed.add(allowed(volume.name(), key));
+      namesVersions |= !object.all("VersionId").isEmpty();
       xml.open("Object").element("Key", volume.inBucket(key));
       for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
         for (XmlElement given : object.all(field)) {

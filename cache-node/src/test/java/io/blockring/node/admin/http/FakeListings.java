@@ -1,17 +1,23 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.api.BucketEvents.ChangedObject;
 import io.blockring.node.admin.api.ListingOperations;
 import io.blockring.node.config.security.EventSecret;
+import io.blockring.node.metadata.Listings;
 import io.blockring.wire.v1.Import;
-import io.blockring.wire.v1.RefusedKey;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The listing index of the reference page's examples; writes down what it was asked to do. */
+/** The known names of the reference page's examples; writes down what it was asked to do. */
 final class FakeListings implements ListingOperations {
   static final String SIGNATURE = "sha256=c0ffee";
   private static final long NOW = 1_795_000_000_000L;
@@ -30,6 +36,12 @@ final class FakeListings implements ListingOperations {
   /** Whether anything was imported. */
   volatile boolean isKnown = true;
 
+  private final Namespace bucket;
+
+  FakeListings(Namespace bucket) {
+    this.bucket = bucket;
+  }
+
   @Override
   public Import startImport(VolumeInfo volume) {
     asked.add("import " + volume.name());
@@ -47,9 +59,6 @@ final class FakeListings implements ListingOperations {
             .setAdded(2_000)
             .setChanged(3)
             .setDeleted(1)
-            .setRefused(1)
-            .addFirstRefused(
-                RefusedKey.newBuilder().setKey("sd/long").setReason("it is longer than 4096 bytes"))
             .build());
   }
 
@@ -60,8 +69,33 @@ final class FakeListings implements ListingOperations {
   }
 
   @Override
-  public @Nullable ListPage list(
-      VolumeInfo volume, String prefix, String delimiter, String startAfter, int limit) {
+  public boolean isImported(VolumeInfo volume) {
+    return isKnown;
+  }
+
+  @Override
+  public ListPage listAnew(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    return bucket.list(
+        volume, query.prefix(), query.delimiter(), query.startAfter(), query.maxKeys(), scope);
+  }
+
+  @Override
+  public ListPage listUnkept(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    return listAnew(volume, query, scope);
+  }
+
+  @Override
+  public List<Version> knownVersions(VolumeInfo volume, Listings.Query query, ReadScope scope) {
+    return List.of();
+  }
+
+  @Override
+  public void question(Collection<ObjectName> names) {}
+
+  @Override
+  public @Nullable ListPage listKnown(VolumeInfo volume, Listings.Query query, ReadScope scope) {
     List<ListPage.Entry> entries =
         List.of(
             new ListPage.Entry("sd/text/a.json", false, 1_024, "\"1\"", NOW),
@@ -69,7 +103,9 @@ final class FakeListings implements ListingOperations {
             new ListPage.Entry("sd/unet.safetensors", false, 10_485_760, "\"9b2cf5\"", NOW));
     return isKnown
         ? new ListPage(
-            entries.stream().filter(entry -> entry.name().startsWith(prefix)).toList(), "", AS_OF)
+            entries.stream().filter(entry -> entry.name().startsWith(query.prefix())).toList(),
+            "",
+            AS_OF)
         : null;
   }
 

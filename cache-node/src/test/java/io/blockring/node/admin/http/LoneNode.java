@@ -1,6 +1,7 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.node.TestMetadata;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.admin.api.EmptyCluster;
@@ -25,6 +26,7 @@ import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.volumes.DeclaredVolumes;
@@ -54,17 +56,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
- * The API of node gpu-01, whose parts are real but for the bucket, the listing indexes and what it
- * holds. Its cluster has one more member, gpu-03, which never answers.
+ * The API of node gpu-01, whose parts are real but for the bucket, the listings and what it holds.
+ * Its cluster has one more member, gpu-03, which never answers.
  */
 final class LoneNode implements AutoCloseable {
   final FakeNamespace namespace = new FakeNamespace();
-  final FakeListings listings = new FakeListings();
+  final FakeListings listings = new FakeListings(namespace);
   final List<Problem> problems = new CopyOnWriteArrayList<>();
   final Cluster cluster;
   final List<Route> routes;
   private final MemberClient control = new MemberClient(PeerCredentials.none());
   private final Warmups warmups;
+  private final MetadataCache metadata;
 
   LoneNode(Path folder) throws SettingsException {
     ClusterState clusterState = ClusterState.open(folder.resolve("cluster-state"), "gpu-01");
@@ -94,7 +97,7 @@ final class LoneNode implements AutoCloseable {
     cluster.start(() -> 1024, "a", new MemberAddress("127.0.0.1", 7071, 7072, 7070, 7073, 0));
     Gatherer gatherer = Gatherer.of(cluster, control);
     StoredWarmSets sets = new StoredWarmSets(cluster, clusterState);
-    warmups = new Warmups(cluster, control, sets, new EmptyCluster(), new EmptyCluster());
+    warmups = new Warmups(cluster, control, sets, new EmptyCluster());
     NodeSettings own =
         Settings.read(
             List.of(
@@ -109,8 +112,15 @@ final class LoneNode implements AutoCloseable {
                     namespace.volumes().getFirst(),
                     Objects.requireNonNull(own.volumes().get("own")),
                     origin)));
+    metadata =
+        new TestMetadata(cluster, clusterState, control).open(folder.resolve("metadata"), volumes);
     OwnerClient owners =
-        new OwnerClient(cluster, control, namespace, new ChecksumComparison(namespace, volumes));
+        new OwnerClient(
+            cluster,
+            control,
+            namespace,
+            metadata.listings,
+            new ChecksumComparison(namespace, volumes));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
     routes =
         Stream.of(
@@ -170,6 +180,7 @@ final class LoneNode implements AutoCloseable {
   @Override
   public void close() {
     warmups.close();
+    metadata.close();
     cluster.close();
     control.close();
   }

@@ -17,6 +17,7 @@ import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.TestMetadata;
 import io.blockring.node.admin.api.EmptyCluster;
 import io.blockring.node.admin.stats.MountReports;
 import io.blockring.node.cluster.MemberClient;
@@ -30,10 +31,8 @@ import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.PeerAdmission;
-import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.metadata.ListingIndexes;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
-import io.blockring.node.metadata.VersionHandover;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
@@ -105,7 +104,10 @@ class MetricsTest {
       PeerMeters.bindPort(metrics, port.counters());
       ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
       try (Cluster cluster = cluster(clusterState, client);
-          ControlServer server = new FakeMember().server(cluster, 0)) {
+          ControlServer server = new FakeMember().server(cluster, 0);
+          MetadataCache metadata =
+              new TestMetadata(cluster, clusterState, client)
+                  .open(directory.resolve("metadata"), new VolumeTable(List.of()))) {
         ClusterMeters.bind(metrics, cluster, clusterState);
         ClusterMeters.bindControl(metrics, server);
         ClusterMeters.bindHandoff(
@@ -115,19 +117,15 @@ class MetricsTest {
                 new FakeStore(),
                 List::of,
                 (member, blocks) -> BlockOfferReply.getDefaultInstance(),
-                view -> {},
+                () -> {},
                 Handoff.Limits.of(1 << 20)));
         ClusterMeters.bindDrift(metrics, () -> 0);
-        bindListings(clusterState, cluster, client);
+        bindListings(metadata, clusterState, cluster);
         bindVolumes(cluster, clusterState);
         WarmupMeters.bind(
             metrics,
             new Warmups(
-                cluster,
-                client,
-                new StoredWarmSets(cluster, clusterState),
-                new EmptyCluster(),
-                new EmptyCluster()));
+                cluster, client, new StoredWarmSets(cluster, clusterState), new EmptyCluster()));
         ClusterRoutes routes = new ClusterRoutes(cluster::view, SECOND, System::nanoTime);
         try (ReplicaCopies copies =
             new ReplicaCopies(new VolumeTable(List.of()), routes, client::fill)) {
@@ -176,18 +174,10 @@ class MetricsTest {
     }
   }
 
-  private void bindListings(ClusterState clusterState, Cluster cluster, MemberClient client)
-      throws Exception {
-    VolumeTable volumes = new VolumeTable(List.of());
-    ListingIndexes indexes =
-        new ListingIndexes(
-            directory.resolve("indexes"), 1 << 20, clusterState, volumes, cluster, client);
-    WarmupMeters.bindListings(
-        metrics,
-        indexes,
-        new Imports(indexes, volumes, cluster),
-        new VersionHandover(
-            new KnownVersions(_ -> {}, System::nanoTime), volumes, client, cluster::view));
+  private void bindListings(MetadataCache metadata, ClusterState clusterState, Cluster cluster) {
+    Imports imports =
+        new Imports(metadata.listings, new VolumeTable(List.of()), cluster, clusterState);
+    WarmupMeters.bindListings(metrics, metadata.store, imports);
   }
 
   @Test

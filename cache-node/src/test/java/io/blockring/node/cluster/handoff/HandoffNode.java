@@ -111,7 +111,7 @@ final class HandoffNode implements AutoCloseable {
             () -> volumes,
             (member, blocks) ->
                 client.offer(member.address().control(), plan.id(), blocks, Duration.ofSeconds(10)),
-            view -> {},
+            () -> {},
             new Handoff.Limits(
                 plan.bytesPerSecond(), Duration.ofMillis(50), Duration.ofMillis(200)));
     Takeover takeover =

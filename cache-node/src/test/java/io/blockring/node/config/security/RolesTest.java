@@ -18,14 +18,14 @@ import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.credentials.TokenHandshake;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Page;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
@@ -33,9 +33,11 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.DoctorGrpc;
-import io.blockring.wire.v1.ListingGrpc;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MountsGrpc;
+import io.blockring.wire.v1.NamesGrpc;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
@@ -176,8 +178,9 @@ class RolesTest {
   @MethodSource("modes")
   void a_reader_may_call_four_methods_and_no_other(Secured mode) {
     assertThat(allowedMethods(mode.node, mode.reader))
-        .containsExactlyInAnyOrder("GetTopology", "Open", "List", "Report");
-    assertThat(allowedMethods(mode.node, mode.member)).contains("ExchangeState", "OfferBlocks");
+        .containsExactlyInAnyOrder("GetTopology", "GetPages", "List", "Report");
+    assertThat(allowedMethods(mode.node, mode.member))
+        .contains("ExchangeState", "OfferBlocks", "OfferPages", "FetchFirst", "MarkWrite");
   }
 
   @Test
@@ -228,7 +231,7 @@ class RolesTest {
               BlocksGrpc.getServiceDescriptor(),
               DoctorGrpc.getServiceDescriptor(),
               MountsGrpc.getServiceDescriptor(),
-              ListingGrpc.getServiceDescriptor())
+              NamesGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
           .filter(method -> isAllowed(channel, method))
           .map(method -> requireNonNull(method.getBareMethodName()))
@@ -252,18 +255,17 @@ class RolesTest {
     String block;
     try (MemberClient control = new MemberClient(mode.reader, DEADLINE)) {
       String volume = control.topology(mode.node.control(), DEADLINE).getVolumes(0).getId();
-      var version =
-          control.open(
-              mode.node.control(),
-              VolumeId.parse(volume),
-              "model",
-              Namespace.Intent.STAT,
-              false,
-              null,
-              ReadScope.forReader(60_000));
+      PageRequest request =
+          PageRequest.newBuilder()
+              .setVolumeId(volume)
+              .setName("model")
+              .setNeed(PageRequest.Need.STAT)
+              .build();
+      PageReply reply = control.pages(mode.node.control(), request, ReadScope.forReader(60_000));
+      Fact fact = requireNonNull(Page.of(reply.getPages(0)).fact("model"));
       block =
           "GET /v1/blocks/%s/0/model HTTP/1.1\r\nx-blockring-identity: %s\r\n"
-              .formatted(volume, version.metadata().identity());
+              .formatted(volume, requireNonNull(fact.details()).identity());
     }
     assertThat(ask(mode.node, mode.reader, block)).startsWith("HTTP/1.1 200").endsWith("true");
 

@@ -6,11 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.cluster.ClusterWatch;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Page;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -20,11 +21,11 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
+import io.blockring.node.TestMetadata;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
@@ -35,12 +36,11 @@ import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.StartException;
+import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.config.security.Certificates;
 import io.blockring.node.config.security.PeerAdmission;
-import io.blockring.node.metadata.KnownVersions;
-import io.blockring.node.metadata.LocalResolver;
-import io.blockring.node.metadata.Resolver;
-import io.blockring.node.metadata.VersionHandover;
+import io.blockring.node.metadata.FirstBlocks;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
@@ -48,7 +48,6 @@ import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.FixedTiers;
 import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.TestVolumes;
-import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginSource;
 import io.blockring.wire.v1.BlockOfferReply;
@@ -56,8 +55,11 @@ import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
+import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.OfferedBlock;
-import io.blockring.wire.v1.OpenReply;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.PageRequest.Need;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
@@ -75,6 +77,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -104,6 +107,8 @@ class ControlPortTest {
   private final FakeStore store = new FakeStore();
   private final MemberClient client = new MemberClient(PeerCredentials.none());
   private Duration handshakeTimeout = DEADLINE;
+  private final List<MetadataCache> caches = new ArrayList<>();
+  private ClusterState state;
   private Cluster cluster;
   private ControlServer server;
   private ControlAddress address;
@@ -112,10 +117,11 @@ class ControlPortTest {
   void start() throws Exception {
     ClusterSettings settings =
         new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
+    state = ClusterState.open(directory.resolve("cluster-state"), "gpu-01");
     cluster =
         new Cluster(
             settings,
-            ClusterState.open(directory.resolve("cluster-state"), "gpu-01"),
+            state,
             new StateAlone(),
             client::exchange,
             List::of,
@@ -144,22 +150,21 @@ class ControlPortTest {
             new Fills.Limits(10, DEADLINE, DEADLINE, DEADLINE),
             new FillCounters(),
             List.of());
-    Resolver resolver =
-        new Resolver(
-            new KnownVersions(_ -> {}, System::nanoTime),
-            _ -> null,
-            fills::adopt,
-            DEADLINE,
-            name -> false,
-            System::nanoTime);
     BucketHealth health =
         new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
     VolumeTable volumes =
         new VolumeTable(
             List.of(
-                TestVolumes.of(VOLUME, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health),
-                TestVolumes.of(ALIAS, origin, Resolver.IMMUTABLE, TierName.ORIGIN, null, health)));
-    LocalResolver keys = new LocalResolver(volumes, resolver, cluster::view);
+                TestVolumes.of(VOLUME, origin, Freshness.FOREVER, TierName.ORIGIN, null, health),
+                TestVolumes.of(ALIAS, origin, Freshness.FOREVER, TierName.ORIGIN, null, health)));
+    MetadataCache metadata =
+        new TestMetadata(cluster, state, client)
+            .open(
+                directory.resolve("metadata-" + caches.size()),
+                volumes,
+                new FirstBlocks.Blocks(
+                    key -> store.contains(key) || fills.isRunning(key), fills::adopt));
+    caches.add(metadata);
     Takeover takeover =
         new Takeover(
             cluster::view,
@@ -179,13 +184,13 @@ class ControlPortTest {
         new ControlService(
             "test",
             cluster,
-            keys,
-            new VersionHandover(resolver.versions(), volumes, client, cluster::view),
+            volumes,
             request -> stats(Duration.ofMillis(request.getWindowMillis())),
-            Volume::list,
             _ -> Warmup.getDefaultInstance()),
+        new NamesService(volumes, metadata),
         new BlockService(
-            keys,
+            volumes,
+            metadata,
             store,
             fills,
             new MemoryTier(1 << 20, 1 << 16),
@@ -207,6 +212,7 @@ class ControlPortTest {
   void stop() {
     cluster.close();
     server.close();
+    caches.forEach(MetadataCache::close);
     client.close();
   }
 
@@ -342,22 +348,18 @@ class ControlPortTest {
 
   private static VolumeInfo immutable(VolumeInfo volume) {
     return new VolumeInfo(
-        volume.name(), volume.id(), volume.blockBytes(), volume.replicas(), Resolver.IMMUTABLE);
+        volume.name(), volume.id(), volume.blockBytes(), volume.replicas(), Freshness.FOREVER);
   }
 
   @Test
-  void open_carries_intent_and_freshness_there_and_the_version_back() throws Exception {
+  void a_question_carries_its_need_there_and_the_version_and_a_lease_back() throws Exception {
     origin.put("k", "\"1\"", new byte[7]);
-    ReadScope scope = ReadScope.forReader(5000);
-    ControlClient.LastAnswer answer =
-        client.open(address, VOLUME.id(), "k", Namespace.Intent.STAT, false, null, scope);
-    ObjectMetadata metadata = answer.metadata();
-    assertThat(answer.reuse()).isEqualTo(Duration.ofSeconds(1));
+    assertThat(ask(question("k", Need.STAT)).getLeaseMicros()).isPositive();
+    ObjectMetadata metadata = Objects.requireNonNull(fact(question("k", Need.STAT)).details());
     assertThat(metadata.identity()).isEqualTo(new Identity(Identity.Kind.ETAG, "\"1\""));
     assertThat(metadata.size()).isEqualTo(7);
-    client.open(address, VOLUME.id(), "k", Namespace.Intent.STAT, false, null, scope);
-    assertThat(origin.heads).as("known by now").hasValue(1);
-    client.open(address, VOLUME.id(), "k", Namespace.Intent.STAT, true, null, scope);
+    assertThat(origin.heads).as("known after the first question").hasValue(1);
+    ask(question("k", Need.STAT).setAnew(true));
     assertThat(origin.heads).hasValue(2);
     assertThat(origin.gets).hasValue(0);
 
@@ -418,18 +420,7 @@ class ControlPortTest {
               LockSupport.parkNanos(Duration.ofMillis(3_500).toNanos());
               gate.countDown();
             });
-    ObjectMetadata metadata =
-        client
-            .open(
-                address,
-                VOLUME.id(),
-                "slow",
-                Namespace.Intent.READ,
-                false,
-                null,
-                ReadScope.forReader(20_000))
-            .metadata();
-    assertThat(metadata.size()).isEqualTo(7);
+    assertThat(open("slow").size()).isEqualTo(7);
   }
 
   @Test
@@ -441,8 +432,7 @@ class ControlPortTest {
       ControlException e =
           catchThrowableOfType(
               ControlException.class,
-              () ->
-                  client.open(nobody, VOLUME.id(), "k", Namespace.Intent.READ, false, null, scope));
+              () -> client.pages(nobody, question("k", Need.READ).build(), scope));
       assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT);
       assertThat(e).hasMessageContaining("no keep-alive");
       assertThat(scope.remainingMillis()).isGreaterThan(30_000);
@@ -457,22 +447,20 @@ class ControlPortTest {
       ControlException e =
           catchThrowableOfType(
               ControlException.class,
-              () -> client.open(slow, VOLUME.id(), "k", Namespace.Intent.READ, false, null, scope));
+              () -> client.pages(slow, question("k", Need.READ).build(), scope));
       assertThat(e.kind()).isEqualTo(ControlException.Kind.GIVEN_UP);
     }
   }
 
   @Test
-  void what_the_bucket_said_arrives_as_it_was_said() {
-    assertThat(trouble("missing").kind()).isEqualTo(OriginException.Kind.NOT_FOUND);
+  void what_the_bucket_said_arrives_as_it_was_said() throws Exception {
+    assertThat(fact(question("missing", Need.READ)).entry()).as("no such key").isNull();
     origin.refusal = OriginException.Kind.DENIED;
     assertThat(trouble("denied")).hasMessage("scripted DENIED");
     assertThat(trouble("denied").kind()).isEqualTo(OriginException.Kind.DENIED);
     OriginException throttled =
         new OriginException(OriginException.Kind.THROTTLED, "503", Duration.ofSeconds(3), null);
-    OpenReply reply = OpenReply.newBuilder().setTrouble(ControlWire.wire(throttled)).build();
-    assertThat(catchThrowableOfType(OriginException.class, () -> ControlWire.metadata("k", reply)))
-        .extracting(OriginException::retryAfter)
+    assertThat(ControlWire.trouble(ControlWire.wire(throttled)).retryAfter())
         .isEqualTo(Duration.ofSeconds(3));
   }
 
@@ -483,7 +471,11 @@ class ControlPortTest {
     ControlException refused =
         catchThrowableOfType(
             ControlException.class,
-            () -> client.open(address, stranger, "k", Namespace.Intent.READ, false, null, scope));
+            () ->
+                client.pages(
+                    address,
+                    question("k", Need.READ).setVolumeId(stranger.toString()).build(),
+                    scope));
     assertThat(refused.kind()).isEqualTo(ControlException.Kind.REFUSED);
     assertThat(refused).hasMessageContaining("no volume with id " + stranger);
 
@@ -497,17 +489,15 @@ class ControlPortTest {
 
   @Test
   void a_volume_is_listed_as_its_bucket_says() throws Exception {
-    ReadScope scope = ReadScope.forReader(5000);
     origin.put("p/a", "\"1\"", new byte[7]);
     origin.put("q", "\"1\"", new byte[7]);
-    ListPage page = client.list(address, VOLUME.id(), "p/", "", "", 10, scope);
+    ListPage page = list("p/", 10);
     assertThat(page.entries()).extracting(ListPage.Entry::name).containsExactly("p/a");
-    assertThatThrownBy(() -> client.list(address, VOLUME.id(), "", "", "", 10_001, scope))
+    assertThatThrownBy(() -> list("", 10_001))
         .isInstanceOf(ControlException.class)
         .hasMessageContaining("10001");
     origin.refusal = OriginException.Kind.DENIED;
-    assertThatThrownBy(() -> client.list(address, VOLUME.id(), "", "", "", 10, scope))
-        .isInstanceOf(OriginException.class);
+    assertThatThrownBy(() -> list("", 10)).isInstanceOf(OriginException.class);
   }
 
   @Test
@@ -543,9 +533,6 @@ class ControlPortTest {
         .isInstanceOf(ControlException.class)
         .hasMessageContaining("PIN, UNPIN, EVICT");
 
-    open("k");
-    assertThat(client.forgetKnown(address, VOLUME.id(), "", Duration.ZERO, scope))
-        .containsExactly(version);
     assertThat(client.purge(address, List.of(version), scope).getDone()).isEqualTo(1);
     assertThat(client.residency(address, version, DEADLINE).isEmpty()).isTrue();
   }
@@ -590,21 +577,34 @@ class ControlPortTest {
         .hasMessageContaining("ports.control");
   }
 
-  private ObjectMetadata open(String key) throws Exception {
-    return client
-        .open(
-            address,
-            VOLUME.id(),
-            key,
-            Namespace.Intent.READ,
-            false,
-            null,
-            ReadScope.forReader(5000))
-        .metadata();
+  private static PageRequest.Builder question(String key, Need need) {
+    return PageRequest.newBuilder().setVolumeId(VOLUME.id().toString()).setName(key).setNeed(need);
   }
 
-  private OriginException trouble(String key) {
-    return catchThrowableOfType(OriginException.class, () -> open(key));
+  private PageReply ask(PageRequest.Builder question) throws ControlException {
+    return client.pages(address, question.build(), ReadScope.forReader(20_000));
+  }
+
+  private Fact fact(PageRequest.Builder question) throws ControlException {
+    return Objects.requireNonNull(Page.of(ask(question).getPages(0)).fact(question.getName()));
+  }
+
+  private ObjectMetadata open(String key) throws ControlException {
+    return Objects.requireNonNull(fact(question(key, Need.READ)).details());
+  }
+
+  private OriginException trouble(String key) throws ControlException {
+    return ControlWire.trouble(ask(question(key, Need.READ)).getTrouble());
+  }
+
+  private ListPage list(String prefix, int maxKeys) throws ControlException, OriginException {
+    ListRequest request =
+        ListRequest.newBuilder()
+            .setVolumeId(VOLUME.id().toString())
+            .setPrefix(prefix)
+            .setMaxKeys(maxKeys)
+            .build();
+    return ControlWire.page(client.list(address, request, ReadScope.forReader(20_000)));
   }
 
   @Test
@@ -615,25 +615,12 @@ class ControlPortTest {
   }
 
   @Test
-  void a_resolver_without_its_bucket_returns_the_callers_last_answer() throws Exception {
+  void an_owner_without_its_bucket_returns_the_last_known_version() throws Exception {
+    origin.put("k", "\"1\"", new byte[7]);
+    ObjectMetadata known = open("k");
+    caches.getFirst().question(List.of(new ObjectName(VOLUME.id(), "k")));
     origin.refusal = OriginException.Kind.UNAVAILABLE;
-    ObjectMetadata version =
-        new ObjectMetadata(Identity.parse("v:7"), 10, 5, "\"1\"", "text/plain");
-    var last = new ControlClient.LastAnswer(version, System.nanoTime());
-    assertThat(
-            client
-                .open(
-                    address,
-                    VOLUME.id(),
-                    "k",
-                    Namespace.Intent.READ,
-                    false,
-                    last,
-                    ReadScope.forReader(20_000))
-                .metadata())
-        .isEqualTo(version);
-    assertThat(trouble("k").kind())
-        .as("a reader cannot plant a version for others")
-        .isEqualTo(OriginException.Kind.UNAVAILABLE);
+    assertThat(open("k")).isEqualTo(known);
+    assertThat(trouble("never read").kind()).isEqualTo(OriginException.Kind.UNAVAILABLE);
   }
 }

@@ -12,7 +12,6 @@ import io.blockring.wire.v1.BlockOffer;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.ControlGrpc;
-import io.blockring.wire.v1.ForgetKnownRequest;
 import io.blockring.wire.v1.HeldObjects;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
@@ -24,8 +23,6 @@ import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.StatsSample;
-import io.blockring.wire.v1.VersionOffer;
-import io.blockring.wire.v1.VersionOfferReply;
 import io.grpc.BindableService;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -60,9 +57,6 @@ public class FakeMember {
         "127.0.0.1", port, admission, ControlServer.Limits.of(100), names(cluster), blocks());
   }
 
-  /** Takes what another member knew of keys. */
-  protected void learn(String fromMember, byte[] versions) {}
-
   protected RoaringBitmap residency(Version version) {
     return RoaringBitmap.bitmapOf(0, 2, 100_000);
   }
@@ -85,24 +79,9 @@ public class FakeMember {
       }
 
       @Override
-      public void offerVersions(VersionOffer request, StreamObserver<VersionOfferReply> reply) {
-        ControlService.answer(
-            reply,
-            () -> {
-              learn(request.getFromMember(), request.getVersions().toByteArray());
-              return VersionOfferReply.getDefaultInstance();
-            });
-      }
-
-      @Override
-      public void getFigures(StatsRequest request, StreamObserver<Stats> reply) {
+      public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
         ControlService.answer(
             reply, () -> Stats.newBuilder().addSamples(StatsSample.getDefaultInstance()).build());
-      }
-
-      @Override
-      public void forgetKnown(ForgetKnownRequest request, StreamObserver<ObjectList> reply) {
-        ControlService.answer(reply, ObjectList::getDefaultInstance);
       }
     };
   }

@@ -114,6 +114,10 @@ final class FakeNamespace implements ServedObjects {
   final Map<String, BucketDetails> buckets = new ConcurrentHashMap<>();
 
   volatile boolean isInOutage;
+  volatile boolean hasVersionIds;
+
+  /** What an open returns without asking the bucket, if anything. */
+  volatile @Nullable OpenObject remembered;
 
   @Nullable BucketDetails details(VolumeInfo volume) throws ReadException {
     if (isInOutage) {
@@ -150,6 +154,10 @@ final class FakeNamespace implements ServedObjects {
       script.remove();
       throw cause;
     }
+    OpenObject known = remembered;
+    if (known != null) {
+      return known;
+    }
     Stored stored;
     synchronized (this) {
       stored = Objects.requireNonNull(objects.get(volume)).get(key);
@@ -167,12 +175,18 @@ final class FakeNamespace implements ServedObjects {
         LAST_MODIFIED,
         etag(stored.version()),
         stored.headers(),
-        "");
+        hasVersionIds ? stored.version() : "");
+  }
+
+  @Override
+  public OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
+    remembered = null;
+    return open(volume, key, Intent.STAT, scope);
   }
 
   @Override
   public @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
-    return null;
+    return remembered;
   }
 
   @Override

@@ -3,8 +3,13 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -231,6 +236,21 @@ class S3EndpointTest {
     namespace.put("models", "k", 10);
     assertThat(http.get("/models/k?versionId=null").status()).isEqualTo(200);
     assertThat(http.get("/models/k?versionId=abc").text()).contains("<Code>NoSuchVersion</Code>");
+  }
+
+  @Test
+  void a_client_that_names_a_newer_version_makes_the_node_ask_the_bucket() throws Exception {
+    namespace.hasVersionIds = true;
+    namespace.put("models", "k", 10, "v1", "");
+    VolumeInfo volume = Objects.requireNonNull(namespace.volume("models"));
+    OpenObject old = namespace.open(volume, "k", Namespace.Intent.STAT, ReadScope.forReader(1_000));
+    byte[] newer = namespace.put("models", "k", 20, "v2", "").bytes(0, 20);
+
+    namespace.remembered = old;
+    assertThat(http.exchange("HEAD", "/models/k").header("ETag")).isEqualTo("\"v1\"");
+    assertThat(http.get("/models/k?versionId=v2").body()).isEqualTo(newer);
+    namespace.remembered = old;
+    assertThat(http.get("/models/k", "If-Match: \"v2\"").body()).isEqualTo(newer);
   }
 
   @Test

@@ -78,6 +78,7 @@ class S3WritesTest {
   private static S3Client bucket;
   private static S3Client one;
   private static S3Client two;
+  private static int imports;
 
   @BeforeAll
   static void start(@TempDir Path folder) throws Exception {
@@ -181,6 +182,37 @@ class S3WritesTest {
 
       assertEverywhere("data", "reused/" + key, content(6));
     }
+  }
+
+  @Test
+  void a_client_that_names_a_newer_etag_gets_that_version() {
+    put(bucket, "bucket", "prod/newer", content(1));
+    assertEverywhere("data", "newer", content(1));
+    String etag =
+        bucket
+            .putObject(p -> p.bucket("bucket").key("prod/newer"), RequestBody.fromBytes(content(2)))
+            .eTag();
+    assertEverywhere("data", "newer", content(1));
+
+    assertThat(two.getObjectAsBytes(g -> g.bucket("data").key("newer").ifMatch(etag)).asByteArray())
+        .isEqualTo(content(2));
+    assertRefused(
+        "PreconditionFailed",
+        () -> one.getObjectAsBytes(g -> g.bucket("data").key("newer").ifMatch("\"none\"")));
+  }
+
+  @Test
+  void a_purge_reaches_a_key_that_was_read_and_then_deleted_in_the_bucket() throws Exception {
+    put(bucket, "bucket", "prod/purged/deep/k", content(7));
+    assertEverywhere("data", "purged/deep/k", content(7));
+    bucket.deleteObject(d -> d.bucket("bucket").key("prod/purged/deep/k"));
+    assertEverywhere("data", "purged/deep/k", content(7));
+
+    awaitOnBoth("blockring_fills_running 0");
+    assertThat(operate("blocks/purge", "/data/purged/"))
+        .containsPattern("\"objects\": ?1\\b")
+        .containsPattern("\"done\": ?[12]\\b");
+    assertRefused("NoSuchKey", () -> get(one, "data", "purged/deep/k"));
   }
 
   @Test
@@ -405,7 +437,9 @@ class S3WritesTest {
       Throwable refusal = catchThrowable(() -> delete(one, "u", "v", "w", "x", "y", "z"));
       for (int id = 0; id < 5; id++) {
         control.markWrite(
-            second.control(), mark.clearKeys().setId("" + id).setHasEnded(true).build(), TIMEOUT);
+            second.control(),
+            mark.clearKeys().setId("" + id).setOutcome(WriteMark.Outcome.KEPT).build(),
+            TIMEOUT);
       }
       assertThat(refusal).hasMessageContaining("503").hasMessageContaining("member two");
       assertThat(line.requests).noneMatch(request -> request.startsWith("POST"));
@@ -490,23 +524,35 @@ class S3WritesTest {
     put(one, "data", "p", content(3));
     assertThat(get(one, "data", "p")).isEqualTo(content(3));
 
+    line.passesAnswer = request -> !request.startsWith("PUT");
+    assertRefused("ServiceUnavailable", () -> put(one, "data", "q", content(4)));
+
     line.passesAnswer = _ -> false;
+    assertRefused("ServiceUnavailable", () -> get(one, "data", "q"));
     assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("untouched")).contents()).hasSize(1);
-    assertRefused("ServiceUnavailable", () -> one.listObjectsV2(l -> l.bucket("data").prefix("p")));
+    assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("p")).contents())
+        .extracting(S3Object::size)
+        .containsExactly(3L);
   }
 
   private static void importData() throws Exception {
+    operate("imports", "/data");
+    await(first, "blockring_imports_total\\{outcome=\"done\"} " + ++imports);
+  }
+
+  /** Gives an operator's order about a path to the first node, and returns the answer. */
+  private static String operate(String endpoint, String path) throws Exception {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      URI imports = URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/imports");
+      URI uri = URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/" + endpoint);
       var request =
-          HttpRequest.newBuilder(imports)
+          HttpRequest.newBuilder(uri)
               .header("Authorization", "Bearer " + SECRET)
               .header("Content-Type", "application/json")
-              .POST(HttpRequest.BodyPublishers.ofString("{\"path\": \"/data\"}"));
-      assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
-          .isBetween(200, 201);
+              .POST(HttpRequest.BodyPublishers.ofString("{\"path\": \"" + path + "\"}"));
+      var answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      assertThat(answer.statusCode()).as(answer.body()).isBetween(200, 201);
+      return answer.body();
     }
-    awaitOnBoth("blockring_listing_index_bytes [1-9]");
   }
 
   private static byte[] content(int size) {

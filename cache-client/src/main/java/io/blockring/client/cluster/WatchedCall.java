@@ -1,30 +1,30 @@
 package io.blockring.client.cluster;
 
-import io.blockring.wire.v1.ControlGrpc;
-import io.blockring.wire.v1.OpenReply;
-import io.blockring.wire.v1.OpenRequest;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open that notices a silent node. While keep-alives come, the bucket may take its time. When
+ * One call that notices a silent node. While keep-alives come, the origin may take its time. When
  * they stop, the call fails long before the reader's deadline.
  */
-final class WatchedOpen implements ClientResponseObserver<OpenRequest, OpenReply> {
-  private record Event(@Nullable OpenReply reply, @Nullable Throwable failure) {}
+final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
+  private record Event<R>(@Nullable R reply, @Nullable Throwable failure) {}
 
   // Holds the answer or the failure, and unread keep-alives. Only a broken node can fill it.
-  private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(64);
-  private volatile @Nullable ClientCallStreamObserver<OpenRequest> call;
+  private final BlockingQueue<Event<R>> events = new ArrayBlockingQueue<>(64);
+  private volatile @Nullable ClientCallStreamObserver<Object> call;
 
-  private WatchedOpen() {}
+  private WatchedCall() {}
 
   /**
    * Sends the request and waits for the answer.
@@ -32,19 +32,20 @@ final class WatchedOpen implements ClientResponseObserver<OpenRequest, OpenReply
    * @param silence how long the node may send no keep-alive
    * @throws StatusRuntimeException as a blocking stub would; UNAVAILABLE when the node is silent
    */
-  static OpenReply ask(ControlGrpc.ControlStub stub, OpenRequest request, Duration silence) {
-    WatchedOpen open = new WatchedOpen();
-    stub.open(request, open);
+  static <R> R ask(Consumer<StreamObserver<R>> send, Predicate<R> isKeepAlive, Duration silence) {
+    WatchedCall<R> watched = new WatchedCall<>();
+    send.accept(watched);
     try {
-      return open.await(silence);
-    } finally {
-      open.hangUp();
+      return watched.await(isKeepAlive, silence);
+    } catch (StatusRuntimeException e) {
+      watched.hangUp(); // After an answer, the node ends the call itself.
+      throw e;
     }
   }
 
-  private OpenReply await(Duration silence) {
+  private R await(Predicate<R> isKeepAlive, Duration silence) {
     while (true) {
-      Event event = next(silence);
+      Event<R> event = next(silence);
       if (event == null) {
         throw Status.UNAVAILABLE
             .withDescription("no keep-alive within " + silence.toMillis() + " ms")
@@ -53,14 +54,14 @@ final class WatchedOpen implements ClientResponseObserver<OpenRequest, OpenReply
       if (event.failure() != null) {
         throw Status.fromThrowable(event.failure()).asRuntimeException();
       }
-      OpenReply reply = event.reply();
-      if (reply != null && !reply.hasWorking()) {
+      R reply = event.reply();
+      if (reply != null && !isKeepAlive.test(reply)) {
         return reply;
       }
     }
   }
 
-  private @Nullable Event next(Duration silence) {
+  private @Nullable Event<R> next(Duration silence) {
     try {
       return events.poll(silence.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -70,34 +71,34 @@ final class WatchedOpen implements ClientResponseObserver<OpenRequest, OpenReply
   }
 
   private void hangUp() {
-    ClientCallStreamObserver<OpenRequest> current = call;
+    ClientCallStreamObserver<Object> current = call;
     if (current != null) {
-      current.cancel("answered or given up", null);
+      current.cancel("given up", null);
     }
   }
 
   @Override
-  public void beforeStart(ClientCallStreamObserver<OpenRequest> stream) {
+  public void beforeStart(ClientCallStreamObserver<Object> stream) {
     call = stream;
   }
 
   @Override
-  public void onNext(OpenReply reply) {
-    enqueue(new Event(reply, null));
+  public void onNext(R reply) {
+    enqueue(new Event<>(reply, null));
   }
 
   @Override
   public void onError(Throwable failure) {
-    enqueue(new Event(null, failure));
+    enqueue(new Event<>(null, failure));
   }
 
   @Override
   public void onCompleted() {
-    enqueue(new Event(null, Status.INTERNAL.withDescription("no answer came").asException()));
+    enqueue(new Event<>(null, Status.INTERNAL.withDescription("no answer came").asException()));
   }
 
   /** A full queue means that nobody waits any more. */
-  private void enqueue(Event event) {
+  private void enqueue(Event<R> event) {
     if (!events.offer(event)) {
       hangUp();
     }

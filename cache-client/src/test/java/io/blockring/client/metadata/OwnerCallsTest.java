@@ -1,8 +1,11 @@
-package io.blockring.client.cluster;
+package io.blockring.client.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
@@ -15,6 +18,11 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.wire.v1.FactData;
+import io.blockring.wire.v1.Headers;
+import io.blockring.wire.v1.PageData;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -22,25 +30,28 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-class OpensTest {
+class OwnerCallsTest {
   private static final Duration SILENCE = Duration.ofMillis(300);
   private static final VolumeInfo VOLUME =
       new VolumeInfo(
           "models", VolumeId.of("s3://models", "", 1 << 20, "auto"), 1 << 20, 1, Duration.ZERO);
-  private static final ObjectMetadata METADATA = new ObjectMetadata(null, 5, 0, "", "");
+  private static final ObjectMetadata METADATA =
+      new ObjectMetadata(Identity.parse("v:7"), 5, 0, "", "");
 
   /** Takes connections and never says anything. */
   private final ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
 
-  private final PeerHealth blockPorts = new PeerHealth(PeerSettings.defaults(), System::nanoTime);
+  private final PeerHealth blockPorts = new PeerHealth(PeerSettings.defaults(), () -> 0);
 
-  OpensTest() throws IOException {}
+  private final List<PageRequest> askedOfSelf = new CopyOnWriteArrayList<>();
+
+  private final List<String> asked = new CopyOnWriteArrayList<>();
+
+  OwnerCallsTest() throws IOException {}
 
   @Test
   void a_member_that_hangs_is_asked_after_the_others_from_then_on() throws Exception {
@@ -49,18 +60,14 @@ class OpensTest {
     Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true, true);
     try (silent;
         ControlClient control = new ControlClient(PeerCredentials.none(), SILENCE, SILENCE)) {
-      Opens opens =
-          new Opens(
-              routes(List.of(hangs, self)),
-              control,
-              (name, intent, isFresh, last, scope) -> METADATA,
-              blockPorts);
-      assertThat(nanosOfOpen(opens)).isGreaterThanOrEqualTo(SILENCE.toNanos());
+      MetadataClient client = client(List.of(hangs, self), control);
+      open(client);
       assertThat(blockPorts.mayAsk(new PeerAddress("127.0.0.1", 1)))
           .as("the read that opened does not wait for it again")
           .isFalse();
-      assertThat(nanosOfOpen(opens)).isGreaterThanOrEqualTo(SILENCE.toNanos());
-      assertThat(nanosOfOpen(opens)).as("after two silences").isLessThan(SILENCE.toNanos());
+      open(client);
+      open(client);
+      assertThat(asked).containsExactly("hangs", "self", "hangs", "self", "self");
     }
   }
 
@@ -70,25 +77,17 @@ class OpensTest {
         new Routes.Member("slow", "127.0.0.1", 1, silent.getLocalPort(), false, true);
     Routes.Member self = new Routes.Member("self", "127.0.0.1", 1, 1, true, true);
     Duration timeout = Duration.ofSeconds(60);
-    AtomicBoolean isSelfAsked = new AtomicBoolean();
+
     AtomicReference<Throwable> end = new AtomicReference<>();
     try (silent;
         ControlClient control = new ControlClient(PeerCredentials.none(), timeout, timeout)) {
-      Opens opens =
-          new Opens(
-              routes(List.of(slow, self)),
-              control,
-              (name, intent, isFresh, last, scope) -> {
-                isSelfAsked.set(true);
-                return METADATA;
-              },
-              blockPorts);
+      MetadataClient client = client(List.of(slow, self), control);
       Thread reader =
           Thread.ofVirtual()
               .start(
                   () -> {
                     try {
-                      nanosOfOpen(opens);
+                      open(client);
                     } catch (Exception e) {
                       end.set(e);
                     }
@@ -98,7 +97,7 @@ class OpensTest {
       reader.join();
       connection.close();
       assertThat(end.get()).isInstanceOf(ReadException.class);
-      assertThat(isSelfAsked).isFalse();
+      assertThat(askedOfSelf).isEmpty();
       assertThat(blockPorts.mayAsk(new PeerAddress("127.0.0.1", 1))).isTrue();
     }
   }
@@ -112,39 +111,58 @@ class OpensTest {
     }
     line.add(new Routes.Member("self", "127.0.0.1", 1, 1, true, true));
     try (ControlClient control = new ControlClient(PeerCredentials.none())) {
-      Opens opens =
-          new Opens(
-              routes(line), control, (name, intent, isFresh, last, scope) -> METADATA, blockPorts);
+      MetadataClient client = client(line, control);
       OpenObject object =
-          opens.open(VOLUME, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
+          client.open(VOLUME, "key", Namespace.Intent.READ, ReadScope.forReader(20_000));
       assertThat(object.size()).isEqualTo(METADATA.size());
     }
   }
 
   @Test
-  void a_read_that_meets_a_replaced_version_makes_the_resolver_ask_the_bucket() throws Exception {
-    CompletableFuture<Boolean> asked = new CompletableFuture<>();
-    Opens.Self resolver =
-        (name, intent, isFresh, last, scope) -> {
-          asked.complete(isFresh);
-          return METADATA;
-        };
+  void a_read_that_meets_a_replaced_version_tells_the_owner_which_one_is_gone() throws Exception {
     try (silent;
         ControlClient control = new ControlClient(PeerCredentials.none())) {
-      Routes self = routes(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true, true)));
-      new Opens(self, control, resolver, blockPorts)
+      client(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true, true)), control)
           .readFailed(
               OpenObject.of(VOLUME, new ObjectName(VOLUME.id(), "key"), METADATA),
               new ReadException(ReadException.Kind.CHANGED, "412"),
               ReadScope.forReader(20_000));
-      assertThat(asked.get(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(askedOfSelf).extracting(PageRequest::getGoneIdentity).containsExactly("v:7");
     }
   }
 
-  private static long nanosOfOpen(Opens opens) throws Exception {
-    long start = System.nanoTime();
-    opens.open(VOLUME, "key", Namespace.Intent.READ, false, ReadScope.forReader(20_000));
-    return System.nanoTime() - start;
+  private MetadataClient client(List<Routes.Member> line, ControlClient control) {
+    return new MetadataClient(
+        new OwnerCalls(routes(line), blockPorts, () -> 0),
+        (member, request, scope) -> {
+          asked.add(member.id());
+          return member.isSelf()
+              ? answer(request)
+              : control.pages(ControlAddress.of(member), request, scope);
+        },
+        System::nanoTime);
+  }
+
+  /** The answer holds only for its question, so every open asks again. */
+  private PageReply answer(PageRequest request) {
+    askedOfSelf.add(request);
+    FactData fact =
+        FactData.newBuilder()
+            .setName("key")
+            .setSize(METADATA.size())
+            .setHeaders(1)
+            .setSent(1)
+            .build();
+    PageData.Builder page =
+        PageData.newBuilder()
+            .setVolumeId(request.getVolumeId())
+            .addFacts(fact.toByteString())
+            .addHeaders(Headers.getDefaultInstance());
+    return PageReply.newBuilder().addPages(page).setIsDirect(true).build();
+  }
+
+  private static void open(MetadataClient client) throws Exception {
+    client.open(VOLUME, "key", Namespace.Intent.READ, ReadScope.forReader(20_000));
   }
 
   private static Routes routes(List<Routes.Member> line) {

@@ -1,0 +1,136 @@
+package io.blockring.client.metadata;
+
+import io.blockring.wire.v1.PageChanges;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges evidence into pages, name by name: see {@link Fact#merge}. It adds up what has changed
+ * over all its merges. It belongs to one thread.
+ */
+public final class PageMerge {
+  private final PageChanges.Builder changes = PageChanges.newBuilder();
+  private final List<Page> emptied = new ArrayList<>();
+
+  /** Consecutive ranges that have the same listing. */
+  private record Run(String after, Span listed, List<Fact> facts) {}
+
+  public PageChanges changes() {
+    return changes.build();
+  }
+
+  /** Returns the empty listings of the folders that were known to exist, and are absent now. */
+  public List<Page> emptiedFolders() {
+    return emptied;
+  }
+
+  /**
+   * Returns the pages that replace the given ones, each with {@link Page#MAX_FACTS} at most.
+   *
+   * @param known consecutive pages. Evidence beyond their range is ignored
+   */
+  public List<Page> into(List<Page> known, Page news) {
+    List<Page> merged = new ArrayList<>();
+    Run run = null;
+    for (Page old : known) {
+      String after = old.after();
+      for (String through : cuts(old, news)) {
+        boolean isNewer = news.covers(through) && news.listed().sent() > old.listed().sent();
+        Span listed = isNewer ? news.listed() : old.listed();
+        if (run == null || !run.listed().equals(listed)) {
+          cut(run, after, news.folder(), merged);
+          run = new Run(after, listed, new ArrayList<>());
+        }
+        merge(old, news, after, through, run);
+        after = through;
+      }
+    }
+    cut(run, known.getLast().through(), news.folder(), merged);
+    return merged;
+  }
+
+  /** Returns the ends of the parts of a page that lie wholly inside or outside a new listing. */
+  private static List<String> cuts(Page old, Page news) {
+    List<String> cuts = new ArrayList<>();
+    for (String bound : List.of(news.after(), news.through())) {
+      if (!news.listed().isNever() && old.covers(bound) && !bound.equals(old.through())) {
+        cuts.add(bound);
+      }
+    }
+    cuts.add(old.through());
+    return cuts;
+  }
+
+  private void merge(Page old, Page news, String after, String through, Run run) {
+    Deque<Fact> ours = new ArrayDeque<>(old.facts(after, through));
+    Deque<Fact> theirs = new ArrayDeque<>(news.facts(after, through));
+    boolean isInNews = news.covers(through);
+    while (!ours.isEmpty() || !theirs.isEmpty()) {
+      String name = Folder.earlier(firstName(ours), firstName(theirs));
+      Fact before = firstName(ours).equals(name) ? ours.remove() : old.absence(name);
+      Fact heard =
+          firstName(theirs).equals(name) ? theirs.remove() : isInNews ? news.absence(name) : null;
+      Fact now =
+          before == null || heard == null
+              ? Objects.requireNonNull(before == null ? heard : before)
+              : Fact.merge(before, heard);
+      if (heard != null) {
+        count(old.folder(), before, now);
+      }
+      boolean isImplied =
+          now.entry() == null && now.isSettled() && now.span().sent() <= run.listed().sent();
+      if (!isImplied) {
+        run.facts().add(now);
+      }
+    }
+  }
+
+  private static String firstName(Deque<Fact> facts) {
+    return facts.isEmpty() ? Folder.END : facts.getFirst().name();
+  }
+
+  private void count(Folder folder, @Nullable Fact before, Fact now) {
+    boolean isKnown = before != null && before.hasValue();
+    boolean wasThere = before != null && before.entry() != null;
+    boolean isOther = before == null || !now.agreesWith(before);
+    if (isKnown && (isOther || (before != null && before.isSettled() && !now.isSettled()))) {
+      changes.setContradicted(changes.getContradicted() + 1);
+    }
+    if (!isOther || !now.hasValue()) {
+      return;
+    }
+    if (folder.isChild(now.name())) {
+      if (wasThere && now.isSettled()) {
+        Folder gone = new Folder(folder.volume(), now.name());
+        emptied.add(Page.of(gone, "", Folder.END, now.span(), List.of()));
+      }
+    } else if (now.entry() == null) {
+      changes.setDeleted(changes.getDeleted() + (wasThere ? 1 : 0));
+    } else if (wasThere) {
+      changes.setChanged(changes.getChanged() + 1);
+    } else {
+      changes.setAdded(changes.getAdded() + 1);
+    }
+  }
+
+  /** Cuts a run into pages of equal size, so that an unchanged listing gives the same pages. */
+  private static void cut(@Nullable Run run, String through, Folder folder, List<Page> pages) {
+    if (run == null) {
+      return;
+    }
+    int size = run.facts().size();
+    int count = Math.max(1, Math.ceilDiv(size, Page.MAX_FACTS));
+    String after = run.after();
+    for (long i = 1; i <= count; i++) {
+      List<Fact> part =
+          run.facts().subList((int) ((i - 1) * size / count), (int) (i * size / count));
+      String end = i == count ? through : part.getLast().name();
+      pages.add(Page.of(folder, after, end, run.listed(), part));
+      after = end;
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package io.blockring.client.metadata;
+
+/**
+ * When a request to the origin was sent and answered, in microseconds since 1970. The answer was
+ * true at some moment between the two.
+ */
+public record Span(long sent, long answered) {
+  public static final Span NEVER = new Span(0, 0);
+
+  /** An owner replaces this with the moment at which it takes the evidence. */
+  public static final Span ON_ARRIVAL = new Span(Long.MAX_VALUE, Long.MAX_VALUE);
+
+  public boolean isNever() {
+    return sent == 0;
+  }
+}

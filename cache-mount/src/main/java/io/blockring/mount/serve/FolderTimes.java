@@ -1,0 +1,250 @@
+package io.blockring.mount.serve;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Attributes;
+import io.blockring.mount.tree.Children;
+import io.blockring.mount.tree.Inode;
+import io.blockring.mount.tree.Stamp;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.function.LongSupplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives folders a modification time, which a bucket does not have. Programs poll that time to learn
+ * when to read a folder again, so only a folder that was read needs a time that changes.
+ *
+ * <p>When the listing that a program saw expires, a small folder that was read recently is listed
+ * again and compared. Any other folder gets a trial time, which makes the program list it. If that
+ * listing is equal, the earlier time returns.
+ *
+ * <p>A new daemon does not know what programs saw, so it gives all folders its own start time. The
+ * change time is always the mount's start, because tar compares it. Safe for many threads.
+ */
+final class FolderTimes {
+  private static final int MAX_FOLDERS = 50_000;
+  private static final int GROUPS = 1 << 14;
+  private static final Duration IMMUTABLE = Duration.ofDays(36_500);
+  private static final long RECENT_NANOS = Duration.ofMinutes(10).toNanos();
+
+  /** The kernel needs a folder's attributes for each path that leads through the folder. */
+  private static final Duration SHORTEST = Duration.ofSeconds(1);
+
+  private static final Duration LONGEST_CHECK = Duration.ofSeconds(2);
+
+  /**
+   * @param valid how long the kernel may cache the attributes
+   */
+  record Shown(Attributes attributes, Duration valid) {}
+
+  private record Folder(String volume, String prefix) {
+    Folder(Inode.Directory directory) {
+      this(directory.volume(), directory.prefix());
+    }
+
+    int group() {
+      return Math.floorMod(hashCode(), GROUPS);
+    }
+  }
+
+  /** The last complete listing of a folder. */
+  private static final class Listed {
+    long digest;
+    long epochMillis;
+    long latestEpochMillis;
+    boolean isOnTrial;
+    boolean isOneCall;
+    long readNanos;
+    long expiresNanos;
+
+    Listed(long digest, long epochMillis) {
+      this.digest = digest;
+      this.epochMillis = epochMillis;
+      this.latestEpochMillis = epochMillis;
+    }
+
+    /** Moves on to a time that this folder has never had. */
+    void beginTrial() {
+      if (!isOnTrial) {
+        isOnTrial = true;
+        latestEpochMillis = Math.max(System.currentTimeMillis(), latestEpochMillis + 1);
+      }
+    }
+  }
+
+  private final Namespace cluster;
+  private final Folders folders;
+  private final Lookups lookups;
+  private final LongSupplier nanoTime;
+  private final long mountedEpochMillis;
+
+  // The folder that was read last is last.
+  @GuardedBy("this")
+  private final SequencedMap<Folder, Listed> listings = new LinkedHashMap<>();
+
+  /** The times of all other folders. Forgetting a folder moves the time of its whole group. */
+  @GuardedBy("this")
+  private final long[] epochMillisByGroup = new long[GROUPS];
+
+  /**
+   * @param marker an empty file whose time is the mount's start; null when no daemon follows
+   * @throws UncheckedIOException when that file cannot be made
+   */
+  FolderTimes(
+      Namespace cluster,
+      Folders folders,
+      Lookups lookups,
+      LongSupplier nanoTime,
+      @Nullable Path marker) {
+    this.cluster = cluster;
+    this.folders = folders;
+    this.lookups = lookups;
+    this.nanoTime = nanoTime;
+    long now = System.currentTimeMillis();
+    this.mountedEpochMillis = marker == null ? now : timeOf(marker);
+    Arrays.fill(epochMillisByGroup, now);
+  }
+
+  /** Adds the next names of a folder to the digest of its content. */
+  static void digest(CRC32C digest, List<Children.Child> children) {
+    for (Children.Child child : children) {
+      Stamp stamp = child.stamp();
+      String version =
+          stamp == null ? "" : stamp.etag() + stamp.size() + "," + stamp.modifiedEpochSeconds();
+      digest.update((child.name() + "/" + version + "/").getBytes(UTF_8));
+    }
+  }
+
+  /**
+   * Notes that a program has read a whole folder.
+   *
+   * @param valid how much longer the oldest part of the listing is fresh
+   * @param isOneCall whether the listing came in one part
+   */
+  synchronized void read(
+      Inode.Directory directory, long digest, Duration valid, boolean isOneCall) {
+    Folder folder = new Folder(directory);
+    Listed listed = listings.get(folder);
+    if (listed == null) {
+      listed = new Listed(digest, epochMillisByGroup[folder.group()]);
+    }
+    listings.putLast(folder, listed);
+    listed.isOneCall = isOneCall;
+    listed.readNanos = nanoTime.getAsLong();
+    compare(listed, digest, valid);
+    if (listings.size() > MAX_FOLDERS) {
+      var eldest = listings.pollFirstEntry();
+      epochMillisByGroup[eldest.getKey().group()] =
+          Math.max(System.currentTimeMillis(), eldest.getValue().latestEpochMillis + 1);
+    }
+  }
+
+  /** Returns a folder's attributes as they are. They are not valid if its listing has expired. */
+  synchronized Shown last(Inode.Directory directory) {
+    Folder folder = new Folder(directory);
+    Listed listed = listings.get(folder);
+    if (listed != null && !listed.isOnTrial) {
+      long leftNanos = Math.max(0, listed.expiresNanos - nanoTime.getAsLong());
+      return shown(directory, listed.epochMillis, Duration.ofNanos(leftNanos));
+    }
+    // A program may read the folder at any moment, and the kernel keeps the attributes regardless.
+    VolumeInfo volume = cluster.volume(directory.volume());
+    return shown(
+        directory,
+        listed == null ? epochMillisByGroup[folder.group()] : listed.latestEpochMillis,
+        kept(volume == null ? Duration.ZERO : volume.freshness()));
+  }
+
+  /** Returns a folder's attributes without blocking; null when it has to be listed again. */
+  synchronized @Nullable Shown cached(Inode.Directory directory) {
+    Listed listed = listings.get(new Folder(directory));
+    long now = nanoTime.getAsLong();
+    if (listed != null && !listed.isOnTrial && now - listed.expiresNanos >= 0) {
+      VolumeInfo volume = cluster.volume(directory.volume());
+      if (volume != null
+          && volume.freshness().compareTo(IMMUTABLE) < 0
+          && listed.isOneCall
+          && now - listed.readNanos < RECENT_NANOS) {
+        return null;
+      }
+      listed.beginTrial();
+    }
+    return last(directory);
+  }
+
+  /** Returns a folder's attributes. It waits 2 s at most for a listing, and never fails. */
+  Shown current(Inode.Directory directory, ReadScope scope) {
+    Shown shown = cached(directory);
+    if (shown != null) {
+      return shown;
+    }
+    Folders.Listing listing = listAgain(directory, scope);
+    CRC32C digest = new CRC32C();
+    if (listing != null) {
+      digest(digest, new Children(directory.prefix()).of(listing.page().entries()));
+    }
+    synchronized (this) {
+      Listed listed = listings.get(new Folder(directory));
+      if (listed != null && listing != null && listing.page().isLast()) {
+        compare(listed, digest.getValue(), listing.valid());
+      } else if (listed != null) {
+        listed.beginTrial();
+      }
+      return last(directory);
+    }
+  }
+
+  private Folders.@Nullable Listing listAgain(Inode.Directory directory, ReadScope scope) {
+    long nanos = Math.min(LONGEST_CHECK.toNanos(), scope.deadlineNanos() - System.nanoTime());
+    ReadScope brief = new ReadScope(scope.traceId(), scope.forWhom(), System.nanoTime() + nanos);
+    try {
+      return folders.listFolder(lookups.volume(directory.volume()), directory.prefix(), "", brief);
+    } catch (ReadException | ErrnoException e) {
+      return null;
+    }
+  }
+
+  private void compare(Listed listed, long digest, Duration valid) {
+    if (digest != listed.digest) {
+      listed.beginTrial();
+      listed.digest = digest;
+      listed.epochMillis = listed.latestEpochMillis;
+    }
+    listed.isOnTrial = false;
+    listed.expiresNanos = nanoTime.getAsLong() + kept(valid).toNanos();
+  }
+
+  private Duration kept(Duration valid) {
+    Duration kept = lookups.forKernel(valid);
+    return kept.compareTo(SHORTEST) < 0 ? SHORTEST : kept;
+  }
+
+  private Shown shown(Inode.Directory directory, long epochMillis, Duration valid) {
+    long number = directory.attributes().inode();
+    return new Shown(new Attributes(number, true, 0, epochMillis, mountedEpochMillis), valid);
+  }
+
+  private static long timeOf(Path marker) {
+    try {
+      return Files.getLastModifiedTime(Files.exists(marker) ? marker : Files.createFile(marker))
+          .toMillis();
+    } catch (IOException e) {
+      throw new UncheckedIOException(marker + " cannot keep the time of the mount", e);
+    }
+  }
+}

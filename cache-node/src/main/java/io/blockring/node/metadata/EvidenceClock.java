@@ -1,0 +1,32 @@
+package io.blockring.node.metadata;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * Dates evidence, in microseconds since 1970. Each reading is later than the one before. The clock
+ * follows the time of day forwards, but never backwards, so a step of the system's clock can only
+ * make evidence older. Safe for many threads.
+ */
+public final class EvidenceClock {
+  private final LongSupplier nanoTime;
+  private final LongSupplier epochMillis;
+  private final AtomicLong offset = new AtomicLong(Long.MIN_VALUE);
+  private final AtomicLong last = new AtomicLong();
+
+  public EvidenceClock(LongSupplier nanoTime, LongSupplier epochMillis) {
+    this.nanoTime = nanoTime;
+    this.epochMillis = epochMillis;
+  }
+
+  long now() {
+    long wall = epochMillis.getAsLong() * 1_000;
+    long steady = nanoTime.getAsLong() / 1_000;
+    long now = steady + offset.accumulateAndGet(wall - steady, Math::max);
+    return last.updateAndGet(before -> Math.max(before + 1, now));
+  }
+
+  long nanoTime() {
+    return nanoTime.getAsLong();
+  }
+}

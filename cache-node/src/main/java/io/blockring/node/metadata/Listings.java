@@ -1,0 +1,324 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Span;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.volumes.BucketHealth.LastKnown;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.PageChanges;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists volumes with any delimiter: see {@link io.blockring.origin.Origin#list}. The pages of the
+ * folders answer while they are fresh. Otherwise this node asks the origin, and gives what it has
+ * learnt to the owners before it answers. Safe for many threads.
+ */
+public final class Listings {
+  private static final int MAX_FOLDERS_AHEAD = 32;
+
+  /** A page of a listing from the origin, and what it has changed in the metadata cache. */
+  public record Loaded(ListPage page, PageChanges changes) {}
+
+  private final VolumeTable volumes;
+  private final MetadataClient client;
+  private final OwnedPages pages;
+  private final EvidenceClock clock;
+
+  Listings(VolumeTable volumes, MetadataClient client, OwnedPages pages, EvidenceClock clock) {
+    this.volumes = volumes;
+    this.client = client;
+    this.pages = pages;
+    this.clock = clock;
+  }
+
+  /** Returns a page that is as new as the freshness demands, or the last known one in an outage. */
+  public ListPage list(VolumeInfo volume, Query query, ReadScope scope) throws ReadException {
+    if (query.delimiter().equals("/")) {
+      return client.list(volume, query.prefix(), query.startAfter(), query.maxKeys(), scope).page();
+    }
+    ListPage fresh =
+        query.delimiter().isEmpty() ? new Walk(volume, query, true, scope).page() : null;
+    return fresh != null ? fresh : load(volume, query, true, scope).page();
+  }
+
+  /**
+   * What a caller lists.
+   *
+   * @param startAfter empty for the first page
+   */
+  public record Query(String prefix, String delimiter, String startAfter, int maxKeys) {}
+
+  /** Returns a page of any age without the origin; null when a part of it was never listed. */
+  public @Nullable ListPage known(VolumeInfo volume, Query query, ReadScope scope)
+      throws ReadException {
+    if (query.delimiter().equals("/")) {
+      Folders.Listing known =
+          client.listKnown(volume, query.prefix(), query.startAfter(), query.maxKeys(), scope);
+      return known == null ? null : known.page();
+    }
+    return new Walk(volume, query, false, scope).page();
+  }
+
+  /**
+   * Returns the versions of the first keys that are known at all, whether they were listed or read.
+   */
+  public List<Version> knownVersions(VolumeInfo volume, Query query, ReadScope scope)
+      throws ReadException {
+    List<Version> versions = new ArrayList<>();
+    addKnown(volume, query.prefix(), query, versions, scope);
+    return versions;
+  }
+
+  private void addKnown(
+      VolumeInfo volume, String prefix, Query query, List<Version> versions, ReadScope scope)
+      throws ReadException {
+    Folder folder = Folder.ofKey(volume.id(), prefix);
+    String end = folder.bound(Folder.lastWith(prefix));
+    String after = folder.start(prefix, startOf(folder, query.startAfter()));
+    while (Folder.isBefore(after, end) && versions.size() < query.maxKeys()) {
+      Page page = client.pageAfter(volume, prefix, after, scope);
+      for (Fact fact : page.facts(after, end)) {
+        ObjectMetadata known = versions.size() < query.maxKeys() ? fact.lastKnown() : null;
+        if (folder.isChild(fact.name())) {
+          addKnown(volume, fact.name(), query, versions, scope);
+        } else if (known != null) {
+          versions.add(
+              Objects.requireNonNull(
+                  OpenObject.of(volume, new ObjectName(volume.id(), fact.name()), known)
+                      .version()));
+        }
+      }
+      after = page.through();
+    }
+  }
+
+  /** If a listing goes on inside a child of the folder, it begins just before that child. */
+  private static String startOf(Folder folder, String startAfter) {
+    boolean isInside =
+        startAfter.startsWith(folder.prefix()) && folder.isChild(folder.nameOf(startAfter));
+    return isInside ? Folder.justBefore(folder.nameOf(startAfter)) : startAfter;
+  }
+
+  /** Asks the origin, whatever is known, and keeps its answer. */
+  public Loaded load(VolumeInfo volume, Query query, ReadScope scope) throws ReadException {
+    return load(volume, query, false, scope);
+  }
+
+  private Loaded load(VolumeInfo info, Query query, boolean mayBeStale, ReadScope scope)
+      throws ReadException {
+    Volume volume = volumes.byId(info.id());
+    if (volume == null) {
+      throw new ReadException(
+          ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
+    }
+    FutureTask<Loaded> request = new FutureTask<>(() -> ask(volume, query, scope));
+    Supplier<Future<Loaded>> start =
+        () -> {
+          Thread.ofVirtual().name("list-" + scope.traceId()).start(request);
+          return request;
+        };
+    try {
+      return volume
+          .health()
+          .ask(
+              start,
+              () -> mayBeStale ? lastKnown(volume, query, scope) : null,
+              scope.deadlineNanos());
+    } catch (OriginException e) {
+      throw MetadataClient.refusal(volume.info(), query.prefix(), e);
+    } finally {
+      request.cancel(true);
+    }
+  }
+
+  private @Nullable LastKnown<Loaded> lastKnown(Volume volume, Query query, ReadScope scope) {
+    try {
+      ListPage known = known(volume.info(), query, scope);
+      if (known == null
+          && client.isProvenAbsent(
+              volume.info(), Folder.ofKey(volume.id(), query.prefix()), scope)) {
+        known = new ListPage(List.of(), "");
+      }
+      return known == null
+          ? null
+          : new LastKnown<>(new Loaded(known, PageChanges.getDefaultInstance()), 0);
+    } catch (ReadException e) {
+      return null; // The caller gets the origin's failure, which is the cause.
+    }
+  }
+
+  private Loaded ask(Volume volume, Query query, ReadScope scope) throws OriginException {
+    String prefix = query.prefix();
+    String after = query.startAfter();
+    long sent = clock.now();
+    ListPage listed =
+        volume
+            .origin()
+            .askedFor(scope.forWhom())
+            .list(
+                prefix,
+                query.delimiter(),
+                after.isEmpty() ? null : after,
+                query.maxKeys(),
+                scope.deadlineNanos());
+    Span span = new Span(sent, clock.now());
+    List<Page> evidence =
+        switch (query.delimiter()) {
+          case "" -> Evidence.ofTree(volume.id(), prefix, after, listed, span);
+          case "/" -> List.of(Evidence.ofFolder(volume.id(), prefix, after, listed, span));
+          default -> {
+            Evidence.Facts facts = new Evidence.Facts();
+            listed.entries().stream()
+                .filter(entry -> !entry.isPrefix())
+                .forEach(entry -> facts.addKey(volume.id(), Fact.listed(entry, span)));
+            yield facts.pages();
+          }
+        };
+    PageChanges changes = pages.offer(evidence);
+    if (scope.trafficClass().isForReader() || changes.getContradicted() > 0) {
+      client.endLeases(); // This node must not go back behind what it shows now.
+    }
+    return new Loaded(listed, changes);
+  }
+
+  /** One page of a recursive listing, put together from the pages of the folders, depth first. */
+  private final class Walk {
+    private final VolumeInfo volume;
+    private final Query query;
+    private final boolean mustBeFresh;
+    private final ReadScope scope;
+    private final List<ListPage.Entry> entries = new ArrayList<>();
+    private long asOfEpochMillis = Long.MAX_VALUE;
+
+    Walk(VolumeInfo volume, Query query, boolean mustBeFresh, ReadScope scope) {
+      this.volume = volume;
+      this.query = query;
+      this.mustBeFresh = mustBeFresh;
+      this.scope = scope;
+    }
+
+    /** Returns null when the pages do not suffice. */
+    @Nullable ListPage page() throws ReadException {
+      if (!walk(query.prefix(), null) && !isFull()) {
+        return null;
+      }
+      List<ListPage.Entry> shown = entries.subList(0, Math.min(entries.size(), query.maxKeys()));
+      long asOf = asOfEpochMillis == Long.MAX_VALUE ? 0 : asOfEpochMillis;
+      return new ListPage(shown, isFull() ? shown.getLast().name() : "", asOf);
+    }
+
+    /** One name more than asked for shows that the page is not the last. */
+    private boolean isFull() {
+      return entries.size() > query.maxKeys();
+    }
+
+    /**
+     * Adds the keys with a prefix. Returns false if it stops before their end.
+     *
+     * @param first the first part of the prefix's listing, if that was fetched ahead
+     */
+    private boolean walk(String prefix, Folders.@Nullable Listing first) throws ReadException {
+      Folders.Listing part = first != null ? first : list(prefix, startOf(prefix));
+      while (part != null
+          && (!mustBeFresh || part.valid().isPositive() || part.page().asOfEpochMillis() == 0)) {
+        ListPage page = part.page();
+        if (page.asOfEpochMillis() != 0) {
+          asOfEpochMillis = Math.min(asOfEpochMillis, page.asOfEpochMillis());
+        }
+        if (!add(page.entries())) {
+          return false;
+        }
+        if (page.isLast()) {
+          return true;
+        }
+        part = list(prefix, page.nextStartAfter());
+      }
+      return false;
+    }
+
+    private String startOf(String prefix) {
+      return Listings.startOf(Folder.ofKey(volume.id(), prefix), query.startAfter());
+    }
+
+    /** Small folders are fetched several at a time, because each costs a call. */
+    private boolean add(List<ListPage.Entry> names) throws ReadException {
+      Map<String, Folders.Listing> ahead = new HashMap<>();
+      int window = 1;
+      for (int i = 0; i < names.size() && !isFull(); i++) {
+        ListPage.Entry entry = names.get(i);
+        if (!entry.isPrefix()) {
+          emit(entry);
+          continue;
+        }
+        if (ahead.isEmpty() && window > 1) {
+          fetch(names.subList(i, Math.min(names.size(), i + window)), ahead);
+        }
+        int before = entries.size();
+        if (!walk(entry.name(), ahead.remove(entry.name()))) {
+          return false;
+        }
+        int fitting = (query.maxKeys() - entries.size()) / Math.max(1, entries.size() - before);
+        window = Math.clamp(Math.min(2L * window, fitting), 1, MAX_FOLDERS_AHEAD);
+      }
+      return !isFull();
+    }
+
+    private void fetch(List<ListPage.Entry> names, Map<String, Folders.Listing> ahead)
+        throws ReadException {
+      List<String> folders =
+          names.stream().filter(ListPage.Entry::isPrefix).map(ListPage.Entry::name).toList();
+      try {
+        List<Optional<Folders.Listing>> parts =
+            BoundedThreads.map(
+                MAX_FOLDERS_AHEAD,
+                folders,
+                folder -> Optional.ofNullable(list(folder, startOf(folder))));
+        for (int i = 0; i < folders.size(); i++) {
+          String folder = folders.get(i);
+          parts.get(i).ifPresent(part -> ahead.put(folder, part));
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new ReadException(ReadException.Kind.UNAVAILABLE, "interrupted while listing");
+      }
+    }
+
+    private Folders.@Nullable Listing list(String prefix, String after) throws ReadException {
+      int wanted = Math.min(MetadataClient.LISTING_NAMES, query.maxKeys() + 1 - entries.size());
+      return client.listKnown(volume, prefix, after, wanted, scope);
+    }
+
+    private void emit(ListPage.Entry entry) {
+      String delimiter = query.delimiter();
+      int at = delimiter.isEmpty() ? -1 : entry.name().indexOf(delimiter, query.prefix().length());
+      String name = at < 0 ? entry.name() : entry.name().substring(0, at + delimiter.length());
+      if (Folder.isBefore(
+          entries.isEmpty() ? query.startAfter() : entries.getLast().name(), name)) {
+        entries.add(at < 0 ? entry : new ListPage.Entry(name, true, 0, "", 0));
+      }
+    }
+  }
+}

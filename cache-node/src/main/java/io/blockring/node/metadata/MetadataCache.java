@@ -1,0 +1,146 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.metadata.Span;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.node.cluster.MemberClient;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/** This node's part of the metadata cache. The constructor is the recipe. */
+public final class MetadataCache implements AutoCloseable {
+  /** The cluster, as the metadata cache uses it. */
+  public record Members(
+      Cluster cluster, ClusterState state, MemberClient control, OwnerCalls calls) {}
+
+  /** Where the pages lie, and how much they may take. */
+  public record Limits(Path file, long maxBytes, int maxPagesInShard) {
+    public Limits(Path file, long maxBytes) {
+      this(file, maxBytes, PageHandoff.MAX_PAGES_IN_SHARD);
+    }
+  }
+
+  public final PageStore store;
+  public final OwnedPages pages;
+  public final FirstBlocks firstBlocks;
+  public final MarkedKeys marked;
+  public final Resolver resolver;
+
+  /** This node's own readers ask here. */
+  public final MetadataClient client;
+
+  public final Listings listings;
+  final Refresher refresher;
+  final PageHandoff handoff;
+  private final MemberClient control;
+
+  /**
+   * The ring and the members that could be asked in the last view. Only the cluster's listener uses
+   * it.
+   */
+  private String membership = "";
+
+  public MetadataCache(
+      Limits limits,
+      Members members,
+      VolumeTable volumes,
+      FirstBlocks firstBlocks,
+      PathFreshness freshness,
+      EvidenceClock clock,
+      MetadataCounters counters) {
+    this.control = members.control();
+    this.firstBlocks = firstBlocks;
+    store = new PageStore(limits.file(), limits.maxBytes(), clock);
+    pages = new OwnedPages(store, clock, members.cluster()::view, control, members.calls());
+    handoff = new PageHandoff(store, pages, members.state(), counters, limits.maxPagesInShard());
+    client = new MetadataClient(members.calls(), this::ask, clock::nanoTime);
+    marked = new MarkedKeys(pages, client, clock);
+    OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
+    refresher = new Refresher(pages, lookups, clock, counters);
+    Resolver.Rules rules = new Resolver.Rules(volumes, freshness, marked);
+    resolver = new Resolver(pages, lookups, refresher, rules, clock, counters);
+    listings = new Listings(volumes, client, pages, clock);
+
+    Runnable followSplits = () -> pages.followSplits(Placement.splitsIn(members.state()));
+    members.state().onChange(Placement.SPLIT, followSplits);
+    followSplits.run();
+    members.cluster().onChange(this::follow);
+  }
+
+  private PageReply ask(Routes.Member member, PageRequest request, ReadScope scope)
+      throws ControlException {
+    PageRequest own = request.toBuilder().setFromMember(true).build();
+    if (!member.isSelf()) {
+      return control.pages(ControlAddress.of(member), own, scope);
+    }
+    try {
+      return resolver.answer(own, scope);
+    } catch (IllegalArgumentException e) {
+      throw new ControlException(ControlException.Kind.REFUSED, String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private void follow(ClusterView view) {
+    String now = view.ring().fingerprint() + new TreeSet<>(view.asked());
+    if (!now.equals(membership)) {
+      membership = now;
+      pages.unsettle();
+      client.endLeases();
+    }
+  }
+
+  /**
+   * Begins to check names, and to keep pages with their owners. Call it after the cluster's start.
+   */
+  public void start() {
+    refresher.start();
+    handoff.start();
+  }
+
+  /** Returns when the members that answer have the pages that they own. */
+  public void handOff() throws InterruptedException {
+    handoff.step();
+  }
+
+  /** Has the origin asked about these keys and their folders before they are used again. */
+  public void question(Collection<ObjectName> names) {
+    Function<String, Fact> doubt =
+        name -> Fact.absent(name, Span.ON_ARRIVAL).with(Fact.Trust.QUESTIONED);
+    Evidence.Facts facts = new Evidence.Facts();
+    for (ObjectName name : names) {
+      facts.addKey(name.volume(), doubt.apply(name.key()));
+      facts.addFolders(name, doubt);
+    }
+    pages.offer(facts.pages());
+    client.endLeases();
+  }
+
+  /** Gives what this node has learnt about keys to their owners. */
+  public void keep(Map<ObjectName, Fact> keys) {
+    Evidence.Facts facts = new Evidence.Facts();
+    keys.forEach((name, fact) -> facts.addKey(name.volume(), fact));
+    pages.offer(facts.pages());
+  }
+
+  @Override
+  public void close() {
+    refresher.close();
+    handoff.close();
+    store.close();
+  }
+}

@@ -1,0 +1,212 @@
+package io.blockring.node.metadata;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Shard;
+import io.blockring.client.metadata.Span;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.cluster.MemberClient;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.volumes.Volume;
+import io.blockring.wire.v1.FirstReply;
+import io.blockring.wire.v1.FirstRequest;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * The requests that an owner sends to the origin. Each method makes one request, stores what it has
+ * found, and returns that. Safe for many threads.
+ */
+final class OriginLookups {
+  /** A large file has blocks on every member. This many stand for all. */
+  private static final int MAX_SAMPLED_OWNERS = 16;
+
+  private static final int MAX_RESIDENT = 10_000;
+  private static final Duration RESIDENT_FOR = Duration.ofMinutes(1);
+  private static final Duration RESIDENCY_TIMEOUT = Duration.ofSeconds(1);
+
+  private final OwnedPages pages;
+  private final FirstBlocks firstBlocks;
+  private final EvidenceClock clock;
+  private final MemberClient control;
+  private final OwnerCalls calls;
+  private final Cache<Digest, Boolean> resident =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_RESIDENT)
+          .expireAfterWrite(RESIDENT_FOR)
+          .executor(Runnable::run)
+          .build();
+
+  OriginLookups(
+      OwnedPages pages,
+      FirstBlocks firstBlocks,
+      EvidenceClock clock,
+      MemberClient control,
+      OwnerCalls calls) {
+    this.pages = pages;
+    this.firstBlocks = firstBlocks;
+    this.clock = clock;
+    this.control = control;
+    this.calls = calls;
+  }
+
+  /** Asks about one name: with HEAD for a key, and with a listing of one name for a folder. */
+  Page name(Volume volume, Page known, String name, ReadScope scope) throws OriginException {
+    if (!known.folder().isChild(name)) {
+      return keep(known, firstBlocks.head(volume, name, scope));
+    }
+    long sent = clock.now();
+    ListPage any =
+        volume
+            .origin()
+            .askedFor(scope.forWhom())
+            .list(name, ListPage.ANY_NAME, null, 1, firstBlocks.deadlineNanos(volume));
+    Span span = new Span(sent, clock.now());
+    return keep(known, any.entries().isEmpty() ? Fact.absent(name, span) : Fact.folder(name, span));
+  }
+
+  /** Has the owner of a key's block 0 ask about the key: see {@link FirstBlocks}. */
+  Page first(Volume volume, Page known, String key, ReadScope scope) throws OriginException {
+    ObjectName name = new ObjectName(volume.id(), key);
+    Version expected = version(volume, known.fact(key));
+    Member owner = pages.placement().view().owner(name.placement().hash(0)).orElse(null);
+    if (owner == null || owner.isSelf()) {
+      return keep(known, firstBlocks.fetch(volume, key, expected, scope));
+    }
+    FirstRequest.Builder request =
+        FirstRequest.newBuilder().setVolumeId(volume.id().toString()).setKey(key);
+    if (expected != null) {
+      request.setListed(ControlWire.wire(expected));
+    }
+    ReadScope own = new ReadScope(scope.traceId(), scope.forWhom(), sharedDeadline(volume, scope));
+    long sent = clock.now();
+    FirstReply reply;
+    try {
+      if (!calls.mayAsk(owner.route())) {
+        return name(volume, known, key, scope);
+      }
+      reply = calls.to(owner.route(), _ -> control.fetchFirst(owner.control(), request, own));
+    } catch (ControlException e) {
+      return name(volume, known, key, scope);
+    }
+    if (reply.hasTrouble()) {
+      throw ControlWire.trouble(reply.getTrouble());
+    }
+    Span span = new Span(sent - reply.getAgeMicros(), clock.now());
+    ObjectMetadata details = reply.hasVersion() ? ControlWire.metadata(reply.getVersion()) : null;
+    return keep(known, Fact.described(key, details, span));
+  }
+
+  /** What a listing has brought. */
+  record Listed(Page page, boolean isInKeyOrder) {}
+
+  /**
+   * Lists a part of a folder.
+   *
+   * @param range what the listing has beyond this range is left out
+   */
+  Listed listing(
+      Volume volume, Page known, Shard range, String prefix, int maxNames, ReadScope scope)
+      throws OriginException {
+    long sent = clock.now();
+    String after = range.after();
+    ListPage listed =
+        volume
+            .origin()
+            .askedFor(scope.forWhom())
+            .list(
+                prefix,
+                "/",
+                after.isEmpty() ? null : after,
+                maxNames,
+                sharedDeadline(volume, scope));
+    Span span = new Span(sent, clock.now());
+    Page page =
+        Evidence.ofFolder(volume.id(), prefix, after, listed, span).slice("", range.through());
+    return new Listed(keep(known, page, span), !listed.isSortedHere());
+  }
+
+  /** Other readers may wait for a request, so it outlasts the one who began it. */
+  private long sharedDeadline(Volume volume, ReadScope scope) {
+    return Math.max(scope.deadlineNanos(), firstBlocks.deadlineNanos(volume));
+  }
+
+  private Page keep(Page known, Fact fact) {
+    return keep(known, Page.ofFacts(known.folder(), List.of(fact)), fact.span());
+  }
+
+  /** The first name in a folder also shows that the folders above it exist. */
+  private Page keep(Page known, Page found, Span span) {
+    pages.apply(List.of(found));
+    if (found.data().getHasEntries() && !known.data().getHasEntries()) {
+      if (pages.offer(Evidence.ofExistence(known.folder(), span)).getContradicted() > 0) {
+        pages.noteFolderChange();
+      }
+    }
+    return found;
+  }
+
+  /** Whether a version's bytes can be had even if its key was overwritten a moment ago. */
+  boolean isObtainable(Volume volume, @Nullable Fact fact) {
+    Version version = version(volume, fact);
+    if (version == null
+        || version.identity().kind() == Identity.Kind.VERSION_ID
+        || resident.getIfPresent(version.digest()) != null) {
+      return true;
+    }
+    ClusterView view = pages.placement().view();
+    Map<Member, RoaringBitmap> byOwner = new HashMap<>();
+    for (int block = 0; block < version.blockCount(); block++) {
+      Member owner = view.owner(version.placement().hash(block)).orElse(null);
+      if (owner != null && (byOwner.size() < MAX_SAMPLED_OWNERS || byOwner.containsKey(owner))) {
+        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
+      }
+    }
+    try {
+      List<Boolean> held =
+          BoundedThreads.map(
+              MAX_SAMPLED_OWNERS,
+              byOwner.entrySet(),
+              one ->
+                  control
+                      .residency(one.getKey().control(), version, RESIDENCY_TIMEOUT)
+                      .contains(one.getValue()));
+      if (held.contains(false)) {
+        return false;
+      }
+    } catch (ControlException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+    resident.put(version.digest(), true);
+    return true;
+  }
+
+  private static @Nullable Version version(Volume volume, @Nullable Fact fact) {
+    ObjectMetadata known = fact == null ? null : fact.lastKnown();
+    return fact == null || known == null
+        ? null
+        : OpenObject.of(volume.info(), new ObjectName(volume.id(), fact.name()), known).version();
+  }
+}

@@ -1,0 +1,337 @@
+package io.blockring.node.metadata;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Shard;
+import io.blockring.client.metadata.Validity;
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.volumes.Volume;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the names that are in use again before they expire, so that no reader waits. Pages in
+ * which several names are used are listed, up to 1,000 names with one request. A single name gets a
+ * request of its own. A name counts as in use only if it is used again well after its last check,
+ * so a key that is read now and then causes nothing here. Safe for many threads.
+ */
+final class Refresher implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Refresher.class);
+  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final int MAX_PAGES_IN_USE = 50_000;
+  private static final int MAX_CONCURRENT = 32;
+
+  /** This many names in use are worth the listing of a page whose names are known. */
+  private static final int NAMES_FOR_LISTING = 3;
+
+  /** A listing of 1,000 unknown names costs about as much as this many HEADs. */
+  private static final int NAMES_FOR_BLIND_LISTING = 12;
+
+  /** A listing asks for this many names beyond those that it expects. */
+  private static final int SPARE_NAMES = 100;
+
+  /** A folder whose listing confirms nothing is not listed for this long. */
+  private static final Duration SINGLY_FOR = Duration.ofMinutes(10);
+
+  /** How a page has been used since it was last checked. It is guarded by the refresher's lock. */
+  private static final class Use {
+    private final Volume volume;
+    private final Shard range;
+    private final int size;
+    private final long listedAt;
+    private final long forgetAt;
+    private final Set<String> names = new HashSet<>();
+
+    /** When each of the fresh names in use is due. */
+    private final Map<String, Long> singles = new HashMap<>();
+
+    private int namesInCopies;
+    private boolean needsListing;
+    private long dueAt = Long.MAX_VALUE;
+
+    /** When the first name expires that was used while it was fresh. */
+    private long expiresAt = Long.MAX_VALUE;
+
+    Use(Volume volume, Page page, long forgetAt) {
+      this.volume = volume;
+      this.range = new Shard(page.folder(), page.after(), page.through());
+      this.size = page.size();
+      this.listedAt = page.listed().sent();
+      this.forgetAt = forgetAt;
+    }
+
+    boolean isWorthListing() {
+      boolean isKnown = listedAt != 0 || size >= NAMES_FOR_BLIND_LISTING;
+      int enough = isKnown ? NAMES_FOR_LISTING : NAMES_FOR_BLIND_LISTING;
+      return needsListing || Math.max(names.size(), namesInCopies) >= enough;
+    }
+  }
+
+  /** One request that is due: for a run of consecutive pages, or for one name of a page. */
+  private record Check(List<Use> run, @Nullable String name, Use due, long dueAt) {}
+
+  private final OwnedPages pages;
+  private final OriginLookups lookups;
+  private final EvidenceClock clock;
+  private final MetadataCounters counters;
+  private final PeriodicTask task = PeriodicTask.onVirtualThread("refresher", TICK, this::step);
+  private final BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT);
+  private final Map<String, TokenBucket> budgets = new HashMap<>();
+  private final Map<String, Integer> rates = new ConcurrentHashMap<>();
+  private final Cache<Folder, Boolean> singly =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_PAGES_IN_USE)
+          .expireAfterWrite(SINGLY_FOR)
+          .executor(Runnable::run)
+          .build();
+
+  /** The pages of each folder are ordered by their first bounds. */
+  @GuardedBy("this")
+  private final Map<Folder, NavigableMap<String, Use>> uses = new HashMap<>();
+
+  /** The pages that are being listed. They are not noted again meanwhile. */
+  private final Set<Shard> running = ConcurrentHashMap.newKeySet();
+
+  @GuardedBy("this")
+  private int count;
+
+  Refresher(
+      OwnedPages pages, OriginLookups lookups, EvidenceClock clock, MetadataCounters counters) {
+    this.pages = pages;
+    this.lookups = lookups;
+    this.clock = clock;
+    this.counters = counters;
+  }
+
+  void start() {
+    task.start();
+  }
+
+  /**
+   * A reader's use of a page.
+   *
+   * @param name null when the reader needs the page's listing, or an absence that it proves
+   * @param left how much longer the answer is fresh; not positive if the reader waits for a check
+   * @param namesUsed how many names the reader's copy of the page has answered
+   */
+  record Used(Page page, @Nullable String name, long freshness, long left, int namesUsed) {}
+
+  void note(Volume volume, Used used) {
+    long freshness = Math.min(used.freshness(), Validity.IMMUTABLE);
+    boolean isJustChecked = used.left() > freshness - freshness / 5;
+    if (freshness > 0 && !isJustChecked && volume.settings().checksPerSecond() > 0) {
+      noteUse(volume, used);
+    }
+  }
+
+  private synchronized void noteUse(Volume volume, Used used) {
+    Page page = used.page();
+    long now = clock.now();
+    NavigableMap<String, Use> ofFolder = uses.get(page.folder());
+    Use use = ofFolder == null ? null : ofFolder.get(page.after());
+    if (use == null
+        || use.listedAt != page.listed().sent()
+        || !use.range.through().equals(page.through())) {
+      long keptFor =
+          used.left() > 0 ? used.left() : Math.min(used.freshness(), TIMEOUT.toNanos() / 1_000);
+      Use next = new Use(volume, page, now + keptFor);
+      if ((use == null && count >= MAX_PAGES_IN_USE) || running.contains(next.range)) {
+        return;
+      }
+      count += use == null ? 1 : 0;
+      use = next;
+      uses.computeIfAbsent(page.folder(), _ -> new TreeMap<>(KeyOrder.UTF_8))
+          .put(page.after(), use);
+    }
+    long lead = Math.max(used.freshness() / 5, Math.min(used.freshness() / 2, 1_000_000));
+    long dueAt = now + used.left() - lead;
+    use.dueAt = Math.min(use.dueAt, dueAt);
+    use.expiresAt = used.left() > 0 ? Math.min(use.expiresAt, now + used.left()) : use.expiresAt;
+    use.namesInCopies = Math.max(use.namesInCopies, used.namesUsed());
+    String name = used.name();
+    if (name == null) {
+      use.needsListing = true;
+    } else if (use.names.size() < NAMES_FOR_BLIND_LISTING) {
+      use.names.add(name);
+      if (used.left() > 0) {
+        use.singles.put(name, dueAt);
+      }
+    }
+  }
+
+  /** Starts the checks that are due, as far as the budgets allow. */
+  void step() throws InterruptedException {
+    for (Check check : due()) {
+      Volume volume = check.due().volume;
+      rates.put(volume.name(), volume.settings().checksPerSecond());
+      TokenBucket budget =
+          budgets.computeIfAbsent(
+              volume.name(),
+              name ->
+                  new TokenBucket(
+                      () -> rates.getOrDefault(name, 1), Duration.ofSeconds(1), clock::nanoTime));
+      if (volume.health().outage() == null && budget.tryTake(1) == 0) {
+        begin(check);
+        threads.submit(() -> run(check));
+      } else if (volume.health().outage() == null && isExpired(check.due())) {
+        counters.noteOverBudget("/" + volume.name() + "/" + check.due().range.folder().prefix());
+      }
+    }
+    forgetOld();
+  }
+
+  /** Returns when the checks that have begun have ended. */
+  void awaitChecks() throws InterruptedException {
+    threads.join();
+  }
+
+  private synchronized boolean isExpired(Use use) {
+    return use.expiresAt <= clock.now();
+  }
+
+  /** Returns the checks that are due, the most urgent first. */
+  private synchronized List<Check> due() {
+    long now = clock.now();
+    List<Check> checks = new ArrayList<>();
+    for (NavigableMap<String, Use> ofFolder : uses.values()) {
+      List<Use> run = new ArrayList<>();
+      int size = 0;
+      for (Use use : ofFolder.values()) {
+        if (use.isWorthListing() && singly.getIfPresent(use.range.folder()) == null) {
+          boolean goesOn =
+              !run.isEmpty()
+                  && run.getLast().range.through().equals(use.range.after())
+                  && size + use.size <= MetadataClient.LISTING_NAMES;
+          if (!goesOn) {
+            addRun(run, checks);
+            run = new ArrayList<>();
+            size = 0;
+          }
+          run.add(use);
+          size += use.size;
+        } else {
+          use.singles.forEach((name, dueAt) -> checks.add(new Check(List.of(), name, use, dueAt)));
+        }
+      }
+      addRun(run, checks);
+    }
+    checks.removeIf(check -> check.dueAt() > now);
+    checks.sort(Comparator.comparingLong(Check::dueAt));
+    return checks;
+  }
+
+  private static void addRun(List<Use> run, List<Check> checks) {
+    run.stream()
+        .min(Comparator.comparingLong(use -> use.dueAt))
+        .ifPresent(first -> checks.add(new Check(run, null, first, first.dueAt)));
+  }
+
+  private synchronized void begin(Check check) {
+    if (check.name() != null) {
+      check.due().singles.remove(check.name());
+    }
+    for (Use use : check.run()) {
+      running.add(use.range);
+      NavigableMap<String, Use> ofFolder = uses.get(use.range.folder());
+      count -= ofFolder != null && ofFolder.remove(use.range.after(), use) ? 1 : 0;
+    }
+  }
+
+  private synchronized void forgetOld() {
+    long now = clock.now() - 2 * TICK.toNanos() / 1_000;
+    uses.values().forEach(ofFolder -> ofFolder.values().removeIf(use -> use.forgetAt < now));
+    uses.values().removeIf(Map::isEmpty);
+    count = uses.values().stream().mapToInt(Map::size).sum();
+  }
+
+  private void run(Check check) {
+    Use due = check.due();
+    Volume volume = due.volume;
+    ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, TIMEOUT);
+    String name = check.name();
+    try {
+      String position = name != null ? name : Folder.justAfter(due.range.after());
+      Page known = pages.readStored(due.range, position, "", 1).getFirst();
+      if (known.listed().sent() != due.listedAt) {
+        return; // Somebody has listed the page meanwhile.
+      }
+      if (name != null) {
+        counters.checks.increment();
+        lookups.name(volume, known, name, scope);
+      } else {
+        list(check.run(), known, scope);
+      }
+    } catch (OriginException e) {
+      if (name == null && e.kind() == OriginException.Kind.DENIED && !e.isOfCredentials()) {
+        singly.put(due.range.folder(), true);
+      }
+      log.debug(
+          "a check in /{}/{} failed: {}",
+          volume.name(),
+          due.range.folder().prefix(),
+          e.getMessage());
+    } finally {
+      check.run().forEach(use -> running.remove(use.range));
+    }
+  }
+
+  private void list(List<Use> run, Page known, ReadScope scope) throws OriginException {
+    Volume volume = run.getFirst().volume;
+    Folder folder = known.folder();
+    boolean isListed = run.stream().allMatch(use -> use.listedAt != 0);
+    int expected = run.stream().mapToInt(use -> use.size).sum() + SPARE_NAMES;
+    int maxNames = Math.min(MetadataClient.LISTING_NAMES, isListed ? expected : Integer.MAX_VALUE);
+    String after = run.getFirst().range.after();
+    String through = run.getLast().range.through();
+    // A range that has grown gets a second request. Beyond that, its next readers ask for the rest.
+    for (int requests = isListed ? 2 : 1; requests > 0 && !after.equals(through); requests--) {
+      counters.checks.increment();
+      OriginLookups.Listed listed =
+          lookups.listing(
+              volume, known, new Shard(folder, after, through), folder.prefix(), maxNames, scope);
+      Page page = listed.page();
+      if (!listed.isInKeyOrder() || (page.size() > 0 && !confirms(page.fact(0)))) {
+        singly.put(run.getFirst().range.folder(), true);
+      }
+      after = page.through();
+    }
+  }
+
+  /** Whether a listing can confirm a fact. Without a strong ETag, it cannot confirm a version. */
+  private static boolean confirms(Fact fact) {
+    ListPage.Entry entry = fact.entry();
+    return entry == null || entry.isPrefix() || entry.identity() != null;
+  }
+
+  @Override
+  public void close() {
+    task.close();
+    task.awaitEnd(TIMEOUT);
+    threads.close();
+  }
+}

@@ -1,0 +1,221 @@
+package io.blockring.node.serve.control;
+
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.Permits;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.metadata.Listings;
+import io.blockring.node.metadata.MetadataCache;
+import io.blockring.node.read.ReadLog;
+import io.blockring.node.serve.http.ReadTrace;
+import io.blockring.node.serve.http.SendState;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.FirstReply;
+import io.blockring.wire.v1.FirstRequest;
+import io.blockring.wire.v1.ListReply;
+import io.blockring.wire.v1.ListRequest;
+import io.blockring.wire.v1.NamesGrpc;
+import io.blockring.wire.v1.OfferReply;
+import io.blockring.wire.v1.PageOffer;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.WriteMark;
+import io.blockring.wire.v1.WriteMarkReply;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets clients and members use this node's part of the metadata cache. An {@link
+ * IllegalArgumentException} means that the caller's request is wrong; its message is sent.
+ */
+public final class NamesService extends NamesGrpc.NamesImplBase {
+  private static final int KEEP_ALIVE_MILLIS = 200;
+  private static final int MAX_RUNNING = 4_096;
+  private static final int MAX_KEYS = 10_000;
+  private static final int MAX_KEY_CHARACTERS = 4096;
+  private static final int MAX_ID_LENGTH = 64;
+
+  private final VolumeTable volumes;
+  private final MetadataCache metadata;
+
+  /** Work goes on after its call was cancelled, so the port's limit on calls does not bound it. */
+  private final Permits running = new Permits(MAX_RUNNING);
+
+  private final ReadLog readLog = new ReadLog();
+  private final Set<ReadTrace> traces = ConcurrentHashMap.newKeySet();
+
+  public NamesService(VolumeTable volumes, MetadataCache metadata) {
+    this.volumes = volumes;
+    this.metadata = metadata;
+  }
+
+  @Override
+  public void getPages(PageRequest request, StreamObserver<PageReply> reply) {
+    InetAddress reader = request.getFromMember() ? null : CallCheck.CALLER.get();
+    answerWithKeepAlives(
+        reply, PageReply.newBuilder().setIsWorking(true).build(), () -> pages(request, reader));
+  }
+
+  private PageReply pages(PageRequest request, @Nullable InetAddress reader) {
+    ReadScope scope =
+        ControlService.scope(
+            request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis());
+    Stream.of(request.getFolder(), request.getName(), request.getPrefix())
+        .forEach(NamesService::checked);
+    String subject = request.getName().isEmpty() ? request.getFolder() : request.getName();
+    ReadTrace trace = null;
+    if (reader != null && !subject.isEmpty()) {
+      trace = new ReadTrace(reader, () -> SendState.CLEAR, System::currentTimeMillis);
+      trace.opens(new ObjectName(VolumeId.parse(request.getVolumeId()), subject));
+      traces.add(trace);
+    }
+    long begun = System.nanoTime();
+    String failure = null;
+    try {
+      PageReply reply = metadata.resolver.answer(request, scope);
+      failure = reply.hasTrouble() ? reply.getTrouble().getMessage() : null;
+      return reply;
+    } finally {
+      if (trace != null) {
+        trace.ended();
+        traces.remove(trace);
+      }
+      readLog.ended(scope, begun, "resolving /" + request.getVolumeName() + "/" + subject, failure);
+    }
+  }
+
+  /** The questions that mounts and Java clients wait for now. */
+  public List<ReadTrace> traces() {
+    return List.copyOf(traces);
+  }
+
+  @Override
+  public void list(ListRequest request, StreamObserver<ListReply> reply) {
+    ControlService.answer(reply, () -> list(request));
+  }
+
+  private ListReply list(ListRequest request) {
+    int maxKeys = request.getMaxKeys();
+    if (maxKeys < 1 || maxKeys > MAX_KEYS) {
+      throw new IllegalArgumentException("max_keys " + maxKeys + " is not 1 to " + MAX_KEYS);
+    }
+    Volume volume = volumes.of(request.getVolumeName(), VolumeId.parse(request.getVolumeId()));
+    Listings.Query query =
+        new Listings.Query(
+            checked(request.getPrefix()),
+            checked(request.getDelimiter()),
+            checked(request.getStartAfter()),
+            maxKeys);
+    ReadScope scope = ControlService.scope("", "", request.getDeadlineMillis());
+    metadata.client.endLeases(); // The caller may have seen more than this node's copies have.
+    try {
+      return ControlWire.wire(metadata.listings.list(volume.info(), query, scope));
+    } catch (ReadException e) {
+      OriginException cause =
+          e.getCause() instanceof OriginException refusal
+              ? refusal
+              : new OriginException(
+                  OriginException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()));
+      return ListReply.newBuilder().setTrouble(ControlWire.wire(cause)).build();
+    }
+  }
+
+  @Override
+  public void offerPages(PageOffer request, StreamObserver<OfferReply> reply) {
+    answerWithKeepAlives(
+        reply,
+        OfferReply.newBuilder().setIsWorking(true).build(),
+        () -> OfferReply.newBuilder().setChanges(metadata.pages.take(request)).build());
+  }
+
+  @Override
+  public void fetchFirst(FirstRequest request, StreamObserver<FirstReply> reply) {
+    answerWithKeepAlives(
+        reply,
+        FirstReply.newBuilder().setIsWorking(true).build(),
+        () ->
+            metadata.firstBlocks.answer(
+                volumes.of("", VolumeId.parse(request.getVolumeId())),
+                checked(request.getKey()),
+                request.hasListed() ? ControlWire.version(request.getListed()) : null,
+                ControlService.scope(
+                    request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis())));
+  }
+
+  @Override
+  public void markWrite(WriteMark request, StreamObserver<WriteMarkReply> reply) {
+    ControlService.answer(reply, () -> markWrite(request));
+  }
+
+  /** The volume may be unknown here: a declared volume reaches the members one after the other. */
+  private WriteMarkReply markWrite(WriteMark mark) {
+    if (mark.getId().length() > MAX_ID_LENGTH || mark.getKeysCount() > MAX_KEYS) {
+      throw new IllegalArgumentException(
+          "a mark has an id of at most %d characters and at most %d keys"
+              .formatted(MAX_ID_LENGTH, MAX_KEYS));
+    }
+    mark.getKeysList().forEach(one -> checked(one.getKey()));
+    metadata.marked.take(mark);
+    return WriteMarkReply.getDefaultInstance();
+  }
+
+  private static String checked(String name) {
+    if (name.length() > MAX_KEY_CHARACTERS) {
+      throw new IllegalArgumentException(
+          "a name has at most " + MAX_KEY_CHARACTERS + " characters, not " + name.length());
+    }
+    return name;
+  }
+
+  /** Does the work on a thread of its own, which a caller that leaves does not interrupt. */
+  private <T> void answerWithKeepAlives(StreamObserver<T> reply, T keepAlive, Callable<T> work) {
+    if (!running.tryAcquire()) {
+      reply.onError(
+          Status.RESOURCE_EXHAUSTED
+              .withDescription(running.limit() + " questions about names are running already")
+              .asRuntimeException());
+      return;
+    }
+    FutureTask<T> answer = new FutureTask<>(work);
+    Runnable run =
+        () -> {
+          answer.run();
+          running.release();
+        };
+    Thread.ofVirtual().name("names").start(run);
+    ControlService.answer(reply, () -> await(answer, () -> reply.onNext(keepAlive)));
+  }
+
+  private static <T> T await(Future<T> answer, Runnable keepAlive) {
+    while (true) {
+      try {
+        return answer.get(KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        keepAlive.run();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IllegalStateException("interrupted", e);
+      } catch (ExecutionException e) {
+        throw e.getCause() instanceof RuntimeException broken
+            ? broken
+            : new IllegalStateException(e.getCause());
+      }
+    }
+  }
+}

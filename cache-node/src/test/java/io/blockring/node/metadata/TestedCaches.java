@@ -1,0 +1,362 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.metadata.Shard;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.PeerHealth;
+import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.MemberClient;
+import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterRoutes;
+import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.StateAlone;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.config.ClusterSettings;
+import io.blockring.node.config.DeclaredVolume;
+import io.blockring.node.config.SettingsException;
+import io.blockring.node.config.VolumeSettings;
+import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.serve.control.ControlServer;
+import io.blockring.node.serve.control.ControlService;
+import io.blockring.node.serve.control.NamesService;
+import io.blockring.node.volumes.BucketHealth;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.warmup.ParallelListing;
+import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.ResidencyReply;
+import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.Warmup;
+import io.blockring.wire.v1.WriteMark;
+import io.grpc.BindableService;
+import io.grpc.stub.StreamObserver;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * The metadata caches of a few members over one bucket, with real control ports and disks. Their
+ * clock stands still, and their background work rests, unless a test moves them.
+ */
+final class TestedCaches implements AutoCloseable {
+  static final Duration FRESHNESS = Duration.ofSeconds(30);
+  private static final Duration WAIT = Duration.ofMinutes(1);
+
+  final MemoryBucket bucket = new MemoryBucket();
+  final PathFreshness freshness = new PathFreshness();
+  final MetadataCounters counters = new MetadataCounters();
+  final List<Node> nodes = new ArrayList<>();
+  final VolumeInfo volume;
+  private final AtomicLong nanos = new AtomicLong();
+  private final Path folder;
+  private final VolumeSettings settings;
+
+  // These three count for the members that start after they are set.
+  volatile long maxBytes = 1L << 30;
+  volatile int maxPagesInShard = PageHandoff.MAX_PAGES_IN_SHARD;
+  volatile long clockAheadMillis;
+
+  /** Whether every member has every block. */
+  volatile boolean isResident = true;
+
+  private final BindableService blocks =
+      new BlocksGrpc.BlocksImplBase() {
+        @Override
+        public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
+          RoaringBitmap held = RoaringBitmap.bitmapOfRange(0, isResident ? 1 : 0);
+          reply.onNext(ResidencyReply.newBuilder().setBlocks(ControlWire.wire(held)).build());
+          reply.onCompleted();
+        }
+      };
+
+  /**
+   * @param settings keys and values of the volume, in turn
+   */
+  TestedCaches(Path folder, String... settings) throws SettingsException {
+    this.folder = folder;
+    Map<String, String> given = new HashMap<>(Map.of("origin.url", "s3://bucket"));
+    for (int i = 0; i < settings.length; i += 2) {
+      given.put(settings[i], settings[i + 1]);
+    }
+    this.settings = DeclaredVolume.read("data", given);
+    this.volume = this.settings.info("data");
+  }
+
+  /** Starts more members, and returns when all see one ring. */
+  TestedCaches add(int count) throws Exception {
+    for (int i = 0; i < count; i++) {
+      nodes.add(new Node("n" + nodes.size()));
+    }
+    Eventually.within(
+        WAIT,
+        () ->
+            nodes.stream()
+                .map(node -> node.cluster.view())
+                .allMatch(
+                    view ->
+                        view.asked().size() == nodes.size()
+                            && view.ring().owningMembers().size() == nodes.size()),
+        () -> "the members have not met");
+    return this;
+  }
+
+  /** One member. */
+  final class Node {
+    final String id;
+    final Cluster cluster;
+    final ClusterState state;
+    final BucketHealth health;
+    private final MemberClient control = new MemberClient(PeerCredentials.none(), WAIT);
+    private final VolumeTable volumes;
+    private final int port;
+    MetadataCache cache;
+    private ControlServer server;
+
+    Node(String id) throws Exception {
+      this.id = id;
+      state = ClusterState.open(folder.resolve(id), id);
+      List<ControlAddress> seeds =
+          nodes.stream().map(node -> new ControlAddress("127.0.0.1", node.port)).toList();
+      cluster =
+          new Cluster(
+              new ClusterSettings("test", List.of(), 1, Duration.ofHours(1), 10, 20_000, 0),
+              state,
+              new StateAlone(),
+              control::exchange,
+              () -> seeds,
+              WAIT,
+              () -> true,
+              System::nanoTime,
+              System::currentTimeMillis);
+      health =
+          new BucketHealth(
+              "data",
+              _ -> bucket.refuseIfAway(),
+              () -> 0,
+              WAIT,
+              settings.staleIfError(),
+              nanos::get);
+      volumes = new VolumeTable(List.of(new Volume(volume, settings, bucket, null, health)));
+      control.answerSelf(blocks);
+      cache = newCache();
+      server = newServer(0);
+      port = server.start();
+      cluster.start(() -> 5, "", new MemberAddress("127.0.0.1", 1, port, 2, 3, 0));
+    }
+
+    private MetadataCache newCache() {
+      long ahead = clockAheadMillis;
+      EvidenceClock clock =
+          new EvidenceClock(
+              TestedCaches.this::nanoTime,
+              () -> 1_800_000_000_000L + ahead + nanos.get() / 1_000_000);
+      FirstBlocks.Blocks blocks =
+          new FirstBlocks.Blocks(_ -> false, (_, body, _, _) -> body.close());
+      return new MetadataCache(
+          new MetadataCache.Limits(file(), maxBytes, maxPagesInShard),
+          new MetadataCache.Members(cluster, state, control, calls()),
+          volumes,
+          new FirstBlocks(blocks, cluster::view, clock, WAIT),
+          freshness,
+          clock,
+          counters);
+    }
+
+    private OwnerCalls calls() {
+      return new OwnerCalls(
+          new ClusterRoutes(cluster::view, Duration.ZERO, () -> 0),
+          new PeerHealth(PeerSettings.defaults(), System::nanoTime));
+    }
+
+    private ControlServer newServer(int at) {
+      BindableService[] services = {
+        new ControlService(
+            "test",
+            cluster,
+            volumes,
+            _ -> Stats.getDefaultInstance(),
+            _ -> Warmup.getDefaultInstance()),
+        new NamesService(volumes, cache),
+        blocks
+      };
+      return new ControlServer(
+          "127.0.0.1", at, new PeerAdmission.Everyone(), ControlServer.Limits.of(1_000), services);
+    }
+
+    Path file() {
+      return folder.resolve(id + ".metadata");
+    }
+
+    /** Its port refuses from now on. */
+    void stop() {
+      server.close();
+      cache.close();
+    }
+
+    /** Returns when the other members reach it again. */
+    void start() throws Exception {
+      cache = newCache();
+      server = newServer(port);
+      server.start();
+      for (Node node : nodes) {
+        Eventually.within(WAIT, () -> node.reaches(port), () -> node.id + " does not reach " + id);
+      }
+    }
+
+    private boolean reaches(int other) {
+      try {
+        control.topology(new ControlAddress("127.0.0.1", other), WAIT);
+        return true;
+      } catch (ControlException e) {
+        return false;
+      }
+    }
+
+    /** Returns a process that is no member, such as a mount. */
+    MetadataClient newClient() {
+      return new MetadataClient(
+          calls(),
+          (member, request, scope) -> control.pages(ControlAddress.of(member), request, scope),
+          TestedCaches.this::nanoTime);
+    }
+  }
+
+  /** Each reading is a microsecond later, so that events keep their order. */
+  private long nanoTime() {
+    return nanos.addAndGet(1_000);
+  }
+
+  static ReadScope scope() {
+    return ReadScope.forReader(WAIT.toMillis());
+  }
+
+  MetadataClient client(int node) {
+    return nodes.get(node).cache.client;
+  }
+
+  /** Returns the version that a client opens; 0 when there is no such key. */
+  int open(MetadataClient client, String key) throws ReadException {
+    try {
+      return (int) client.open(volume, key, Namespace.Intent.READ, scope()).size();
+    } catch (ReadException e) {
+      if (e.kind() != ReadException.Kind.NOT_FOUND) {
+        throw e;
+      }
+      return 0;
+    }
+  }
+
+  int open(int node, String key) throws ReadException {
+    return open(client(node), key);
+  }
+
+  /** Returns a whole listing, in pages of this many names. */
+  List<ListPage.Entry> list(int node, String prefix, String delimiter, int maxKeys)
+      throws ReadException {
+    List<ListPage.Entry> all = new ArrayList<>();
+    String after = "";
+    do {
+      Listings.Query query = new Listings.Query(prefix, delimiter, after, maxKeys);
+      ListPage page = nodes.get(node).cache.listings.list(volume, query, scope());
+      all.addAll(page.entries());
+      after = page.nextStartAfter();
+    } while (!after.isEmpty());
+    return all;
+  }
+
+  List<String> names(int node, String prefix, String delimiter) throws ReadException {
+    return list(node, prefix, delimiter, 1_000).stream().map(ListPage.Entry::name).toList();
+  }
+
+  /** Lists a prefix as a warm-up does. */
+  void load(String prefix) throws Exception {
+    Listings listings = nodes.getFirst().cache.listings;
+    new ParallelListing(
+            (below, delimiter, after, maxKeys) ->
+                listings
+                    .load(
+                        volume,
+                        new Listings.Query(below, delimiter, after, maxKeys),
+                        ReadScope.of(TrafficClass.WARM_UP, WAIT))
+                    .page(),
+            prefix)
+        .run();
+    handOff();
+    bucket.requests();
+  }
+
+  void handOff() throws InterruptedException {
+    for (Node node : nodes) {
+      node.cache.handOff();
+    }
+  }
+
+  void pass(Duration time) {
+    nanos.addAndGet(time.toNanos());
+  }
+
+  /** Lets the members make the checks that are due. */
+  void refresh() throws InterruptedException {
+    for (Node node : nodes) {
+      node.cache.refresher.step();
+      node.cache.refresher.awaitChecks();
+    }
+  }
+
+  /** Takes the bucket away, and returns when every member knows that and all freshness is over. */
+  void beginOutage() {
+    bucket.refusal = OriginException.Kind.UNAVAILABLE;
+    for (int probes = 0; probes < 2; probes++) {
+      pass(Duration.ofMinutes(1));
+      nodes.forEach(node -> node.health.probeIfDue().toCompletableFuture().join());
+    }
+  }
+
+  /** Tells every member of a write. */
+  void mark(String key, WriteMark.Outcome outcome) {
+    WriteMark.Builder mark = WriteMark.newBuilder().setId(key).setOutcome(outcome);
+    mark.addKeysBuilder().setVolumeId(volume.id().toString()).setKey(key);
+    Integer n = bucket.objects.get(key);
+    if (outcome == WriteMark.Outcome.WRITTEN && n != null) {
+      mark.getWrittenBuilder().setSize(n).setEtag(MemoryBucket.etag(n));
+    }
+    nodes.forEach(node -> node.cache.marked.take(mark.build()));
+  }
+
+  /** Returns the member that answers for a key. */
+  Node ownerOf(String key) {
+    Node any = nodes.getFirst();
+    Shard shard = any.cache.pages.placement().shardOf(Folder.ofKey(volume.id(), key), key);
+    String id = any.calls().candidates(shard).getFirst().id();
+    return nodes.stream().filter(node -> node.id.equals(id)).findFirst().orElseThrow();
+  }
+
+  @Override
+  public void close() {
+    for (Node node : nodes) {
+      node.cluster.close();
+      node.stop();
+      node.control.close();
+      node.state.close();
+    }
+  }
+}
