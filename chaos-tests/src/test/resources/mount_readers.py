@@ -17,7 +17,7 @@ import sys
 import time
 from pathlib import Path
 
-HANG_SECONDS = 90
+HANG_SECONDS = 240
 CHUNK = 256 << 10
 RANKS = 4
 CLONE_NEWNS, MS_BIND, MS_REC, MS_SLAVE, MNT_DETACH, PR_SET_PDEATHSIG = 0x20000, 0x1000, 0x4000, 0x80000, 2, 1

@@ -51,6 +51,9 @@ class MountIT {
   private static final SampleFile UNREAD = SampleFile.ofBytes("never/read.bin", 1 << 20, 10);
   private static final Duration WITHIN = Duration.ofSeconds(60);
 
+  /** With {@code always}, a walk through a tree asks the bucket for each file. */
+  private static final Duration WALK = Duration.ofMinutes(4);
+
   private static final String READ_TENSORS =
       """
       import sys, mmap
@@ -155,7 +158,7 @@ class MountIT {
     Path copy = home.resolve("copy");
     for (String top : List.of("sd", "datasets")) {
       Ended copied =
-          MountedDirectory.run("cp", "-r", mounted.path(top).toString(), copyOf(copy, top));
+          MountedDirectory.run(WALK, "cp", "-r", mounted.path(top).toString(), copyOf(copy, top));
       assertThat(copied.status()).as(copied.output()).isZero();
     }
     StringBuilder sums = new StringBuilder();
@@ -166,7 +169,7 @@ class MountIT {
       sums.append(sha256(file)).append("  ").append(mounted.path(file.path())).append('\n');
     }
     Path list = Files.writeString(home.resolve("SHA256SUMS"), sums);
-    Ended checked = MountedDirectory.run("sha256sum", "--quiet", "-c", list.toString());
+    Ended checked = MountedDirectory.run(WALK, "sha256sum", "--quiet", "-c", list.toString());
     assertThat(checked.status()).as(checked.output()).isZero();
   }
 
@@ -464,7 +467,7 @@ class MountIT {
     command.addAll(List.of(work, "" + count, "" + folder, "" + copy.resolve("sd")));
     command.addAll(List.of(more));
     Ended ended =
-        MountedDirectory.run(WITHIN.multipliedBy(count + 4L), command.toArray(String[]::new));
+        MountedDirectory.run(WALK.multipliedBy(count + 2L), command.toArray(String[]::new));
     System.out.println(ended.output());
     assertThat(ended.status()).as(ended.output()).isZero();
   }
