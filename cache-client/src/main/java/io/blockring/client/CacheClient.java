@@ -90,7 +90,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
             // With few blocks ahead, a crowd of streaming readers leaves most owners' links idle.
             settings.parallelBlocks(),
             settings.parallelBlocks());
-    this.owners = new OwnerCalls(cluster, peers.health());
+    this.owners = new OwnerCalls(cluster, peers::silentElsewhere);
     this.names =
         new MetadataClient(
             owners,

@@ -263,7 +263,7 @@ final class NodeParts {
         new MetadataCache.Limits(
             state.path().resolve("metadata"), settings.limits().metadata().bytes()),
         new MetadataCache.Members(
-            cluster, clusterState, control, new OwnerCalls(routes, peers.health())),
+            cluster, clusterState, control, new OwnerCalls(routes, peers::silentElsewhere)),
         volumes,
         new FirstBlocks(blocks, cluster::view, clock, settings.timeouts().read()),
         pathFreshness,

@@ -1,7 +1,6 @@
 package io.blockring.node;
 
 import io.blockring.client.metadata.OwnerCalls;
-import io.blockring.client.peer.PeerHealth;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterRoutes;
@@ -28,9 +27,7 @@ public record TestMetadata(Cluster cluster, ClusterState state, MemberClient con
   public MetadataCache open(Path file, VolumeTable volumes, FirstBlocks.Blocks blocks) {
     EvidenceClock clock = new EvidenceClock(System::nanoTime, System::currentTimeMillis);
     OwnerCalls calls =
-        new OwnerCalls(
-            new ClusterRoutes(cluster::view, MINUTE, System::nanoTime),
-            new PeerHealth(2, MINUTE, MINUTE, System::nanoTime));
+        new OwnerCalls(new ClusterRoutes(cluster::view, MINUTE, System::nanoTime), _ -> {});
     return new MetadataCache(
         new MetadataCache.Limits(file, 16 << 20),
         new MetadataCache.Members(cluster, state, control, calls),

@@ -25,6 +25,7 @@ class PausedPeerIT {
   private static final int READERS = 64;
   private static final int BLOCK_BYTES = 1 << 20;
   private static final int BLOCKS = 64;
+  private static final int MAX_ROUNDS = 6;
 
   /** Each reader reads this many blocks, and begins at another block than the reader before it. */
   private static final int BLOCKS_EACH = 16;
@@ -50,10 +51,21 @@ class PausedPeerIT {
   /**
    * Nor does the bucket notice, also when the owner goes on and finds what it was asked meanwhile.
    * How long a read waits is printed only: it says as much of the machine as of the cluster.
+   *
+   * <p>A node that gets no processor for 1.5 s counts as stopped too, and the other node then
+   * fetches its blocks. That happens in some rounds on a busy machine. A fault would show in every
+   * round.
    */
   @Test
   void readers_of_a_cold_file_go_past_an_owner_that_is_stopped(Stage stage) throws Exception {
-    SampleFile file = SampleFile.ofBytes("PausedPeer/cold.bin", (long) BLOCKS * BLOCK_BYTES, 1);
+    for (int round = 1; timesFetched(stage, "PausedPeer/cold-" + round) > 1.05; round++) {
+      assertThat(round).as("rounds in which blocks were fetched again").isLessThan(MAX_ROUNDS);
+    }
+  }
+
+  /** Has a cold file read while node-3 is stopped. Returns the bucket's bytes over the file's. */
+  private static double timesFetched(Stage stage, String key) throws Exception {
+    SampleFile file = SampleFile.ofBytes(key, (long) BLOCKS * BLOCK_BYTES, 1);
     stage.bucket().putAll("", List.of(file), _ -> {});
     LocalNode victim = stage.node(3);
     List<RangeReader> readers = new ArrayList<>(stage.s3Readers(Stage.VOLUME).subList(0, 2));
@@ -80,8 +92,10 @@ class PausedPeerIT {
       assertThat(reader.findings().wrong()).as("wrong bytes").isEmpty();
       assertThat(reader.findings().errors()).as("errors").isEmpty();
     }
-    // A storm is many times the file. A few blocks come again when a node gets no processor.
-    assertThat((double) asked / file.size()).as("bytes from the bucket").isLessThanOrEqualTo(1.25);
+    assertThat(asked)
+        .as("at most once for each node that runs")
+        .isLessThanOrEqualTo(2 * file.size());
+    return (double) asked / file.size();
   }
 
   /** All at once; returns how long the longest read of a block took. */

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -33,21 +34,21 @@ public final class OwnerCalls {
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
   private final Routes routes;
-  private final PeerHealth blockPorts;
+  private final Consumer<PeerAddress> onSilence;
   private final PeerHealth health;
 
   /**
-   * @param blockPorts is told of members whose control port is silent, so that a read does not wait
-   *     for the same member twice
+   * @param onSilence gets the block port of a member whose control port is silent, so that a read
+   *     does not wait for the same member twice
    */
-  public OwnerCalls(Routes routes, PeerHealth blockPorts) {
-    this(routes, blockPorts, System::nanoTime);
+  public OwnerCalls(Routes routes, Consumer<PeerAddress> onSilence) {
+    this(routes, onSilence, System::nanoTime);
   }
 
-  OwnerCalls(Routes routes, PeerHealth blockPorts, LongSupplier nanoTime) {
+  OwnerCalls(Routes routes, Consumer<PeerAddress> onSilence, LongSupplier nanoTime) {
     this.health = new PeerHealth(SILENCES_BEFORE_PAUSE, FIRST_PAUSE, LONGEST_PAUSE, nanoTime);
     this.routes = routes;
-    this.blockPorts = blockPorts;
+    this.onSilence = onSilence;
   }
 
   /** Returns the members that would be asked about a shard, in their order. */
@@ -102,7 +103,7 @@ public final class OwnerCalls {
       switch (e.kind()) {
         case SILENT -> {
           health.failed(port(member), "its control port was silent");
-          blockPorts.silentElsewhere(new PeerAddress(member.host(), member.blockPort()));
+          onSilence.accept(new PeerAddress(member.host(), member.blockPort()));
         }
         case GIVEN_UP -> {} // A reader that leaves says nothing about the member.
         case UNAVAILABLE, BUSY, REFUSED -> health.answered(port(member));

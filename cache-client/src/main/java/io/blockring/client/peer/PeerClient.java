@@ -106,6 +106,17 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
+   * Notes that another port of a node was silent, so that no read waits for that node again. A node
+   * whose block port is sending is only busy. Leaving it would fetch its blocks a second time.
+   */
+  public void silentElsewhere(PeerAddress peer) {
+    PeerConnections connections = forReaders.get(peer);
+    if (connections == null || !connections.isHeard()) {
+      health.silentElsewhere(peer);
+    }
+  }
+
+  /**
    * Sorts candidates in the order to ask them. The owners come first: those in this zone, then
    * those with the fewest of our requests, ties by chance. Members that are left alone come last.
    *

@@ -118,9 +118,14 @@ final class PeerConnections {
    * fail at once.
    */
   void silent() {
-    if (System.nanoTime() - heardNanos >= settings.silence().toNanos()) {
+    if (!isHeard()) {
       open.forEach(PeerConnection::closeIfWaiting);
     }
+  }
+
+  /** Whether a byte has come within the allowed silence. */
+  boolean isHeard() {
+    return System.nanoTime() - heardNanos < settings.silence().toNanos();
   }
 
   /** Closes what has not been used for too long. */

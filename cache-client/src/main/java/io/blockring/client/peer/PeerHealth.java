@@ -161,7 +161,7 @@ public final class PeerHealth {
   }
 
   /** Leaves this port alone because another port of the same node sent no keep-alive. */
-  public void silentElsewhere(PeerAddress peer) {
+  void silentElsewhere(PeerAddress peer) {
     String what = "no keep-alive from another of its ports";
     note(peer, false, breaker -> breaker.open(what, PAUSE_AFTER_SILENCE));
   }

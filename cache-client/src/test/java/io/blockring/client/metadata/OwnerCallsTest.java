@@ -11,8 +11,6 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerAddress;
-import io.blockring.client.peer.PeerHealth;
-import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
@@ -45,7 +43,7 @@ class OwnerCallsTest {
   /** Takes connections and never says anything. */
   private final ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
 
-  private final PeerHealth blockPorts = new PeerHealth(PeerSettings.defaults(), () -> 0);
+  private final List<PeerAddress> silentNodes = new CopyOnWriteArrayList<>();
 
   private final List<PageRequest> askedOfSelf = new CopyOnWriteArrayList<>();
 
@@ -62,9 +60,9 @@ class OwnerCallsTest {
         ControlClient control = new ControlClient(PeerCredentials.none(), SILENCE, SILENCE)) {
       MetadataClient client = client(List.of(hangs, self), control);
       open(client);
-      assertThat(blockPorts.mayAsk(new PeerAddress("127.0.0.1", 1)))
+      assertThat(silentNodes)
           .as("the read that opened does not wait for it again")
-          .isFalse();
+          .containsExactly(new PeerAddress("127.0.0.1", 1));
       open(client);
       open(client);
       assertThat(asked).containsExactly("hangs", "self", "hangs", "self", "self");
@@ -98,7 +96,7 @@ class OwnerCallsTest {
       connection.close();
       assertThat(end.get()).isInstanceOf(ReadException.class);
       assertThat(askedOfSelf).isEmpty();
-      assertThat(blockPorts.mayAsk(new PeerAddress("127.0.0.1", 1))).isTrue();
+      assertThat(silentNodes).isEmpty();
     }
   }
 
@@ -133,7 +131,7 @@ class OwnerCallsTest {
 
   private MetadataClient client(List<Routes.Member> line, ControlClient control) {
     return new MetadataClient(
-        new OwnerCalls(routes(line), blockPorts, () -> 0),
+        new OwnerCalls(routes(line), silentNodes::add, () -> 0),
         (member, request, scope) -> {
           asked.add(member.id());
           return member.isSelf()

@@ -298,6 +298,19 @@ class PeerClientTest {
   }
 
   @Test
+  void a_silent_control_port_counts_only_against_a_peer_that_sends_no_blocks() throws Exception {
+    bearSilenceOf(600_000);
+    try (ScriptedPeer sending = ScriptedPeer.sending(WireReplies.resident(WHOLE, CONTENT))) {
+      read(sending, WHOLE, new Sinks.Collecting(1 << 20, true));
+      PeerAddress unheard = new PeerAddress("127.0.0.1", 1);
+      client.silentElsewhere(sending.address());
+      client.silentElsewhere(unheard);
+      assertThat(client.health().isLeftAlone(sending.address())).isFalse();
+      assertThat(client.health().isLeftAlone(unheard)).isTrue();
+    }
+  }
+
+  @Test
   void keep_alives_keep_a_reader_patient_beyond_the_peers_deadline() throws Exception {
     bearSilenceOf(2_000);
     byte[] reply = WireReplies.filling(WHOLE, CONTENT);

@@ -10,8 +10,6 @@ import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.peer.PeerHealth;
-import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -182,9 +180,7 @@ final class TestedCaches implements AutoCloseable {
     }
 
     private OwnerCalls calls() {
-      return new OwnerCalls(
-          new ClusterRoutes(cluster::view, Duration.ZERO, () -> 0),
-          new PeerHealth(PeerSettings.defaults(), System::nanoTime));
+      return new OwnerCalls(new ClusterRoutes(cluster::view, Duration.ZERO, () -> 0), _ -> {});
     }
 
     private ControlServer newServer(int at) {
