@@ -24,7 +24,8 @@ CLONE_NEWNS, MS_BIND, MS_REC, MS_SLAVE, MNT_DETACH, PR_SET_PDEATHSIG = 0x20000, 
 
 
 def list_files(top):
-    return sorted(str(path.relative_to(top)) for path in top.rglob("*") if path.is_file())
+    """Takes the kinds of names from the listings. With `always`, a stat of each file would ask the bucket."""
+    return sorted(str(Path(folder, name).relative_to(top)) for folder, _, names in os.walk(top) for name in names)
 
 
 count, mounted, copy = int(sys.argv[2]), Path(sys.argv[3]), Path(sys.argv[4])
