@@ -5,6 +5,7 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
@@ -64,6 +65,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
   private final ObjectReads reads;
   private final OwnerCalls owners;
   private final MetadataClient names;
+  private final PeriodicTask renewals;
 
   private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile)
       throws ControlException {
@@ -96,6 +98,10 @@ public final class CacheClient implements Namespace, AutoCloseable {
             owners,
             (member, request, scope) -> control.pages(ControlAddress.of(member), request, scope),
             System::nanoTime);
+    this.renewals =
+        PeriodicTask.onVirtualThread(
+            "lease-renewals", MetadataClient.RENEWAL_PAUSE, names::renewLeases);
+    renewals.start();
   }
 
   /**
@@ -272,6 +278,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   @Override
   public void close() {
+    renewals.close();
     cluster.close();
     peers.close();
     control.close();

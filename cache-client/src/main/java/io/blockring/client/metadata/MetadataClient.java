@@ -18,7 +18,6 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
-import io.blockring.wire.v1.PageData;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.PageRequest.Need;
@@ -51,6 +50,12 @@ public final class MetadataClient implements Folders {
   /** A listing of S3 has this many names, and so has a part of a folder. */
   public static final int LISTING_NAMES = 1_000;
 
+  /** One call renews at most this many leases. */
+  public static final int MAX_RENEWALS = 64;
+
+  /** This is well below the last third of the usual lease. */
+  public static final Duration RENEWAL_PAUSE = Duration.ofMillis(500);
+
   private static final int MAX_SPLITS = 100_000;
 
   /** An object that was opened from a copy. Readers of a hot key share it. */
@@ -63,6 +68,7 @@ public final class MetadataClient implements Folders {
   private final Owners owners;
   private final LongSupplier nanoTime;
   private final PageCopies copies;
+  private final LeaseRenewals renewals;
 
   /** These are placed by the hash of their keys. A race only opens a key again. */
   private final @Nullable Opened[] recent = new Opened[1_024];
@@ -82,6 +88,12 @@ public final class MetadataClient implements Folders {
     this.owners = owners;
     this.nanoTime = nanoTime;
     this.copies = new PageCopies(nanoTime);
+    this.renewals = new LeaseRenewals(copies, calls, owners, this::splitsOf, nanoTime);
+  }
+
+  /** Renews the leases in use that end soon. Call it again after each {@link #RENEWAL_PAUSE}. */
+  public void renewLeases() throws InterruptedException {
+    renewals.renewDue();
   }
 
   @Override
@@ -218,11 +230,17 @@ public final class MetadataClient implements Folders {
       VolumeInfo volume, Folder folder, String name, boolean needsDetails) {
     Copy copy = copies.covering(folder, name);
     long now = nanoTime.getAsLong();
-    if (copy == null || !copies.isLeased(copy, volume, now)) {
+    if (copy == null) {
       return null;
     }
     copy.noteUse(name);
+    if (!copies.isLeased(copy, volume, now)) {
+      return null;
+    }
     Answer answer = answer(copy, name, needsDetails);
+    if (answer.fact() == null || answer.fact().entry() == null) {
+      copy.noteUseAsListing();
+    }
     return copy.ageMicros(now) < answer.leftMicros() ? answer : null;
   }
 
@@ -375,6 +393,7 @@ public final class MetadataClient implements Folders {
         }
         copy = ahead.remove();
       }
+      copy.noteUseAsListing();
       Page page = copy.page;
       PageReply terms = copy.terms();
       boolean standsIn = terms.getIsOutage() && !page.listed().isNever();
@@ -471,8 +490,7 @@ public final class MetadataClient implements Folders {
         .setFolder(folder.prefix())
         .setNamesUsed(old == null ? 0 : old.namesUsed());
     while (true) {
-      NavigableSet<String> known =
-          Objects.requireNonNullElse(splits.getIfPresent(folder), Shard.NO_SPLITS);
+      NavigableSet<String> known = splitsOf(folder);
       PageRequest sent = request.setSplits(known.size()).build();
       List<Copy> got =
           calls.first(
@@ -494,25 +512,16 @@ public final class MetadataClient implements Folders {
       splits.put(folder, more);
       return List.of();
     }
-    Validity validity = new Validity(reply.toBuilder().clearPages().build());
-    boolean isForReader = scope.trafficClass().isForReader();
-    if (isForReader && reply.getCalmMicros() < Validity.IMMUTABLE) {
-      long changedNanos = nanoTime.getAsLong() - reply.getCalmMicros() * 1_000;
-      copies.endLeasesBefore(changedNanos);
-    }
     if (reply.getIsDirect() || request.getAnew()) {
       copies.endLeases(folder);
     }
-    List<Copy> got = new ArrayList<>();
-    for (PageData data : reply.getPagesList()) {
-      Page page = Page.of(data);
-      if (isForReader && !reply.getIsDirect()) {
-        got.addAll(copies.keep(page, validity, askedNanos, member.id()));
-      } else {
-        got.add(new Copy(page, validity, askedNanos, member.id()));
-      }
-    }
-    return got;
+    return scope.trafficClass().isForReader()
+        ? copies.keep(reply, askedNanos, member.id())
+        : Copy.of(reply, askedNanos, member.id());
+  }
+
+  private NavigableSet<String> splitsOf(Folder folder) {
+    return Objects.requireNonNullElse(splits.getIfPresent(folder), Shard.NO_SPLITS);
   }
 
   private static String path(VolumeInfo volume, String key) {

@@ -5,13 +5,14 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.wire.v1.PageReply;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SequencedSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
@@ -26,17 +27,12 @@ final class PageCopies {
   /** This holds about 200,000 names. Tests shrink it with a system property. */
   private static final long MAX_BYTES = 24 << 20;
 
-  private static final int BYTES_PER_PAGE = 800;
+  private static final int BYTES_PER_PAGE = 1_000;
   private static final int BYTES_PER_FACT = 40;
   private static final int STRIPES = 1_024;
 
-  private record Start(Folder folder, String after) {
-    static final Comparator<Start> ORDER =
-        Comparator.comparing((Start start) -> start.folder().prefix())
-            .thenComparingLong(start -> start.folder().volume().digest().high())
-            .thenComparingLong(start -> start.folder().volume().digest().low())
-            .thenComparing(Start::after, KeyOrder.UTF_8);
-  }
+  /** Shuffled readers come back to a page after several leases. */
+  private static final long RENEWED_UNUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** A page with the terms on which an owner gave it. */
   static final class Copy {
@@ -53,11 +49,29 @@ final class PageCopies {
     /** A bit for the hash of each name that was used. A race may lose one. */
     private long names;
 
-    Copy(Page page, Validity validity, long askedNanos, String owner) {
+    /** A name that this copy or one before it was asked for. It is empty if there is none. */
+    private volatile String usedName = "";
+
+    /** When the last lease began in which a name was used. */
+    private volatile long usedNanos;
+
+    /** A renewal cannot tell the owner of listings and absences, so their readers have to. */
+    private volatile boolean isUsedAsListing;
+
+    private Copy(Page page, Validity validity, long askedNanos, String owner) {
       this.page = page;
       this.validity = validity;
       this.askedNanos = askedNanos;
+      this.usedNanos = askedNanos;
       this.owner = owner;
+    }
+
+    /** Returns the pages of a reply, without keeping them. */
+    static List<Copy> of(PageReply reply, long askedNanos, String owner) {
+      Validity validity = new Validity(reply.toBuilder().clearPages().build());
+      return reply.getPagesList().stream()
+          .map(data -> new Copy(Page.of(data), validity, askedNanos, owner))
+          .toList();
     }
 
     PageReply terms() {
@@ -69,7 +83,41 @@ final class PageCopies {
     }
 
     void noteUse(String name) {
-      names |= 1L << name.hashCode();
+      long bit = 1L << name.hashCode();
+      if ((names & bit) == 0) {
+        names |= bit;
+        usedName = name;
+      }
+    }
+
+    void noteUseAsListing() {
+      if (!isUsedAsListing) {
+        isUsedAsListing = true;
+      }
+    }
+
+    String usedName() {
+      return usedName;
+    }
+
+    /** Stays in use in place of an older copy, even if no reader comes during this lease. */
+    private void takeOverFrom(Copy old) {
+      if (page.covers(old.usedName)) {
+        usedName = old.usedName;
+        usedNanos = old.names == 0 ? old.usedNanos : old.askedNanos;
+      }
+    }
+
+    private boolean isDueForRenewal(long nowNanos) {
+      long lease = terms().getLeaseMicros();
+      long age = ageMicros(nowNanos);
+      return age >= lease - lease / 3
+          && age < lease
+          && !usedName.isEmpty()
+          && !isUsedAsListing
+          && (names != 0 || nowNanos - usedNanos < RENEWED_UNUSED_NANOS)
+          && !terms().getIsOutage()
+          && !terms().hasTrouble();
     }
 
     int namesUsed() {
@@ -79,7 +127,9 @@ final class PageCopies {
 
   private final LongSupplier nanoTime;
   private final long startNanos;
-  private final NavigableMap<Start, Copy> byStart = new ConcurrentSkipListMap<>(Start.ORDER);
+
+  /** The copies of each folder, by their first bounds. */
+  private final Map<Folder, NavigableMap<String, Copy>> byFolder = new ConcurrentHashMap<>();
 
   /**
    * A copy in use is replaced at the end of each lease, so the first one here was unused for
@@ -105,7 +155,10 @@ final class PageCopies {
   @GuardedBy("this")
   private void remove(Copy copy) {
     copy.isGone = true;
-    byStart.remove(new Start(copy.page.folder(), copy.page.after()), copy);
+    NavigableMap<String, Copy> ofFolder = byFolder.get(copy.page.folder());
+    if (ofFolder != null && ofFolder.remove(copy.page.after(), copy) && ofFolder.isEmpty()) {
+      byFolder.remove(copy.page.folder());
+    }
     bytes -= oldestFirst.remove(copy) ? bytes(copy.page) : 0;
   }
 
@@ -115,11 +168,9 @@ final class PageCopies {
 
   /** Returns the copy that covers a name, even if its lease has ended. */
   @Nullable Copy covering(Folder folder, String name) {
-    Map.Entry<Start, Copy> before = byStart.lowerEntry(new Start(folder, name));
-    Copy copy = before == null ? null : before.getValue();
-    return copy != null && copy.page.folder().equals(folder) && copy.page.covers(name)
-        ? copy
-        : null;
+    NavigableMap<String, Copy> ofFolder = byFolder.get(folder);
+    Map.Entry<String, Copy> before = ofFolder == null ? null : ofFolder.lowerEntry(name);
+    return before != null && before.getValue().page.covers(name) ? before.getValue() : null;
   }
 
   /** Whether a copy may answer without its owner. */
@@ -129,11 +180,21 @@ final class PageCopies {
 
   /** Whether nothing that this process has heard since speaks against a copy. */
   boolean isUncontested(Copy copy, VolumeInfo volume) {
+    return copy.terms().getVolumeName().equals(volume.name()) && !isEnded(copy);
+  }
+
+  private boolean isEnded(Copy copy) {
     long asked = copy.askedNanos - startNanos;
-    return !copy.isGone
-        && copy.terms().getVolumeName().equals(volume.name())
-        && asked > allEnded.get()
-        && asked > foldersEnded.get(stripe(copy.page.folder()));
+    return copy.isGone
+        || asked <= allEnded.get()
+        || asked <= foldersEnded.get(stripe(copy.page.folder()));
+  }
+
+  /** Returns the copies in use whose leases are in their last third. */
+  synchronized List<Copy> dueForRenewal(long nowNanos) {
+    return oldestFirst.stream()
+        .filter(copy -> copy.isDueForRenewal(nowNanos) && !isEnded(copy))
+        .toList();
   }
 
   /** Ends the leases of a folder, also those that are on their way. */
@@ -150,18 +211,33 @@ final class PageCopies {
     return Math.floorMod(folder.hashCode(), STRIPES);
   }
 
+  /**
+   * Takes an owner's reply to a reader, and returns its pages together with what was known of them.
+   * A direct answer of the origin is not kept.
+   */
+  List<Copy> keep(PageReply reply, long askedNanos, String owner) {
+    if (reply.getPagesCount() == 0) {
+      return List.of();
+    }
+    if (reply.getCalmMicros() < Validity.IMMUTABLE) {
+      endLeasesBefore(nanoTime.getAsLong() - reply.getCalmMicros() * 1_000);
+    }
+    List<Copy> got = Copy.of(reply, askedNanos, owner);
+    return reply.getIsDirect()
+        ? got
+        : got.stream()
+            .flatMap(copy -> keep(copy.page, copy.validity, askedNanos, owner).stream())
+            .toList();
+  }
+
   /** Keeps a page in place of the copies that it overlaps, and returns the new copies. */
-  synchronized List<Copy> keep(Page page, Validity validity, long askedNanos, String owner) {
+  private synchronized List<Copy> keep(
+      Page page, Validity validity, long askedNanos, String owner) {
     Folder folder = page.folder();
+    NavigableMap<String, Copy> ofFolder =
+        byFolder.computeIfAbsent(folder, added -> new ConcurrentSkipListMap<>(KeyOrder.UTF_8));
     List<Copy> overlapped =
-        new ArrayList<>(
-            byStart
-                .subMap(
-                    new Start(folder, page.after()),
-                    false,
-                    new Start(folder, page.through()),
-                    false)
-                .values());
+        new ArrayList<>(ofFolder.subMap(page.after(), false, page.through(), false).values());
     Copy first = covering(folder, Folder.justAfter(page.after()));
     if (first != null) {
       overlapped.addFirst(first);
@@ -177,16 +253,17 @@ final class PageCopies {
       }
     }
     List<Copy> copies = new ArrayList<>();
-    for (Copy old : overlapped) {
-      remove(old);
-    }
+    // Readers find the old copies until the new ones are in place, and do not use them.
+    overlapped.forEach(old -> old.isGone = true);
     for (Page one : pages) {
       Copy copy = new Copy(one, validity, askedNanos, knowsMore ? "" : owner);
-      byStart.put(new Start(folder, one.after()), copy);
+      overlapped.forEach(copy::takeOverFrom);
+      ofFolder.put(one.after(), copy);
       oldestFirst.add(copy);
       bytes += bytes(one);
       copies.add(copy);
     }
+    overlapped.forEach(this::remove);
     while (bytes > maxBytes && oldestFirst.size() > 1) {
       remove(oldestFirst.getFirst());
     }

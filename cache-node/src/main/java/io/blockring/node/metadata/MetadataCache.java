@@ -2,6 +2,7 @@ package io.blockring.node.metadata;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
@@ -47,6 +48,7 @@ public final class MetadataCache implements AutoCloseable {
   public final Listings listings;
   final Refresher refresher;
   final PageHandoff handoff;
+  private final PeriodicTask renewals;
   private final MemberClient control;
 
   /**
@@ -69,6 +71,9 @@ public final class MetadataCache implements AutoCloseable {
     pages = new OwnedPages(store, clock, members.cluster()::view, control, members.calls());
     handoff = new PageHandoff(store, pages, members.state(), counters, limits.maxPagesInShard());
     client = new MetadataClient(members.calls(), this::ask, clock::nanoTime);
+    renewals =
+        PeriodicTask.onVirtualThread(
+            "lease-renewals", MetadataClient.RENEWAL_PAUSE, client::renewLeases);
     marked = new MarkedKeys(pages, client, clock);
     OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
     refresher = new Refresher(pages, lookups, clock, counters);
@@ -109,6 +114,7 @@ public final class MetadataCache implements AutoCloseable {
    */
   public void start() {
     refresher.start();
+    renewals.start();
     handoff.start();
   }
 
@@ -139,6 +145,7 @@ public final class MetadataCache implements AutoCloseable {
 
   @Override
   public void close() {
+    renewals.close();
     refresher.close();
     handoff.close();
     store.close();

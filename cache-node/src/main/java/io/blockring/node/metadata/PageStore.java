@@ -247,7 +247,8 @@ public final class PageStore implements AutoCloseable {
       isFirst |= old.getFirst().after().isEmpty() && !old.getFirst().data().getHasEntries();
       List<Page> merged = merge.into(old, news);
       Map<String, PageData> before = new HashMap<>();
-      old.forEach(page -> before.put(page.after(), page.data()));
+      old.forEach(
+          page -> before.put(page.after(), page.data().toBuilder().clearFactsTag().build()));
       for (Page page : merged) {
         if (!page.data().equals(before.remove(page.after()))) {
           put(now, key(id, page.after()), page);
@@ -271,13 +272,21 @@ public final class PageStore implements AutoCloseable {
             .addAllHeaders(data.getHeadersList())
             .build()
             .toByteArray();
-    if (!Arrays.equals(body, now.bodies().get(key))) {
+    StoredPage old = head(now.heads().get(key));
+    int checksum = checksum(body);
+    long tag;
+    if (old != null
+        && old.getChecksum() == checksum
+        && Arrays.equals(body, now.bodies().get(key))) {
+      tag = old.getPage().getFactsTag();
+    } else {
+      tag = ThreadLocalRandom.current().nextLong();
       now.bodies().put(key, body);
     }
     StoredPage.Builder head =
         StoredPage.newBuilder()
-            .setPage(data.toBuilder().clearFacts().clearHeaders())
-            .setChecksum(checksum(body))
+            .setPage(data.toBuilder().clearFacts().clearHeaders().setFactsTag(tag))
+            .setChecksum(checksum)
             .setBytes(data.getSerializedSize() + 2 * key.length())
             .setUsedEpochHour((int) (clock.now() / MICROS_PER_HOUR));
     count(now, head.getBytes(), now.heads().put(key, seal(head)));

@@ -38,6 +38,10 @@ import org.slf4j.LoggerFactory;
  * which several names are used are listed, up to 1,000 names with one request. A single name gets a
  * request of its own. A name counts as in use only if it is used again well after its last check,
  * so a key that is read now and then causes nothing here. Safe for many threads.
+ *
+ * <p>Shuffled readers reach a page by chance, and may miss it for a whole period. So pages that
+ * were worth a listing are listed a few more times, whether they are used or not. Among many such
+ * pages, the first name in use is enough for a listing.
  */
 final class Refresher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Refresher.class);
@@ -51,6 +55,12 @@ final class Refresher implements AutoCloseable {
 
   /** A listing of 1,000 unknown names costs about as much as this many HEADs. */
   private static final int NAMES_FOR_BLIND_LISTING = 12;
+
+  /** When this many pages in or beside a folder are busy, a data set is being read there. */
+  private static final int BUSY_PAGES_OF_DATA_SET = 12;
+
+  /** Pages that were worth a listing are listed this many more times without any use. */
+  private static final int IDLE_LISTINGS = 2;
 
   /** A listing asks for this many names beyond those that it expects. */
   private static final int SPARE_NAMES = 100;
@@ -72,6 +82,15 @@ final class Refresher implements AutoCloseable {
 
     private int namesInCopies;
     private boolean needsListing;
+    private int idleListingsLeft;
+    private boolean wasBusy;
+
+    /** Readers of a data set that have come for one name will come for the others. */
+    private boolean isInDataSet;
+
+    /** The shortest freshness of the names in use. */
+    private long freshness = Validity.IMMUTABLE;
+
     private long dueAt = Long.MAX_VALUE;
 
     /** When the first name expires that was used while it was fresh. */
@@ -85,10 +104,26 @@ final class Refresher implements AutoCloseable {
       this.forgetAt = forgetAt;
     }
 
+    void count(Used used) {
+      namesInCopies = Math.max(namesInCopies, used.namesUsed());
+      if (used.name() != null && names.size() < NAMES_FOR_BLIND_LISTING) {
+        names.add(used.name());
+        freshness = Math.min(freshness, used.freshness());
+      }
+    }
+
+    int namesUsed() {
+      return Math.max(names.size(), namesInCopies);
+    }
+
+    boolean isBusy() {
+      return wasBusy || namesUsed() >= NAMES_FOR_LISTING;
+    }
+
     boolean isWorthListing() {
       boolean isKnown = listedAt != 0 || size >= NAMES_FOR_BLIND_LISTING;
       int enough = isKnown ? NAMES_FOR_LISTING : NAMES_FOR_BLIND_LISTING;
-      return needsListing || Math.max(names.size(), namesInCopies) >= enough;
+      return needsListing || isInDataSet || idleListingsLeft > 0 || namesUsed() >= enough;
     }
   }
 
@@ -143,45 +178,77 @@ final class Refresher implements AutoCloseable {
 
   void note(Volume volume, Used used) {
     long freshness = Math.min(used.freshness(), Validity.IMMUTABLE);
-    boolean isJustChecked = used.left() > freshness - freshness / 5;
-    if (freshness > 0 && !isJustChecked && volume.settings().checksPerSecond() > 0) {
-      noteUse(volume, used);
+    if (freshness <= 0 || volume.settings().checksPerSecond() == 0) {
+      return;
     }
+    if (used.left() <= freshness - freshness / 5) {
+      noteUse(volume, used);
+    } else if (freshness < Validity.IMMUTABLE) {
+      noteEarlyUse(used);
+    }
+  }
+
+  /**
+   * A use just after a check causes no check, but it shows that a planned one is worth its cost.
+   */
+  private synchronized void noteEarlyUse(Used used) {
+    Use use = followed(used.page());
+    if (use != null && use.idleListingsLeft > 0) {
+      use.count(used);
+    }
+  }
+
+  @GuardedBy("this")
+  private @Nullable Use followed(Page page) {
+    NavigableMap<String, Use> ofFolder = uses.get(page.folder());
+    return ofFolder == null ? null : ofFolder.get(page.after());
   }
 
   private synchronized void noteUse(Volume volume, Used used) {
     Page page = used.page();
     long now = clock.now();
-    NavigableMap<String, Use> ofFolder = uses.get(page.folder());
-    Use use = ofFolder == null ? null : ofFolder.get(page.after());
+    Use use = followed(page);
+    if (use != null && use.listedAt > page.listed().sent()) {
+      return; // The page was read just before its check.
+    }
     if (use == null
         || use.listedAt != page.listed().sent()
         || !use.range.through().equals(page.through())) {
-      long keptFor =
-          used.left() > 0 ? used.left() : Math.min(used.freshness(), TIMEOUT.toNanos() / 1_000);
-      Use next = new Use(volume, page, now + keptFor);
+      Use next = new Use(volume, page, now + Math.max(0, used.left()) + kept(used.freshness()));
       if ((use == null && count >= MAX_PAGES_IN_USE) || running.contains(next.range)) {
         return;
       }
-      count += use == null ? 1 : 0;
+      next.idleListingsLeft = use == null ? 0 : use.idleListingsLeft;
       use = next;
-      uses.computeIfAbsent(page.folder(), _ -> new TreeMap<>(KeyOrder.UTF_8))
-          .put(page.after(), use);
+      follow(use);
     }
-    long lead = Math.max(used.freshness() / 5, Math.min(used.freshness() / 2, 1_000_000));
-    long dueAt = now + used.left() - lead;
+    long dueAt = now + used.left() - lead(used.freshness());
     use.dueAt = Math.min(use.dueAt, dueAt);
     use.expiresAt = used.left() > 0 ? Math.min(use.expiresAt, now + used.left()) : use.expiresAt;
-    use.namesInCopies = Math.max(use.namesInCopies, used.namesUsed());
+    use.count(used);
     String name = used.name();
     if (name == null) {
       use.needsListing = true;
-    } else if (use.names.size() < NAMES_FOR_BLIND_LISTING) {
-      use.names.add(name);
-      if (used.left() > 0) {
-        use.singles.put(name, dueAt);
-      }
+    } else if (used.left() > 0 && use.names.contains(name)) {
+      use.singles.put(name, dueAt);
     }
+  }
+
+  @GuardedBy("this")
+  private void follow(Use use) {
+    NavigableMap<String, Use> ofFolder =
+        uses.computeIfAbsent(use.range.folder(), _ -> new TreeMap<>(KeyOrder.UTF_8));
+    count += ofFolder.put(use.range.after(), use) == null ? 1 : 0;
+  }
+
+  /** Returns how long the use of a page is still counted after its freshness has ended. */
+  private static long kept(long freshness) {
+    return Math.min(freshness, TIMEOUT.toNanos() / 1_000);
+  }
+
+  /** Returns how long before its end a freshness is renewed. */
+  private static long lead(long freshness) {
+    return Math.max(freshness / 5, Math.min(freshness / 2, 1_000_000));
   }
 
   /** Starts the checks that are due, as far as the budgets allow. */
@@ -217,6 +284,7 @@ final class Refresher implements AutoCloseable {
   /** Returns the checks that are due, the most urgent first. */
   private synchronized List<Check> due() {
     long now = clock.now();
+    markDataSets();
     List<Check> checks = new ArrayList<>();
     for (NavigableMap<String, Use> ofFolder : uses.values()) {
       List<Use> run = new ArrayList<>();
@@ -243,6 +311,27 @@ final class Refresher implements AutoCloseable {
     checks.removeIf(check -> check.dueAt() > now);
     checks.sort(Comparator.comparingLong(Check::dueAt));
     return checks;
+  }
+
+  @GuardedBy("this")
+  private void markDataSets() {
+    Map<Folder, Long> busyPages = new HashMap<>();
+    uses.forEach(
+        (folder, ofFolder) ->
+            busyPages.merge(
+                above(folder), ofFolder.values().stream().filter(Use::isBusy).count(), Long::sum));
+    uses.forEach(
+        (folder, ofFolder) -> {
+          if (busyPages.getOrDefault(above(folder), 0L) >= BUSY_PAGES_OF_DATA_SET) {
+            for (Use use : ofFolder.values()) {
+              use.isInDataSet |= use.listedAt != 0 && !use.names.isEmpty();
+            }
+          }
+        });
+  }
+
+  private static Folder above(Folder folder) {
+    return folder.isRoot() ? folder : folder.parent();
   }
 
   private static void addRun(List<Use> run, List<Check> checks) {
@@ -277,14 +366,15 @@ final class Refresher implements AutoCloseable {
     try {
       String position = name != null ? name : Folder.justAfter(due.range.after());
       Page known = pages.readStored(due.range, position, "", 1).getFirst();
-      if (known.listed().sent() != due.listedAt) {
-        return; // Somebody has listed the page meanwhile.
-      }
-      if (name != null) {
+      boolean isListedMeanwhile = known.listed().sent() != due.listedAt;
+      if (name == null) {
+        if (!isListedMeanwhile) {
+          list(check.run(), known, scope);
+        }
+        planNextListing(check.run());
+      } else if (!isListedMeanwhile) {
         counters.checks.increment();
         lookups.name(volume, known, name, scope);
-      } else {
-        list(check.run(), known, scope);
       }
     } catch (OriginException e) {
       if (name == null && e.kind() == OriginException.Kind.DENIED && !e.isOfCredentials()) {
@@ -320,6 +410,60 @@ final class Refresher implements AutoCloseable {
       }
       after = page.through();
     }
+  }
+
+  /** Goes on following the pages that have replaced a run, unless it has been idle for too long. */
+  private void planNextListing(List<Use> run) {
+    long freshness = run.stream().mapToLong(use -> use.freshness).min().orElseThrow();
+    boolean isBusy = run.stream().mapToInt(Use::namesUsed).sum() >= NAMES_FOR_LISTING;
+    int idleListingsLeft =
+        isBusy || run.stream().anyMatch(use -> use.isInDataSet)
+            ? IDLE_LISTINGS
+            : run.stream().mapToInt(use -> use.idleListingsLeft).max().orElseThrow() - 1;
+    if (freshness >= Validity.IMMUTABLE || idleListingsLeft <= 0) {
+      return;
+    }
+    Volume volume = run.getFirst().volume;
+    for (Page page : withSmallNeighbours(run)) {
+      long endsAt = page.listed().sent() + freshness;
+      Use next = new Use(volume, page, endsAt + kept(freshness));
+      next.freshness = freshness;
+      next.wasBusy = isBusy;
+      next.idleListingsLeft = idleListingsLeft;
+      next.dueAt = endsAt - lead(freshness);
+      synchronized (this) {
+        Use use = followed(page);
+        boolean isPlanned = use != null && use.listedAt == next.listedAt && use.isWorthListing();
+        if (next.listedAt != 0 && !isPlanned && count < MAX_PAGES_IN_USE) {
+          follow(next);
+        }
+      }
+    }
+  }
+
+  /**
+   * Returns the pages that a run has now, and each small page beside them. Listings with different
+   * bounds leave such pages, and they have too few names to become worth a listing by themselves.
+   */
+  private List<Page> withSmallNeighbours(List<Use> run) {
+    Folder folder = run.getFirst().range.folder();
+    String after = run.getFirst().range.after();
+    String through = run.getLast().range.through();
+    Shard shard = pages.placement().shardOf(folder, Folder.justAfter(after));
+    List<Page> all =
+        new ArrayList<>(
+            pages.readStored(
+                shard, Folder.justAfter(after), through, MetadataClient.LISTING_NAMES));
+    for (String beside : List.of(after, Folder.justAfter(through))) {
+      if (Folder.isBefore(shard.after(), beside) && !Folder.isBefore(shard.through(), beside)) {
+        Page page = pages.readStored(shard, beside, "", 1).getFirst();
+        boolean isRunning = running.contains(new Shard(folder, page.after(), page.through()));
+        if (page.size() < Page.MAX_FACTS / 2 && !isRunning) {
+          all.add(page);
+        }
+      }
+    }
+    return all;
   }
 
   /** Whether a listing can confirm a fact. Without a strong ETag, it cannot confirm a version. */

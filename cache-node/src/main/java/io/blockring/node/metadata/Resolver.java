@@ -17,6 +17,7 @@ import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.BucketHealth.LastKnown;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.PageData;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.PageRequest.Need;
@@ -87,6 +88,26 @@ public final class Resolver {
    * @throws IllegalArgumentException when the request is malformed, or its volume is unknown here
    */
   public PageReply answer(PageRequest request, ReadScope scope) {
+    if (request.getRenewalsCount() == 0) {
+      return answerOne(request, scope);
+    }
+    if (request.getRenewalsCount() > MetadataClient.MAX_RENEWALS) {
+      throw new IllegalArgumentException(
+          "one call renews at most %d leases, not %d"
+              .formatted(MetadataClient.MAX_RENEWALS, request.getRenewalsCount()));
+    }
+    PageReply.Builder all = PageReply.newBuilder();
+    for (PageRequest one : request.getRenewalsList()) {
+      PageRequest renewal =
+          one.toBuilder().setNeed(Need.RENEWAL).setFromMember(request.getFromMember()).build();
+      // The caller may still hold pages of a volume that was removed.
+      boolean isKnown = rules.volumes().byName(one.getVolumeName()) != null;
+      all.addRenewals(isKnown ? answerOne(renewal, scope) : PageReply.getDefaultInstance());
+    }
+    return all.build();
+  }
+
+  private PageReply answerOne(PageRequest request, ReadScope scope) {
     Folder folder = new Folder(VolumeId.parse(request.getVolumeId()), request.getFolder());
     if (request.getNeed() == Need.STORED) {
       Shard all = new Shard(folder, "", Folder.END);
@@ -164,6 +185,9 @@ public final class Resolver {
       if (!request.getGoneIdentity().isEmpty()) {
         known = question(known);
       }
+      if (need == Need.RENEWAL) {
+        return renewed(known);
+      }
       noteUse(known);
       if (need == Need.KNOWN || need == Need.KNOWN_LISTING) {
         // In an outage the caller takes what is known for its answer.
@@ -188,6 +212,19 @@ public final class Resolver {
           counters.originWaitNanos.add(System.nanoTime() - startNanos);
         }
       }
+    }
+
+    private PageReply renewed(Known known) {
+      if (request.getNamesUsed() > 0) {
+        noteUse(known);
+      }
+      PageData page = known.first().data();
+      return page.getFactsTag() == 0 || page.getFactsTag() != request.getFactsTag()
+          ? known.reply().build()
+          : known.validity().terms().toBuilder()
+              .addPages(page.toBuilder().clearFacts().clearHeaders())
+              .setHasSameFacts(true)
+              .build();
     }
 
     private Known known() {
@@ -282,7 +319,11 @@ public final class Resolver {
       long left = validity.left(page, fact, needsDetails);
       if (left > 0 && fact != null && fact.entry() == null) {
         noteListing(page, validity, validity.leftOfListing(page));
-      } else if (left > 0 || (need != Need.KNOWN && !isCold(known) && !lacksDetails(fact))) {
+      } else if (left > 0
+          || (need != Need.KNOWN
+              && need != Need.RENEWAL
+              && !isCold(known)
+              && !lacksDetails(fact))) {
         String used = fact == null ? name : fact.name();
         refresher.note(
             volume,

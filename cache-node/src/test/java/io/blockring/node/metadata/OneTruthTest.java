@@ -130,6 +130,7 @@ class OneTruthTest {
         case 1 -> bucket.objects.remove(changed);
         case 2 -> caches.refresh();
         case 3 -> caches.handOff();
+        case 4, 5, 6, 7, 8 -> caches.client(random.nextInt(3)).renewLeases();
         default -> {}
       }
       history.add(Map.copyOf(bucket.objects));

@@ -35,6 +35,7 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.Stats;
@@ -48,6 +49,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -64,6 +67,10 @@ final class TestedCaches implements AutoCloseable {
   final MetadataCounters counters = new MetadataCounters();
   final List<Node> nodes = new ArrayList<>();
   final VolumeInfo volume;
+
+  /** What the processes that are no members have been told. */
+  final Queue<PageReply> repliesToClients = new ConcurrentLinkedQueue<>();
+
   private final AtomicLong nanos = new AtomicLong();
   private final Path folder;
   private final VolumeSettings settings;
@@ -231,7 +238,11 @@ final class TestedCaches implements AutoCloseable {
     MetadataClient newClient() {
       return new MetadataClient(
           calls(),
-          (member, request, scope) -> control.pages(ControlAddress.of(member), request, scope),
+          (member, request, scope) -> {
+            PageReply reply = control.pages(ControlAddress.of(member), request, scope);
+            repliesToClients.add(reply);
+            return reply;
+          },
           TestedCaches.this::nanoTime);
     }
   }

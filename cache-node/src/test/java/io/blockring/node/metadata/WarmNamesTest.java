@@ -8,6 +8,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.wire.v1.PageReply;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,6 +101,145 @@ class WarmNamesTest {
     assertThat(requests.get(2)).as("in four periods").isBetween(4 * pages, 6 * pages);
   }
 
+  /** Each page gets twelve reads in a period on average, so some periods bring it almost none. */
+  @ParameterizedTest
+  @CsvSource({"100, 100", "12500, 13"})
+  void slow_shuffled_readers_cause_no_head_and_the_listings_end_soon_after_them(
+      int inFolder, int pages) throws Exception {
+    start(1);
+    List<String> keys = put(inFolder == 100 ? 10_000 : inFolder, inFolder);
+    caches.load("train/");
+    Random random = new Random(1);
+    long waits = 0;
+    for (int second = 0; second < 240; second++) {
+      if (second == 60) {
+        bucket.requests();
+        waits = caches.counters.originWaits.sum();
+      }
+      for (int i = 0; i < 40; i++) {
+        assertThat(exists(caches.client(0), keys.get(random.nextInt(keys.size())))).isTrue();
+      }
+      rest(1);
+    }
+    List<Integer> requests = bucket.requests();
+    assertThat(caches.counters.originWaits.sum()).isEqualTo(waits);
+    assertThat(requests.subList(0, 2)).containsOnly(0);
+    assertThat(requests.get(2)).as("in six periods").isBetween(6 * pages, 9 * pages);
+
+    rest(90);
+    bucket.requests();
+    rest(60);
+    assertThat(bucket.requests()).isEqualTo(NONE);
+  }
+
+  @Test
+  void a_job_that_finds_all_names_expired_waits_about_once_for_each_folder() throws Exception {
+    start(1);
+    List<String> keys = put(8_000, 20);
+    caches.load("train/");
+    rest(40);
+    Random random = new Random(1);
+    for (int i = 0; i < 4_000; i++) {
+      assertThat(exists(caches.client(0), keys.get(random.nextInt(keys.size())))).isTrue();
+      if (i % 20 == 0) {
+        caches.pass(Duration.ofMillis(200));
+        caches.refresh();
+      }
+    }
+    assertThat(caches.counters.originWaits.sum()).as("in 400 folders").isBetween(400L, 700L);
+  }
+
+  @Test
+  void a_page_of_one_name_is_listed_with_its_neighbours() throws Exception {
+    start(1);
+    List<String> keys = put(2_001, 2_001);
+    for (String after : List.of("", keys.get(999), keys.get(1_000))) {
+      int names = after.equals(keys.get(999)) ? 1 : 1_000;
+      caches.client(0).list(caches.volume, "train/000/", after, names, TestedCaches.scope());
+    }
+    for (int second = 0; second < 120; second++) {
+      for (int i = second % 20; i < keys.size(); i += 20) {
+        assertThat(exists(caches.client(0), keys.get(i))).isTrue();
+      }
+      rest(1);
+    }
+    assertThat(bucket.requests().subList(0, 2)).containsOnly(0);
+  }
+
+  private void rest(int seconds) throws InterruptedException {
+    for (int second = 0; second < seconds; second++) {
+      caches.pass(SECOND);
+      caches.refresh();
+    }
+  }
+
+  @Test
+  void shuffled_readers_ask_no_owner_because_leases_are_renewed_in_batches() throws Exception {
+    start(2);
+    List<String> keys = put(4_000, 20);
+    caches.load("train/");
+    MetadataClient mount = caches.nodes.getFirst().newClient();
+    Random random = new Random(1);
+    for (int second = 0; second < 100; second++) {
+      if (second == 10) {
+        caches.repliesToClients.clear();
+      }
+      for (int i = 0; i < 200; i++) {
+        assertThat(exists(mount, keys.get(random.nextInt(keys.size())))).isTrue();
+      }
+      rest(1);
+      mount.renewLeases();
+    }
+    assertThat(caches.repliesToClients.size()).as("calls for 18,000 reads").isLessThan(360);
+    List<PageReply> renewals =
+        caches.repliesToClients.stream().flatMap(all -> all.getRenewalsList().stream()).toList();
+    assertThat(renewals.size()).isGreaterThan(200 * 90 / 5);
+    assertThat(renewals.stream().filter(one -> one.getPages(0).getFactsCount() > 0).count())
+        .as("pages that came whole, because a check had changed their bounds")
+        .isLessThan(renewals.size() / 20);
+    assertThat(caches.counters.originWaits.sum()).isZero();
+
+    for (int second = 0; second < 45; second++) {
+      rest(1);
+      mount.renewLeases();
+    }
+    assertThat(mount.findNonBlocking(caches.volume, keys.getFirst())).isNull();
+  }
+
+  @Test
+  void a_renewal_brings_what_has_changed() throws Exception {
+    start(1);
+    String key = put(1, 1).getFirst();
+    caches.load("");
+    caches.open(0, key);
+    MetadataClient mount = caches.nodes.getFirst().newClient();
+    assertThat(List.of(caches.open(mount, key), caches.open(mount, key))).containsOnly(1);
+    bucket.objects.put(key, 2);
+    caches.client(0).openAnew(caches.volume, key, TestedCaches.scope());
+
+    caches.pass(Duration.ofSeconds(4));
+    mount.renewLeases();
+    caches.pass(Duration.ofSeconds(4));
+    assertThat(mount.openNonBlocking(caches.volume, key))
+        .extracting(OpenObject::size)
+        .isEqualTo(2L);
+  }
+
+  @Test
+  void renewals_do_not_hide_a_listing_in_use_from_its_owner() throws Exception {
+    start(1);
+    String key = put(5, 5).getFirst();
+    caches.load("");
+    MetadataClient mount = caches.nodes.getFirst().newClient();
+    for (int second = 0; second < 100; second++) {
+      mount.listFolder(caches.volume, "train/000/", "", TestedCaches.scope());
+      assertThat(exists(mount, key)).isTrue();
+      rest(1);
+      mount.renewLeases();
+    }
+    assertThat(caches.counters.originWaits.sum()).isZero();
+  }
+
   @Test
   void a_listing_keeps_the_version_id_and_the_headers_until_the_object_changes() throws Exception {
     start(1);
@@ -130,10 +270,7 @@ class WarmNamesTest {
     bucket.requests();
 
     for (int minute = 0; minute < 3; minute++) {
-      for (int second = 0; second < 60; second++) {
-        caches.pass(SECOND);
-        caches.refresh();
-      }
+      rest(60);
       caches.open(0, key);
       assertThat(bucket.requests()).isEqualTo(List.of(0, 1, 0));
     }

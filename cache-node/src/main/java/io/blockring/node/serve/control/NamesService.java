@@ -76,7 +76,8 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     ReadScope scope =
         ControlService.scope(
             request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis());
-    Stream.of(request.getFolder(), request.getName(), request.getPrefix())
+    Stream.concat(Stream.of(request), request.getRenewalsList().stream())
+        .flatMap(one -> Stream.of(one.getFolder(), one.getName(), one.getPrefix()))
         .forEach(NamesService::checked);
     String subject = request.getName().isEmpty() ? request.getFolder() : request.getName();
     ReadTrace trace = null;
