@@ -85,8 +85,9 @@ final class PageCopies {
     void noteUse(String name) {
       long bit = 1L << name.hashCode();
       if ((names & bit) == 0) {
+        // The first name of a lease is most likely the one that is read most.
+        usedName = names == 0 ? name : usedName;
         names |= bit;
-        usedName = name;
       }
     }
 

@@ -415,20 +415,22 @@ final class Refresher implements AutoCloseable {
   /** Goes on following the pages that have replaced a run, unless it has been idle for too long. */
   private void planNextListing(List<Use> run) {
     long freshness = run.stream().mapToLong(use -> use.freshness).min().orElseThrow();
-    boolean isBusy = run.stream().mapToInt(Use::namesUsed).sum() >= NAMES_FOR_LISTING;
+    int namesUsed = run.stream().mapToInt(Use::namesUsed).sum();
     int idleListingsLeft =
-        isBusy || run.stream().anyMatch(use -> use.isInDataSet)
+        namesUsed >= NAMES_FOR_LISTING || run.stream().anyMatch(use -> use.isInDataSet)
             ? IDLE_LISTINGS
             : run.stream().mapToInt(use -> use.idleListingsLeft).max().orElseThrow() - 1;
     if (freshness >= Validity.IMMUTABLE || idleListingsLeft <= 0) {
       return;
     }
     Volume volume = run.getFirst().volume;
-    for (Page page : withSmallNeighbours(run)) {
-      long endsAt = page.listed().sent() + freshness;
+    List<Page> listed = withSmallNeighbours(run);
+    for (Page page : listed) {
+      // An old neighbour waits for the next listing of the run, unless a reader needs it sooner.
+      long endsAt = Math.max(page.listed().sent(), listed.getFirst().listed().sent()) + freshness;
       Use next = new Use(volume, page, endsAt + kept(freshness));
       next.freshness = freshness;
-      next.wasBusy = isBusy;
+      next.wasBusy = namesUsed >= NAMES_FOR_LISTING * run.size();
       next.idleListingsLeft = idleListingsLeft;
       next.dueAt = endsAt - lead(freshness);
       synchronized (this) {

@@ -99,7 +99,11 @@ public final class Resolver {
     PageReply.Builder all = PageReply.newBuilder();
     for (PageRequest one : request.getRenewalsList()) {
       PageRequest renewal =
-          one.toBuilder().setNeed(Need.RENEWAL).setFromMember(request.getFromMember()).build();
+          one.toBuilder()
+              .setNeed(Need.RENEWAL)
+              .clearGoneIdentity()
+              .setFromMember(request.getFromMember())
+              .build();
       // The caller may still hold pages of a volume that was removed.
       boolean isKnown = rules.volumes().byName(one.getVolumeName()) != null;
       all.addRenewals(isKnown ? answerOne(renewal, scope) : PageReply.getDefaultInstance());

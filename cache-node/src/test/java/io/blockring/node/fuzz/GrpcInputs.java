@@ -87,7 +87,9 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
   private Message filled(Message.Builder message, Mutator odd) {
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
       if (field.isRepeated()) {
-        for (int i = odd.random().nextInt(3); i > 0; i--) {
+        // Renewals nest, and a request that has them asks nothing else. So they must be rare.
+        boolean isLeftOut = field.getName().equals("renewals") && !odd.oneIn(4);
+        for (int i = isLeftOut ? 0 : odd.random().nextInt(3); i > 0; i--) {
           message.addRepeatedField(field, value(message, field, odd));
         }
       } else if (!odd.oneIn(20)) {
