@@ -57,6 +57,10 @@ class FaultyDiskIT {
   }
 
   private SsdBlockStore open() throws IOException {
+    return open(Duration.ofMillis(200));
+  }
+
+  private SsdBlockStore open(Duration betweenTrials) throws IOException {
     StoreSettings slow =
         TestBlocks.settings(TestBlocks.disk(disk.path(), 40), TestBlocks.disk(well, 40));
     return SsdBlockStore.open(
@@ -70,7 +74,7 @@ class FaultyDiskIT {
             Duration.ofMillis(100),
             1L << 40,
             SOON,
-            Duration.ofMillis(200),
+            betweenTrials,
             Duration.ofDays(1000),
             0.25,
             slow.volumes()));
@@ -106,17 +110,23 @@ class FaultyDiskIT {
 
   @Test
   void failing_disk_is_left_alone_and_back_when_it_reads_again() throws Exception {
-    try (SsdBlockStore store = open()) {
-      fill(store);
+    // Each trial reads the intact front and resets the count of failures, and each block fails only
+    // once. So three slow failures must fit between two trials, also on a busy machine.
+    try (SsdBlockStore store = open(Duration.ofSeconds(3))) {
+      int blocks = 0;
+      while (store.statistics().disks().getFirst().bytes() < 36 << 20) { // Disks are drawn by lot.
+        assertThat(TestBlocks.put(store, TestBlocks.key(blocks++), TestBlocks.EXTENT_BYTES))
+            .isTrue();
+      }
       store.flush();
       disk.cutOff(24 << 20);
-      await(
-          store,
-          () -> {
-            readAll(store);
-            return state(store) != DiskState.HEALTHY;
-          });
-      assertThat(store.statistics().disks().getFirst().trouble()).contains("EIO");
+      StoreStatistics.Disk seen = store.statistics().disks().getFirst();
+      for (int i = 0; i < blocks && seen.state() == DiskState.HEALTHY; i++) {
+        isThere(store, i);
+        seen = store.statistics().disks().getFirst();
+      }
+      assertThat(seen.state()).isNotEqualTo(DiskState.HEALTHY);
+      assertThat(seen.trouble()).contains("EIO");
 
       disk.makeWhole();
       await(store, () -> state(store) == DiskState.HEALTHY);
@@ -156,15 +166,15 @@ class FaultyDiskIT {
 
   /** How many of the blocks are there; each that is, is right. */
   private static int readAll(SsdBlockStore store) {
-    int there = 0;
-    for (int i = 0; i < BLOCKS; i++) {
-      ByteBuffer read = TestBlocks.read(store, TestBlocks.key(i));
-      if (read != null) {
-        there++;
-        assertThat(read).isEqualTo(TestBlocks.bytes(TestBlocks.key(i), TestBlocks.EXTENT_BYTES));
-      }
+    return (int) IntStream.range(0, BLOCKS).filter(i -> isThere(store, i)).count();
+  }
+
+  private static boolean isThere(SsdBlockStore store, int block) {
+    ByteBuffer read = TestBlocks.read(store, TestBlocks.key(block));
+    if (read != null) {
+      assertThat(read).isEqualTo(TestBlocks.bytes(TestBlocks.key(block), TestBlocks.EXTENT_BYTES));
     }
-    return there;
+    return read != null;
   }
 
   private static boolean keepsNewBlocks(SsdBlockStore store) {
