@@ -48,10 +48,11 @@ public interface Origin extends AutoCloseable {
   /**
    * Reads bytes of one exact version ({@code If-Match}, or the bucket's version id). Status,
    * content range, length and identity of the answer are checked before the first byte is given
-   * out.
+   * out. Readers name the version, so an origin that keeps old versions must give none of a key
+   * that is deleted.
    *
    * @throws OriginException of kind {@link OriginException.Kind#CHANGED} when the version is not
-   *     there any more
+   *     there any more, or the key is deleted
    */
   Body getRange(
       String key, Identity identity, long size, long offset, int length, long deadlineNanos)

@@ -151,28 +151,72 @@ public final class S3Origin implements Origin {
     Origin.requireRange(key, size, offset, length);
     String what = "GET " + address(key) + " bytes " + offset + "+" + length;
     GetObjectRequest.Builder request = request(key, offset, length);
+    OriginCalls.HeadCheck<GetObjectResponse> isAsked =
+        head -> {
+          RangeCheck check = check(what, head);
+          switch (identity.kind()) {
+            case VERSION_ID -> check.requireIdentity(identity, head.versionId());
+            case ETAG -> check.requireIdentity(identity, S3Identities.quoted(head.eTag()));
+            case WEAK, FILE ->
+                requireWeak(what, identity, head.sdkHttpResponse(), check.objectSize());
+          }
+          return check.range(identities.metadata(head.sdkHttpResponse(), size), offset, length);
+        };
     switch (identity.kind()) {
-      case VERSION_ID -> request.versionId(identity.value());
+      case VERSION_ID -> {
+        Body current = getIfCurrent(what, request.build(), identity, isAsked, deadlineNanos);
+        if (current != null) {
+          return current;
+        }
+        request.versionId(identity.value());
+      }
       case ETAG -> request.ifMatch(identity.value());
       case WEAK -> {} // If-Match takes no weak ETag; the answer is compared instead.
       case FILE -> throw new IllegalArgumentException(identity + " is not of a bucket");
     }
-    Body body =
-        get(
-            new Question(what, true),
-            request.build(),
-            deadlineNanos,
-            head -> {
-              RangeCheck check = check(what, head);
-              switch (identity.kind()) {
-                case VERSION_ID -> check.requireIdentity(identity, head.versionId());
-                case ETAG -> check.requireIdentity(identity, S3Identities.quoted(head.eTag()));
-                case WEAK, FILE ->
-                    requireWeak(what, identity, head.sdkHttpResponse(), check.objectSize());
-              }
-              return check.range(identities.metadata(head.sdkHttpResponse(), size), offset, length);
-            });
+    Body body = get(new Question(what, true), request.build(), deadlineNanos, isAsked);
     return confirmed(Objects.requireNonNull(body), key, identity, deadlineNanos);
+  }
+
+  /**
+   * Decides whether a version may be read by its id, which any reader can name. The bucket is first
+   * asked for the current version, so the usual read costs no further request (ADR 0055).
+   *
+   * @return null when the key has been overwritten; its open files may read on
+   * @throws OriginException of kind CHANGED when the key is deleted, or the volume uses no ids
+   */
+  private @Nullable Body getIfCurrent(
+      String what,
+      GetObjectRequest request,
+      Identity version,
+      OriginCalls.HeadCheck<GetObjectResponse> isAsked,
+      long deadlineNanos)
+      throws OriginException {
+    if (identities.mode() == IdentityMode.ETAG) {
+      throw new OriginException(
+          Kind.CHANGED, what + ": a volume with identity: etag does not read " + version);
+    }
+    try {
+      return get(
+          new Question(what, false),
+          request,
+          deadlineNanos,
+          head -> {
+            if (!version.value().equals(head.versionId())) {
+              throw new OriginException(Kind.CHANGED, what + ": another version is current");
+            }
+            return isAsked.check(head);
+          });
+    } catch (OriginException e) {
+      if (e.kind() == Kind.NOT_FOUND) {
+        throw new OriginException(
+            Kind.CHANGED, what + ": the key is deleted, so " + version + " is not read", e);
+      }
+      if (e.kind() != Kind.CHANGED && e.kind() != Kind.ARCHIVED) {
+        throw e;
+      }
+      return null;
+    }
   }
 
   private Body confirmed(Body body, String key, @Nullable Identity identity, long deadlineNanos) {

@@ -154,24 +154,56 @@ class S3MetadataTest extends ScriptedBucketTests {
   }
 
   @Test
-  void a_version_id_is_asked_for_and_checked() throws Exception {
-    Identity version = new Identity(Identity.Kind.VERSION_ID, "v1");
-    Map<String, String> headers = headers(0, 5000, 5000);
-    headers.put("x-amz-version-id", "v1");
-    Map<String, String> others = new HashMap<>(headers);
-    others.put("x-amz-version-id", "v2");
-    bucket.then(answer(206, headers, slice(0, 5000))).then(answer(206, others, slice(0, 5000)));
+  void the_current_version_costs_one_request_that_names_no_id() throws Exception {
+    bucket.then(answer(206, withVersion("v1"), slice(0, 5000)));
 
-    try (Origin.Body body = origin.getRange("key", version, OBJECT.length, 0, 5000, in(60_000))) {
-      assertThat(readDirect(body)).isEqualTo(slice(0, 5000));
-    }
-    assertFails(
-        Kind.CHANGED,
-        () -> origin.getRange("key", version, OBJECT.length, 0, 5000, in(60_000)),
-        "v1",
-        "v2");
-    assertThat(bucket.requests().getFirst().target()).contains("versionId=v1");
+    assertThat(readVersion(origin, "v1")).isEqualTo(slice(0, 5000));
+    assertThat(bucket.requests()).hasSize(1);
+    assertThat(bucket.requests().getFirst().target()).doesNotContain("versionId");
     assertThat(bucket.requests().getFirst().header("If-Match")).isEmpty();
+  }
+
+  @Test
+  void an_overwritten_version_is_asked_for_by_its_id_and_checked() throws Exception {
+    var newer = answer(206, withVersion("v2"), new byte[5000]);
+    var older = answer(206, withVersion("v1"), slice(0, 5000));
+    var shorter = error(416, "InvalidRange", Map.of());
+    bucket.then(newer).then(older).then(shorter).then(older).then(newer).then(newer);
+
+    assertThat(readVersion(origin, "v1")).isEqualTo(slice(0, 5000));
+    assertThat(readVersion(origin, "v1")).isEqualTo(slice(0, 5000));
+    assertFails(Kind.CHANGED, () -> readVersion(origin, "v1"), "v1", "v2");
+    assertThat(bucket.requests().get(1).target()).contains("versionId=v1");
+  }
+
+  @Test
+  void no_version_of_a_deleted_key_is_asked_for() {
+    bucket.then(error(404, "NoSuchKey", Map.of()));
+    bucket.then(answer(206, withVersion("v1"), slice(0, 5000)));
+
+    assertFails(Kind.CHANGED, () -> readVersion(origin, "v1"), "deleted");
+    assertThat(bucket.requests()).hasSize(1);
+  }
+
+  @Test
+  void a_volume_of_etags_reads_no_version_by_its_id() {
+    try (Origin byEtag = open(PATIENT, IdentityMode.ETAG)) {
+      assertFails(Kind.CHANGED, () -> readVersion(byEtag, "v1"), "identity: etag");
+    }
+    assertThat(bucket.requests()).isEmpty();
+  }
+
+  private Map<String, String> withVersion(String id) {
+    Map<String, String> headers = headers(0, 5000, 5000);
+    headers.put("x-amz-version-id", id);
+    return headers;
+  }
+
+  private byte[] readVersion(Origin from, String id) throws Exception {
+    Identity version = new Identity(Identity.Kind.VERSION_ID, id);
+    try (Origin.Body body = from.getRange("key", version, OBJECT.length, 0, 5000, in(60_000))) {
+      return readDirect(body);
+    }
   }
 
   @ParameterizedTest
@@ -198,13 +230,14 @@ class S3MetadataTest extends ScriptedBucketTests {
   @ParameterizedTest
   @CsvSource({"..", "../other", "a/../../other", "a/..", "a\\..\\b"})
   void a_name_that_could_leave_the_volume_never_reaches_the_bucket(String name) {
-    Identity version = new Identity(Identity.Kind.VERSION_ID, name);
-
     assertFails(Kind.DENIED, () -> origin.head(name, in(60_000)), "Key has a segment '..'");
     assertFails(Kind.DENIED, () -> origin.getFirst(name, 9, in(60_000)), "Key");
     assertFails(Kind.DENIED, () -> origin.list(name, "/", null, 9, in(60_000)), "Prefix");
-    assertFails(Kind.DENIED, () -> origin.getRange("k", version, 9, 0, 9, in(60_000)), "VersionId");
     assertThat(bucket.requests()).isEmpty();
+
+    bucket.then(answer(206, withVersion("v2"), slice(0, 5000)));
+    assertFails(Kind.DENIED, () -> readVersion(origin, name), "VersionId");
+    assertThat(bucket.requests()).hasSize(1);
   }
 
   @Test

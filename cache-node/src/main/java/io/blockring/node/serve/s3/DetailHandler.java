@@ -39,7 +39,7 @@ record DetailHandler(Namespace namespace, Details details) {
       reply.begin(200).end(Xml.ofS3("VersioningConfiguration").toBytes());
     } else {
       OpenObject file = details.withEtag(namespace.open(volume, request.key(), Intent.STAT, scope));
-      ObjectHandler.requireVersion(request, file);
+      ObjectHandler.requireVersion(request.parameter("versionId"), file);
       Xml xml =
           request.parameter("tagging") != null
               ? Xml.ofS3("Tagging").open("TagSet")

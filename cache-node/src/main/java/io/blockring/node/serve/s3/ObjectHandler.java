@@ -117,7 +117,7 @@ final class ObjectHandler {
     boolean needsEtag = !isPlain || Preconditions.areIn(request.headers());
     OpenObject object = needsEtag ? details.withEtag(opened) : opened;
     if (!isPlain) {
-      requireVersion(request, object);
+      requireVersion(request.parameter("versionId"), object);
     }
     ObjectResponse response = ObjectResponse.of(opened, object.etag(), request.headers());
     if (response.status() == 412) {
@@ -227,15 +227,19 @@ final class ObjectHandler {
     }
   }
 
-  static void requireVersion(S3Request request, OpenObject object) throws S3Exception {
+  /**
+   * Refuses every version but the current one. Each request of this port that takes bytes by a
+   * version id passes here.
+   *
+   * @param wanted null when the request names no version
+   */
+  static void requireVersion(@Nullable String wanted, OpenObject object) throws S3Exception {
     String current = nameOfVersion(object);
-    String wanted = request.parameterOr("versionId", current);
-    if (!wanted.equals(current)) {
+    if (wanted != null && !wanted.equals(current)) {
       throw new S3Exception(
               S3Code.NO_SUCH_VERSION,
               "only the current version is served, which is '" + current + "'")
-          .detail("Key", request.key())
-          .detail("VersionId", wanted);
+          .detail("Key", object.name().key()).detail("VersionId", wanted);
     }
   }
 

@@ -352,10 +352,23 @@ final class Write {
     String version =
         given.group(2) == null
             ? ""
-            : "?versionId="
-                + PercentCoding.encode(
-                    withoutDotSegment("versionId", PercentCoding.decodePath(given.group(2))));
+            : currentVersion(from, key, PercentCoding.decodePath(given.group(2)));
     return from.location().bucket() + "/" + PercentCoding.encodeKey(from.inBucket(key)) + version;
+  }
+
+  /** Returns the query that names a source's version, if a GET would serve that version too. */
+  private String currentVersion(Volume from, String key, String wanted) throws S3Exception {
+    withoutDotSegment("versionId", wanted);
+    OpenObject current;
+    try {
+      ReadScope scope = ReadScope.of(TrafficClass.READ, HEAD_DEADLINE);
+      current = writes.namespace().openAnew(from.info(), key, scope);
+    } catch (ReadException e) {
+      throw S3Exception.of(e, request);
+    }
+    ObjectHandler.requireVersion(wanted, current);
+    // In the bucket, the id "null" may belong to an old version.
+    return current.versionId().isEmpty() ? "" : "?versionId=" + PercentCoding.encode(wanted);
   }
 
   /** Returns the key if the writer's paths have it. */
