@@ -2,6 +2,7 @@
 # Starts and stops the chart's nodes and mounts (ADR 0042).
 #   lifecycle.sh serve | mount DIRECTORY OPTION… | stop
 # The pod sets SERVER and ZONE_LABEL. A node's pod also sets STATE_DIR, SELECTOR, DRAIN_TAINTS and DRAIN_SECONDS.
+# A mount's pod also sets HOST_GROUP.
 set -euo pipefail
 
 # Exists after this script has drained the node. Only then does the next start end the drain.
@@ -65,6 +66,9 @@ case $1 in
     ;;
   mount)
     zone=$(zone)
+    # Pods of any user read through bind mounts. On the server, the parent keeps other users out.
+    chgrp "$HOST_GROUP" "$(dirname "$2")"
+    chmod 0750 "$(dirname "$2")"
     # mkdir fails on a dead mount, which cachectl clears.
     mkdir -p "$2" || true
     exec cachectl mount / "${@:2}" --foreground --allow-other ${zone:+"--zone=$zone"}

@@ -42,6 +42,7 @@ spec:
           env:
             - {name: SERVER, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: ZONE_LABEL, value: {{ quote .Values.zoneLabel }}}
+            - {name: HOST_GROUP, value: {{ .Values.mount.hostGroup | default 0 | int64 | quote }}}
           # There is no liveness probe: the supervisor restarts the daemon, and open files survive that.
           readinessProbe:
             exec:

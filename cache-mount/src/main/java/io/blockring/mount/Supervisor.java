@@ -1,5 +1,10 @@
 package io.blockring.mount;
 
+import java.util.Set;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.LinkOption;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.attribute.PosixFilePermissions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.mount.kernel.MountPoint;
@@ -41,6 +46,7 @@ record Supervisor(List<String> options, Target target) {
   void startInBackground(@Nullable Path chosenLog)
       throws MountFailure, IOException, InterruptedException {
     Path log = chosenLog != null ? chosenLog.toAbsolutePath() : defaultLog();
+    makePrivate(log, chosenLog != null);
     long before = Files.exists(log) ? Files.size(log) : 0;
     List<String> command = command(List.of("--in-background"));
     command.addFirst("setsid");
@@ -57,6 +63,31 @@ record Supervisor(List<String> options, Target target) {
     String source = target.source().substring(MountPoint.SOURCE_PREFIX.length());
     System.out.printf(
         "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
+  }
+
+  /**
+   * Creates the log with the permissions 0600, because it names the files of a private mount. A log
+   * that the operator has prepared keeps its permissions.
+   *
+   * @throws MountFailure when another user has taken the default name, as anybody can in /tmp
+   */
+  static void makePrivate(Path log, boolean isChosen) throws MountFailure, IOException {
+    Set<PosixFilePermission> own = PosixFilePermissions.fromString("rw-------");
+    try {
+      Files.createFile(log, PosixFilePermissions.asFileAttribute(own));
+    } catch (FileAlreadyExistsException e) {
+      if (isChosen) {
+        return;
+      }
+      int owner = (int) Files.getAttribute(log, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+      if (owner != ThisProcess.userId() || Files.isSymbolicLink(log)) {
+        throw new MountFailure(
+            MountFailure.CONFIG,
+            "the log %s is a link or another user's file: remove it, or give --log".formatted(log),
+            e);
+      }
+      Files.setPosixFilePermissions(log, own);
+    }
   }
 
   private static boolean awaitReady(Process process) throws IOException {

@@ -1,5 +1,6 @@
 package io.blockring.demo;
 
+import java.nio.file.attribute.PosixFilePermissions;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -61,8 +62,8 @@ class HelmChartIT {
     assertThat(node.volumes()).containsOnlyKeys("models");
     assertThat(work.resolve(FOLDER, "reader").toFile().list())
         .containsOnly("ca.pem", "token", "secretAccessKey");
-    assertThat(work.resolve("keys.yaml"))
-        .content()
+    assertThat(work.resolve("keys.yaml")).content()
+        .contains("role: monitor, token: '" + Files.readString(work.resolve(FOLDER, "reader/token")))
         .contains(
             "secretAccessKey: '"
                 + Files.readString(work.resolve(FOLDER, "reader/secretAccessKey"))
@@ -153,6 +154,19 @@ class HelmChartIT {
         .isNotEqualTo(first);
   }
 
+  @Test
+  void only_root_and_one_group_reach_the_mount_on_a_server() throws Exception {
+    Path host = Files.createDirectory(work.resolve("host"));
+    Files.setPosixFilePermissions(host, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+    assertThat(lifecycle("mount " + host.resolve("files"), "a", "label zone=z"))
+        .contains("--allow-other");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(host)))
+        .isEqualTo("rwxr-x---");
+    assumeInstalled("helm");
+    assertThat(run(0, TEMPLATE)).contains("{name: HOST_GROUP, value: \"0\"}");
+  }
+
   /** Runs the script with a cachectl that echoes. Empty facts: the API server does not answer. */
   private String lifecycle(String verb, String server, String facts) throws Exception {
     return run(
@@ -160,6 +174,7 @@ class HelmChartIT {
         """
         export SERVER=%s FACTS='%s' STATE_DIR="$WORK" TMPDIR="$WORK" PATH="$WORK:$PATH"
         export ZONE_LABEL=zone SELECTOR=gpu=true DRAIN_TAINTS='other leaving' DRAIN_SECONDS=9
+        export HOST_GROUP=$(id -g)
         echo 'if [ $1 = kubernetes-node ]; then echo "${FACTS:?}"; else echo "$@"; fi' >"$WORK/cachectl"
         touch "$WORK/sleep"
         chmod +x "$WORK"/{cachectl,sleep}

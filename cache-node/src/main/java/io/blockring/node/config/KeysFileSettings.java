@@ -19,10 +19,11 @@ public record KeysFileSettings(Map<String, Key> keys) {
 
     /** The roles, as the file names them. */
     public enum RoleName {
-      READER,
-      WRITER,
-      OPERATOR
-    }
+      MONITOR,
+READER,
+WRITER,
+OPERATOR
+}
 
     public Key {
       boolean isId = accessKeyId.length() <= 128 && accessKeyId.indexOf('/') < 0;
@@ -36,8 +37,11 @@ public record KeysFileSettings(Map<String, Key> keys) {
         throw new IllegalArgumentException(
             "paths: they are for readers and writers, an operator changes the whole cluster");
       }
-      checkBoth(
-          "accessKeyId", !accessKeyId.isEmpty(), "secretAccessKey", secretAccessKey.isGiven());
+      if (role == RoleName.MONITOR && !accessKeyId.isEmpty()) {
+        throw new IllegalArgumentException(
+            "accessKeyId: a monitor gets no bytes, so it has no key for the S3 port; give it a token");
+      }
+      checkBoth("accessKeyId", !accessKeyId.isEmpty(), "secretAccessKey", secretAccessKey.isGiven());
       if (accessKeyId.isEmpty() && !token.isGiven()) {
         throw new IllegalArgumentException("token: is not set, nor is accessKeyId");
       }

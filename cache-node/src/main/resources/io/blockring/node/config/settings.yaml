@@ -385,7 +385,8 @@ warmSets:
 # security.keysFile names.
 keys:
   NAME:
-    # reader (looks), writer (also writes to writable volumes) or operator (also changes the cluster).
+    # monitor (sees figures, names and residency; has only a token), reader (also gets bytes), writer (also writes to
+    # writable volumes) or operator (also changes the cluster).
     role: reader
 
     # Access key id for the S3 port, at most 128 characters and no slash.

@@ -24,7 +24,7 @@ public record InitDirectory(Path root, Installation installation) {
       keys:
         operator: {role: operator, token: '%s'}
         reader: {accessKeyId: reader, secretAccessKey: '%s'}
-        metrics: {token: '%s'}
+        metrics: {role: monitor, token: '%s'}
       """;
   private static final String INSTALL =
       """

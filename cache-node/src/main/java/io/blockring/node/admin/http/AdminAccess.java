@@ -161,6 +161,11 @@ public final class AdminAccess {
           OperationException.Kind.FORBIDDEN,
           "key " + asker.name() + " may not do this; use a key with the role operator");
     }
+    if (route.kind() == RequestKind.OBJECTS && !asker.mayGetBytes()) {
+      throw new OperationException(
+          OperationException.Kind.FORBIDDEN,
+          "key " + asker.name() + " is a monitor and gets no bytes; use a key with the role reader");
+    }
     if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,

@@ -8,9 +8,8 @@ import java.util.List;
 /**
  * One set of credentials and its permissions. Its text never shows a secret.
  *
- * @param role what it may do at the admin port: a reader looks, an operator changes the cluster as
- *     well. At the S3 port every role reads, and writers and operators write, as far as their paths
- *     go
+ * @param role a monitor sees figures, names and residency. A reader also gets bytes, a writer also
+ *     writes, and an operator also changes the cluster. The paths bound all but the operator
  * @param accessKeyId for S3 signatures; empty when it has none
  * @param secretAccessKey belongs to {@code accessKeyId}
  * @param token for the admin port; not given when it has none
@@ -37,9 +36,14 @@ public record ApiKey(
     return !paths.isEmpty();
   }
 
+  /** Whether it gets the bytes of the objects that it may see. Every port that sends some asks. */
+  public boolean mayGetBytes() {
+    return role != RoleName.MONITOR;
+  }
+
   /** Whether it may write what it may read, in volumes that are writable. */
   public boolean mayWrite() {
-    return role != RoleName.READER;
+    return role == RoleName.WRITER || role == RoleName.OPERATOR;
   }
 
   public boolean mayChange() {

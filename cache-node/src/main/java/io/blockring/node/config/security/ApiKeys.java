@@ -30,7 +30,7 @@ public final class ApiKeys {
   private ApiKeys(List<ApiKey> keys) {
     isEmpty = keys.isEmpty();
     for (ApiKey key : keys) {
-      if (!key.accessKeyId().isEmpty()) {
+      if (!key.accessKeyId().isEmpty() && key.mayGetBytes()) {
         byAccessKeyId.put(key.accessKeyId(), key);
       }
       if (key.token().isGiven()) {

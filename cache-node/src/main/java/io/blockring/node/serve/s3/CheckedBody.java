@@ -26,7 +26,8 @@ final class CheckedBody {
   static final String DECODED_LENGTH = "x-amz-decoded-content-length";
 
   private final S3Request request;
-  private final TimedInput in;
+  private final Map<String, String> claimed;
+private final TimedInput in;
   private final String payloadHash;
   private final @Nullable AwsChunks chunks;
   private final @Nullable MessageDigest sha256;
@@ -39,12 +40,12 @@ final class CheckedBody {
 
   /**
    * @param signatures null when the endpoint has no keys
-   * @param hasOwnChecksums false when the {@code x-amz-checksum-*} headers are not about this body
+   * @param claimed the headers with this body's checksums, which may come from a presigned query
    */
   CheckedBody(
-      S3Request request, TimedInput in, SigV4.@Nullable Chain signatures, boolean hasOwnChecksums)
-      throws S3Exception {
-    this.request = request;
+      S3Request request, TimedInput in, SigV4.@Nullable Chain signatures, Map<String, String> claimed) throws S3Exception {
+ this.request = request;
+this.claimed = claimed;
     this.in = in;
     this.payloadHash =
         Objects.toString(
@@ -87,7 +88,7 @@ final class CheckedBody {
       if (name.equals(trailerName)) {
         trailer = name + ":" + algorithm.begin().value();
       }
-      if (name.equals(trailerName) || (hasOwnChecksums && request.header(name) != null)) {
+      if (name.equals(trailerName) || claimed.containsKey(name)) {
         checksums.put(name, algorithm.begin());
       }
     }
@@ -194,7 +195,7 @@ final class CheckedBody {
       String value = checksum.getValue().value();
       boolean isTrailer = name.equals(trailerName);
       compare(
-          S3Code.BAD_DIGEST, name, isTrailer ? trailers.get(name) : request.header(name), value);
+          S3Code.BAD_DIGEST, name, isTrailer ? trailers.get(name) : claimed.get(name), value);
       if (isTrailer) {
         trailer = name + ":" + value;
       }

@@ -1,5 +1,9 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
@@ -94,8 +98,9 @@ final class Write {
     }
   }
 
-  WriteOperation operation() {
-    return operation;
+  /** Returns the headers with the body's checksums. Those of a completion describe the object. */
+  Map<String, String> checksums() {
+    return operation == WriteOperation.COMPLETE_UPLOAD ? Map.of() : Map.copyOf(headers);
   }
 
   /** Returns the bucket's answer, which the writer has got. */

@@ -86,7 +86,7 @@ final class WriteHandler {
             request,
             new TimedInput(reply.requestBody(), System::nanoTime),
             isSigned ? SigV4.chain(request, asker) : null,
-            write.operation() != WriteOperation.COMPLETE_UPLOAD);
+            write.checksums());
     long held = request.isUpload() ? 0 : body.length();
     if (held > MAX_DOCUMENT_BYTES) {
       throw new S3Exception(

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.origin.ObjectChecksum;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -119,8 +120,7 @@ enum WriteOperation {
   static Map<String, String> headers(S3Request request) throws S3Exception {
     Map<String, String> headers = new TreeMap<>();
     for (S3Request.Parameter parameter : request.parameters()) {
-      // SDKs presign the checksum of an empty body.
-      if (parameter.name().matches("(?i)x-amz-(?!(sdk-)?checksum-).*")) {
+      if (parameter.name().matches("(?i)x-amz-(?!sdk-checksum-).*") && !isPlaceholder(parameter, request)) {
         add(parameter.name(), parameter.value(), headers);
       }
     }
@@ -134,6 +134,19 @@ enum WriteOperation {
           return own.isEmpty() ? null : own;
         });
     return headers;
+  }
+
+  /**
+   * Whether an SDK has added this checksum by itself. The JavaScript SDK presigns that of an empty
+   * body for every upload, and then also names the algorithm.
+   */
+  private static boolean isPlaceholder(S3Request.Parameter parameter, S3Request request) {
+    return request.parameter("x-amz-sdk-checksum-algorithm") != null
+        && Stream.of(ObjectChecksum.Algorithm.values())
+            .anyMatch(
+                algorithm ->
+                    algorithm.header().equalsIgnoreCase(parameter.name())
+                        && algorithm.begin().value().equals(parameter.value()));
   }
 
   private static void add(String given, String value, Map<String, String> headers)

@@ -167,6 +167,20 @@ class AdminAccessTest {
     assertThat(isWeightPinned()).isTrue();
   }
 
+  @Test
+  void a_monitor_sees_figures_and_residency_but_no_bytes() throws Exception {
+    ApiKey monitor = key("monitor", RoleName.MONITOR, List.of());
+    keys = ApiKeys.of(monitor);
+    String file = "?path=/models/sd/unet.safetensors";
+
+    for (String path : List.of("/metrics", "/api/v1/status", "/api/v1/stat" + file)) {
+      assertThat(as(monitor, "GET", path).statusCode()).as(path).isEqualTo(200);
+    }
+    assertRefused(as(monitor, "GET", "/api/v1/object" + file), 403, "forbidden");
+    assertRefused(as(monitor, "POST", "/api/v1/nodes/gpu-01/weight"), 403, "forbidden");
+    assertThat(monitor.mayWrite()).isFalse();
+  }
+
   private boolean isWeightPinned() {
     return node.cluster.view().member("gpu-01").orElseThrow().isWeightPinned();
   }

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,7 +25,7 @@ class CheckedBodyTest {
     S3Request request =
         S3Request.parse("PUT", "/m/k", new Headers().add("Content-Length", "100").head(), "");
     CheckedBody body =
-        new CheckedBody(request, new TimedInput(byteEachSecond, () -> now.toNanos()), null, true);
+        new CheckedBody(request, new TimedInput(byteEachSecond, () -> now.toNanos()), null, Map.of());
 
     assertThat(body.next(25)).hasSize(25);
     now = now.plusMinutes(1);

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import java.util.function.Consumer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -349,6 +350,68 @@ class S3WritesTest {
     put(one, "data", "whole", content(9));
     assertThat(putWithoutBody("whole", headers)).contains("<Code>" + code + "<");
     assertThat(get(bucket, "bucket", "prod/whole")).isEqualTo(content(9));
+  }
+
+  @Test
+  void a_checksum_in_a_presigned_query_binds_the_body() throws Exception {
+    String sha256 =
+        Base64.getEncoder().encodeToString(Digest.algorithm("SHA-256").digest(content(9)));
+    Map<String, String> signed = Map.of("x-amz-checksum-sha256", sha256);
+    Map<String, String> byAnSdk =
+        Map.of("x-amz-checksum-crc32", "AAAAAA==", "x-amz-sdk-checksum-algorithm", "CRC32");
+
+    assertThat(putPresigned(signed, content(8))).contains("<Code>BadDigest<", "<TraceId>");
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "prod/presigned"));
+    assertThat(putPresigned(signed, content(9))).isEmpty();
+    assertThat(putPresigned(byAnSdk, content(7))).isEmpty();
+    assertEverywhere("data", "presigned", content(7));
+  }
+
+  private static String putPresigned(Map<String, String> query, byte[] body) throws Exception {
+    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + "/data/presigned");
+    var request = SdkHttpRequest.builder().method(SdkHttpMethod.PUT).uri(uri);
+    query.forEach(request::putRawQueryParameter);
+    var signed =
+        AwsV4HttpSigner.create()
+            .sign(
+                s ->
+                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                        .request(request.build())
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
+                        .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, false)
+                        .putProperty(AwsV4HttpSigner.EXPIRATION_DURATION, Duration.ofHours(1))
+                        .putProperty(
+                            AwsV4HttpSigner.AUTH_LOCATION,
+                            AwsV4HttpSigner.AuthLocation.QUERY_STRING));
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      var put =
+          HttpRequest.newBuilder(signed.request().getUri())
+              .PUT(HttpRequest.BodyPublishers.ofByteArray(body));
+      return http.send(put.build(), HttpResponse.BodyHandlers.ofString()).body();
+    }
+  }
+
+  @Test
+  void a_copy_cannot_take_a_version_that_a_get_would_refuse() {
+    put(one, "data", "versions/k", content(1));
+    Consumer<String> copy =
+        id ->
+            one.copyObject(
+                c ->
+                    c.sourceBucket("all")
+                        .sourceKey("prod/versions/k")
+                        .sourceVersionId(id)
+                        .destinationBucket("data")
+                        .destinationKey("versions/copy"));
+    copy.accept("null");
+    assertEverywhere("data", "versions/copy", content(1));
+    line.requests.clear();
+
+    assertRefused("NoSuchVersion", () -> copy.accept("older"));
+    bucket.deleteObject(d -> d.bucket("bucket").key("prod/versions/k"));
+    assertRefused("NoSuchKey", () -> copy.accept("null"));
+    assertThat(line.requests).noneMatch(request -> request.startsWith("PUT"));
   }
 
   @Test
