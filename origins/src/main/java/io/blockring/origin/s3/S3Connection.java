@@ -28,7 +28,7 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
   // Renewing a role's credentials must not wait for a body to end.
   private static final int SPARE_CONNECTIONS = 4;
 
-  static S3Connection open(OriginSettings settings) {
+  static S3Connection open(OriginSettings settings, BucketClock clock) {
     Region region = region(settings);
     SdkHttpClient http = http(settings.limits());
     AwsCredentialsProvider credentials = S3Credentials.of(settings.credentials());
@@ -39,6 +39,7 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
     var overrides = ClientOverrideConfiguration.builder();
     overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
     overrides.addExecutionInterceptor(new PathTraversalGuard());
+overrides.addExecutionInterceptor(clock);
     overrides.addExecutionInterceptor(new BucketDetails.XmlCapture());
     if (settings.options().flag("requesterPays")) {
       overrides.putHeader("x-amz-request-payer", "requester");

@@ -22,7 +22,7 @@ final class S3Errors implements OriginCalls.Errors {
   private static final int MAX_TEXT_LENGTH = 300;
   private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
-  private static final String FOREIGN =
+  static final String FOREIGN =
       " (this is not the store's own answer: check the endpoint, and any proxy on the way)";
 
   private static final Set<String> THROTTLING =

@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import io.blockring.origin.IdentityMode;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
@@ -46,7 +47,8 @@ public final class S3Origin implements Origin {
   private final OriginSettings settings;
   private final String bucket;
   private final String prefix;
-  private final S3Connection connection;
+  private final BucketClock clock = new BucketClock();
+private final S3Connection connection;
   private final S3Client s3;
   private final S3Answers answers;
   private final OriginCalls calls;
@@ -64,7 +66,7 @@ public final class S3Origin implements Origin {
     this.settings = settings;
     this.bucket = settings.location().bucket();
     this.prefix = settings.location().prefix();
-    this.connection = S3Connection.open(settings);
+    this.connection = S3Connection.open(settings, clock);
     this.s3 = connection.s3();
     this.answers = new S3Answers(s3, counters);
     this.identities = new S3Identities(settings.identityMode());
@@ -317,7 +319,7 @@ public final class S3Origin implements Origin {
   /** Returns the relay for clients' writes. It is opened at its first use. */
   public synchronized S3Relay relay() {
     if (relay == null) {
-      relay = new S3Relay(settings);
+      relay = new S3Relay(settings, clock);
     }
     return relay;
   }

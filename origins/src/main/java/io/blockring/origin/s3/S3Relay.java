@@ -1,5 +1,8 @@
 package io.blockring.origin.s3;
 
+import java.time.Clock;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import io.blockring.client.names.Digest;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLimits;
@@ -31,6 +34,10 @@ import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.HttpExecuteResponse;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.http.auth.aws.internal.signer.CredentialScope;
+import software.amazon.awssdk.http.auth.aws.internal.signer.V4Properties;
+import software.amazon.awssdk.http.auth.aws.internal.signer.V4RequestSigner;
 import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
@@ -52,8 +59,12 @@ public final class S3Relay implements AutoCloseable {
   /** From this size on, the bucket is given the chance to refuse before the body is sent. */
   private static final int EXPECT_BYTES = 1 << 20;
 
-  private static final DateTimeFormatter TIMESTAMP =
-      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+  /** A bucket sends this much of a document while it still works. */
+  private static final Pattern KEEP_ALIVE = Pattern.compile("\\s*+(<\\?xml[^>]*+>)?\\s*+");
+
+  /** A proxy's error page begins like this, and no answer of a store does. */
+  private static final Pattern WEB_PAGE =
+      Pattern.compile("(?i)\\s*+(<\\?xml[^>]*+>)?\\s*+<(!doctype )?html");
 
   /**
    * @param key in the bucket, with the volume's prefix; empty for the bucket itself
@@ -78,6 +89,7 @@ public final class S3Relay implements AutoCloseable {
   public record Response(int status, Map<String, String> headers, byte[] body) {}
 
   private final S3Connection connection;
+private final BucketClock clock;
   private final String region;
   private final boolean isRequesterPays;
 
@@ -85,13 +97,14 @@ public final class S3Relay implements AutoCloseable {
   private final String url;
 
   /** Makes no request. */
-  S3Relay(OriginSettings settings) {
+  S3Relay(OriginSettings settings, BucketClock clock) {
+this.clock = clock;
     OriginLimits usual = settings.limits();
     OriginLimits limits =
         usual
             .withMaxConcurrentRequests(MAX_REQUESTS)
             .withTimeouts(usual.connectTimeout(), usual.firstByteTimeout(), Origin.WRITE_TIMEOUT);
-    this.connection = S3Connection.open(settings.withLimits(limits));
+    this.connection = S3Connection.open(settings.withLimits(limits), clock);
     this.isRequesterPays = settings.options().flag("requesterPays");
     var client = connection.s3().serviceClientConfiguration();
     this.region = client.region().id();
@@ -115,12 +128,14 @@ public final class S3Relay implements AutoCloseable {
   /**
    * Sends a request and waits for the whole answer.
    *
-   * @throws ConnectException when nothing was sent
+   * @param onKeepAlive gets the answer's head whenever the bucket sends blanks before its document
+   * @throws ConnectException when the bucket has done nothing, and the client may try again
    * @throws IOException when there is no answer; the bucket may have acted if it got the whole body
    */
-  public Response send(Request request) throws IOException {
+  public Response send(Request request, Consumer<Response> onKeepAlive) throws IOException {
+Clock signedBy = clock.get();
     WatchedBody body = new WatchedBody(request.body(), request.length());
-    HttpExecuteRequest.Builder http = HttpExecuteRequest.builder().request(signed(request));
+    HttpExecuteRequest.Builder http = HttpExecuteRequest.builder().request(signed(request, signedBy));
     if (request.length() > 0) {
       http.contentStreamProvider(() -> body);
     }
@@ -128,91 +143,100 @@ public final class S3Relay implements AutoCloseable {
     Thread watchdog = Thread.ofVirtual().name("write-deadline").start(() -> body.watch(call));
     try {
       HttpExecuteResponse response = call.call();
-      Map<String, String> headers = S3Identities.headers(response.httpResponse(), _ -> true);
+      SdkHttpResponse head = response.httpResponse();
+      Map<String, String> headers = S3Identities.headers(head, _ -> true);
+      int status = head.statusCode();
       try (InputStream in = response.responseBody().orElseGet(AbortableInputStream::createEmpty)) {
-        byte[] answer = in.readNBytes(MAX_ANSWER_BYTES + 1);
-        if (answer.length > MAX_ANSWER_BYTES) {
-          call.abort();
-          throw new IOException("the answer has more than " + MAX_ANSWER_BYTES + " bytes");
+        String answer =
+            read(in, call, () -> onKeepAlive.accept(new Response(status, headers, new byte[0])));
+        if (clock.learn(head, signedBy)) {
+          throw new ConnectException(
+              "this machine's clock and the bucket's differ too much; the next write uses the bucket's");
         }
-        return new Response(response.httpResponse().statusCode(), headers, answer);
+        requireStore(status, answer);
+        return new Response(status, headers, answer.getBytes(StandardCharsets.ISO_8859_1));
       }
     } finally {
       watchdog.interrupt();
     }
   }
 
-  private SdkHttpRequest signed(Request request) throws ConnectException {
+  /** Returns the answer's body, with one character for each byte. */
+  private static String read(InputStream in, ExecutableHttpRequest call, Runnable onKeepAlive)
+      throws IOException {
+    StringBuilder answer = new StringBuilder();
+    byte[] piece = new byte[8192];
+    for (int count; (count = in.read(piece)) >= 0; ) {
+      answer.append(new String(piece, 0, count, StandardCharsets.ISO_8859_1));
+      if (answer.length() > MAX_ANSWER_BYTES) {
+        call.abort();
+        throw new IOException("the answer has more than " + MAX_ANSWER_BYTES + " bytes");
+      }
+      if (KEEP_ALIVE.matcher(answer).matches()) {
+        onKeepAlive.run();
+      }
+    }
+    return answer.toString();
+  }
+
+  /** As for reads, a proxy's page is neither a success nor the bucket's 403 or 404. */
+  private static void requireStore(int status, String answer) throws IOException {
+    if (WEB_PAGE.matcher(answer).lookingAt()) {
+      String why = status + " with a web page" + S3Errors.FOREIGN;
+      if (status < 300) {
+        throw new IOException(why);
+      } else if (status == 403 || status == 404) {
+        throw new ConnectException(why);
+      }
+    }
+  }
+
+  private SdkHttpRequest signed(Request request, Clock signedBy) throws ConnectException {
     URI uri = URI.create(url + SdkHttpUtils.urlEncodeIgnoreSlashes(request.key()));
-    SortedMap<String, String> headers = new TreeMap<>(request.headers());
-    headers.put(
-        "host",
-        SdkHttpUtils.isUsingStandardPort(uri.getScheme(), uri.getPort())
-            ? uri.getHost()
-            : uri.getRawAuthority());
-    headers.putIfAbsent(PAYLOAD_HASH, "UNSIGNED-PAYLOAD");
-    if (isRequesterPays) {
-      headers.put("x-amz-request-payer", "requester");
-    }
-    try {
-      sign(request, uri.getRawPath(), headers, connection.credentials().resolveCredentials());
-    } catch (SdkException | S3Credentials.CredentialsFailure e) {
-      throw new ConnectException("this node has no credentials for the bucket: " + e.getMessage());
-    }
-    headers.put("content-length", Long.toString(request.length()));
-    if (request.length() >= EXPECT_BYTES) {
-      headers.put("expect", "100-continue");
-    }
     SdkHttpRequest.Builder http =
         SdkHttpRequest.builder().uri(uri).method(SdkHttpMethod.fromValue(request.method()));
     request.query().forEach(http::putRawQueryParameter);
-    headers.forEach(http::putHeader);
+    http.putHeader(PAYLOAD_HASH, "UNSIGNED-PAYLOAD");
+    if (isRequesterPays) {
+      http.putHeader("x-amz-request-payer", "requester");
+    }
+    // The signer hashes a value as UTF-8, and the HTTP client sends one byte for each character.
+    request.headers().forEach((name, value) -> http.putHeader(name, asUtf8(value)));
+    try {
+      sign(http, connection.credentials().resolveCredentials(), signedBy);
+    } catch (SdkException | S3Credentials.CredentialsFailure e) {
+      throw new ConnectException("this node has no credentials for the bucket: " + e.getMessage());
+    }
+    request.headers().forEach(http::putHeader);
+    http.putHeader("content-length", Long.toString(request.length()));
+    if (request.length() >= EXPECT_BYTES) {
+      http.putHeader("expect", "100-continue");
+    }
     return http.build();
   }
 
+  private static String asUtf8(String bytes) {
+    String text = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    return text.indexOf('\uFFFD') < 0 ? text : bytes;
+  }
+
   /**
-   * The SDK's signer cannot take a given hash: it reads the body first, which is here only once.
+   * Adds the headers of a signature, with the signer that signs reads. This calls its inner step,
+   * because the public one takes no given hash: it reads the body first, which is here only once.
    */
-  private void sign(
-      Request request, String path, SortedMap<String, String> headers, AwsCredentials credentials) {
+  private void sign(SdkHttpRequest.Builder http, AwsCredentials credentials, Clock signedBy) {
     if (credentials.secretAccessKey() == null) {
       return; // The volume is anonymous.
     }
-    if (credentials instanceof AwsSessionCredentials session) {
-      headers.put("x-amz-security-token", session.sessionToken());
-    }
-    String now = TIMESTAMP.format(Instant.now());
-    headers.put("x-amz-date", now);
-    StringJoiner query = new StringJoiner("&");
-    new TreeMap<>(request.query())
-        .forEach((name, value) -> query.add(name + "=" + SdkHttpUtils.urlEncode(value)));
-    StringBuilder lines = new StringBuilder();
-    headers.forEach(
-        (name, value) -> lines.append(name + ":" + value.strip().replaceAll(" +", " ") + "\n"));
-    String names = String.join(";", headers.keySet());
-    String canonical =
-        String.join(
-            "\n",
-            request.method(),
-            path,
-            query.toString(),
-            lines,
-            names,
-            headers.get(PAYLOAD_HASH));
-    byte[] hash =
-        Digest.algorithm("SHA-256").digest(canonical.getBytes(StandardCharsets.ISO_8859_1));
-    String day = now.substring(0, 8);
-    String scope = day + "/" + region + "/s3/aws4_request";
-    String text = String.join("\n", "AWS4-HMAC-SHA256", now, scope, HexFormat.of().formatHex(hash));
-    byte[] signature = ("AWS4" + credentials.secretAccessKey()).getBytes(StandardCharsets.UTF_8);
-    for (String part : List.of(day, region, "s3", "aws4_request", text)) {
-      signature = Digest.hmac(signature, part.getBytes(StandardCharsets.UTF_8));
-    }
-    headers.put(
-        "authorization",
-        "AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s"
-            .formatted(
-                credentials.accessKeyId(), scope, names, HexFormat.of().formatHex(signature)));
+    V4Properties properties =
+        V4Properties.builder()
+            .credentials(credentials)
+            .credentialScope(new CredentialScope(region, "s3", signedBy.instant()))
+            .signingClock(signedBy)
+            .doubleUrlEncode(false)
+            .normalizePath(false)
+            .build();
+    V4RequestSigner.header(properties).sign(http);
   }
 
   @Override

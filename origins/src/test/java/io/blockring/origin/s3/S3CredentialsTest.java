@@ -154,7 +154,7 @@ class S3CredentialsTest {
         new S3Relay.Request("PUT", "key", Map.of(), Map.of(), InputStream.nullInputStream(), 0);
     try (Origin origin = open(keyFile(missing), "")) {
       S3Relay relay = Objects.requireNonNull(origin.unwrap(S3Origin.class)).relay();
-      assertThatThrownBy(() -> relay.send(put))
+      assertThatThrownBy(() -> relay.send(put, _ -> {}))
           .isInstanceOf(ConnectException.class)
           .hasMessageContaining(missing.toString());
     }

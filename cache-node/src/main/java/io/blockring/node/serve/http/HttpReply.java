@@ -71,7 +71,8 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   private volatile boolean isStalled;
   private boolean isLast;
   private boolean isBegun;
-  private boolean isReset;
+  private boolean isChunked;
+private boolean isReset;
 
   /** The kernel has the last byte, so a reader that leaves now has lost nothing. */
   private volatile boolean isSent;
@@ -113,7 +114,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   protected abstract String documentType();
 
   /**
-   * Answers with an error document. The head has not left.
+   * Answers with an error document. The head has not left, unless {@link #sendChunk} has sent it.
    *
    * @param failure what a step threw, or a {@link TimeoutException} when the port is too busy
    */
@@ -169,8 +170,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     if (isReaderGone) {
       throw new ReaderGoneException("the reader closed its connection");
     }
-    if (isBegun) {
-      runner.counters.resets.increment();
+    if (isBegun && !isChunked) { runner.counters.resets.increment();
       LOG.warn("{} broke off, trace {}: {}", resource(), traceId, failure.getMessage());
       reset();
     } else {
@@ -302,15 +302,38 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     endWith(Unpooled.EMPTY_BUFFER);
   }
 
+  /**
+   * Sends the beginning of a document whose length is unknown, from the request's thread. {@link
+   * #end(byte[])} sends the rest. HTTP/1.0 has no chunks, so nothing leaves for such a client.
+   */
+  protected final void sendChunk(byte[] bytes) throws IOException {
+    if (line.version().equals("HTTP/1.1")) {
+      header("Content-Type", documentType()).header("Transfer-Encoding", "chunked");
+      isChunked = true;
+      write(chunk(bytes, ""), null, false);
+    }
+  }
+
+  private static ByteBuf chunk(byte[] bytes, String after) {
+    return Unpooled.wrappedBuffer(
+        (Integer.toHexString(bytes.length) + "\r\n").getBytes(StandardCharsets.US_ASCII),
+        bytes,
+        ("\r\n" + after).getBytes(StandardCharsets.US_ASCII));
+  }
+
   /** Ends a response with a document. HEAD gets only its length. */
   public void end(byte[] document) throws IOException {
+    if (isChunked) {
+      endWith(chunk(document, "0\r\n\r\n"));
+      return;
+    }
     header("Content-Type", documentType()).body(document.length);
     endWith(isHead() ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(document));
   }
 
   /** Sends the head and the whole body, and releases the body. */
   void endWith(ByteBuf body) throws IOException {
-    write(body, null);
+    write(body, null, true);
     finish();
   }
 
@@ -361,7 +384,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
       if (!isBegun) {
         header("x-cache", deepest.label());
       }
-      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled);
+      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled, committed == length);
     }
   }
 
@@ -480,17 +503,16 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   }
 
   /**
-   * @param lent is given back when the write has completed; null for a piece that is the whole body
+   * @param lent is given back when the write has completed; null for a document
    */
-  private void write(ByteBuf piece, @Nullable ByteBuffer lent) throws IOException {
-    if (isOnEventLoop()) {
+  private void write(ByteBuf piece, @Nullable ByteBuffer lent, boolean isEnd) throws IOException { if (isOnEventLoop()) {
       connection.writeHead(head());
       connection.write(piece, true, this::endOnLoop);
       return;
     }
     awaitReader();
     ByteBuf head = isBegun ? null : head();
-    boolean isEnd = lent == null || committed == length;
+    
     connection.onLoop(
         () -> {
           if (head != null) {

@@ -1,5 +1,7 @@
 package io.blockring.node.serve.s3;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpReply;
@@ -44,6 +46,26 @@ final class S3Reply extends HttpReply {
   @Override
   protected String documentType() {
     return "application/xml";
+  }
+
+  /**
+   * Sends the head and a blank, as S3 does while it works. Parsers take blanks only after the XML
+   * declaration, so that leaves first. A document or an error must follow.
+   */
+  void keepAlive() {
+    try {
+      sendChunk((isBegun() ? " " : Xml.DECLARATION).getBytes(StandardCharsets.US_ASCII));
+    } catch (IOException e) {
+      // The client has left. The end of the reply says so, after the write's outcome is noted.
+    }
+  }
+
+  @Override
+  public void end(byte[] document) throws IOException {
+    super.end(
+        isBegun()
+            ? Arrays.copyOfRange(document, Xml.DECLARATION.length(), document.length)
+            : document);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import java.util.function.Consumer;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.TrafficClass;
@@ -112,7 +113,7 @@ final class Write {
     boolean isCached = volume.settings().cacheOnWrite();
     spooled = isCached && request.isUpload() ? writes.spool().begin(body.length()) : null;
     try {
-      WriteResult answer = send(body, document);
+      WriteResult answer = send(body, document, head -> keepAlive(head, reply));
       if (isCached && answer.isSuccess()) {
         cache(answer, document);
       }
@@ -123,7 +124,19 @@ final class Write {
     }
   }
 
-  private WriteResult send(CheckedBody body, byte[] document) throws S3Exception {
+  /**
+   * Passes the bucket's keep-alive on. A client takes the status of a copy or a completion for no
+   * success, because the document may still be an error.
+   */
+  private void keepAlive(S3Relay.Response head, S3Reply reply) {
+    if (head.status() == 200
+        && (operation == WriteOperation.COMPLETE_UPLOAD || headers.containsKey(COPY_SOURCE))) {
+      new WriteResult(head.status(), head.headers(), null).begin(reply);
+      reply.keepAlive();
+    }
+  }
+
+  private WriteResult send(CheckedBody body, byte[] document, Consumer<S3Relay.Response> onKeepAlive) throws S3Exception {
     WriteMarks.Mark mark = mark();
     RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, spooled) : null;
     try {
@@ -132,7 +145,7 @@ final class Write {
       String key = operation.isOfBucket() ? "" : volume.inBucket(request.key());
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
       S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
-      WriteResult answer = WriteResult.of(bucket.relay().send(sent));
+      WriteResult answer = WriteResult.of(bucket.relay().send(sent, onKeepAlive));
       if (answer.isFinal()) {
         end(mark, answer, body.length());
       }

@@ -54,8 +54,8 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
     return headers.getOrDefault("x-amz-version-id", "");
   }
 
-  /** Gives this answer to the client, with the volume's names in place of the bucket's. */
-  void passOn(Volume volume, S3Request request, S3Reply reply) throws IOException {
+  /** Sets the status and the headers of the client's answer. */
+  void begin(S3Reply reply) {
     reply.begin(status).header("ETag", headers.getOrDefault("etag", ""));
     headers.forEach(
         (name, value) -> {
@@ -63,6 +63,11 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
             reply.header(name, value);
           }
         });
+  }
+
+  /** Gives this answer to the client, with the volume's names in place of the bucket's. */
+  void passOn(Volume volume, S3Request request, S3Reply reply) throws IOException {
+    begin(reply);
     if (document != null) {
       reply.end(document.toBytes(element -> textForClient(element, volume, request)));
     } else {

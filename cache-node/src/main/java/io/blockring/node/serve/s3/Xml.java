@@ -12,14 +12,14 @@ import java.util.Locale;
  * Writes one XML document. Any text survives a parser, or is refused: see {@link #firstUnwritable}.
  */
 final class Xml {
-  static final String S3_NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
+  static final String DECLARATION = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
+static final String S3_NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
 
   private static final DateTimeFormatter DATE =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  private final StringBuilder text =
-      new StringBuilder(512).append("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
+  private final StringBuilder text = new StringBuilder(512).append(DECLARATION);
   private final Deque<String> open = new ArrayDeque<>();
 
   /** Begins a document whose root is in S3's namespace. */
