@@ -1,5 +1,6 @@
 package io.blockring.mount;
 
+import io.blockring.mount.filecache.FileScrub;
 import io.blockring.client.CacheClient;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.Version;
@@ -211,6 +212,7 @@ final class Daemon {
     BackingFiles backing =
         new BackingFiles(cluster, cacheOptions, device, state == null ? null : state.directory());
     log.info("{}", backing.describe());
+new FileScrub(directory).start();
     return backing;
   }
 

@@ -1,5 +1,6 @@
 package io.blockring.mount.filecache;
 
+import java.nio.file.NoSuchFileException;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
@@ -140,6 +141,15 @@ public final class CacheDirectory implements AutoCloseable {
     usedBytes -= Objects.requireNonNullElse(sizes.remove(digest), 0L);
   }
 
+  /** Deletes a version's complete file; false when it has none. */
+  synchronized boolean deleteIfComplete(Digest digest) throws IOException {
+    boolean isComplete = Files.exists(path(digest, "data"));
+    if (isComplete) {
+      delete(digest);
+    }
+    return isComplete;
+  }
+
   /** Returns the percentage of a version that is here; 100 only when the file is complete. */
   int percent(Version version) {
     return complete(version) != null
@@ -175,23 +185,37 @@ public final class CacheDirectory implements AutoCloseable {
     if (isScanned) {
       return;
     }
-    record Found(Digest digest, BasicFileAttributes file) {}
+    for (Found cached : list()) {
+      add(cached.digest(), ChecksummedFile.bytesWithSums(cached.file().size()));
+    }
+    isScanned = true;
+  }
+
+  /** Returns the versions that have a complete file, the most recently used first. */
+  List<Digest> completeFiles() throws IOException {
+    return list().reversed().stream().filter(Found::isComplete).map(Found::digest).toList();
+  }
+
+  private record Found(Digest digest, boolean isComplete, BasicFileAttributes file) {}
+
+  /** Returns the cached files, the least recently used first. */
+  private List<Found> list() throws IOException {
     List<Found> found = new ArrayList<>();
     try (var files = Files.newDirectoryStream(folder)) {
       for (Path file : files) {
         Matcher name = NAME.matcher(file.getFileName().toString());
         if (name.matches()) {
-          found.add(
-              new Found(
-                  Digest.parse(name.group(1)),
-                  Files.readAttributes(file, BasicFileAttributes.class)));
+          try {
+            BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+            found.add(new Found(Digest.parse(name.group(1)), name.group(2).equals("data"), attributes));
+          } catch (NoSuchFileException e) {
+            // The file was evicted or completed meanwhile.
+          }
         }
       }
     }
     found.sort(Comparator.comparing(cached -> cached.file().lastModifiedTime()));
-    found.forEach(
-        cached -> add(cached.digest(), ChecksummedFile.bytesWithSums(cached.file().size())));
-    isScanned = true;
+    return found;
   }
 
   @GuardedBy("this")
@@ -200,7 +224,7 @@ public final class CacheDirectory implements AutoCloseable {
     usedBytes += bytes;
   }
 
-  private Path path(Digest digest, String kind) {
+  Path path(Digest digest, String kind) {
     return folder.resolve(digest + "." + kind);
   }
 

@@ -1,5 +1,6 @@
 package io.blockring.mount.filecache;
 
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
@@ -73,10 +74,16 @@ final class ChecksummedFile implements AutoCloseable {
 
   /** Fills a buffer from its start to its limit; false when the bytes are missing or wrong. */
   boolean read(long offset, ByteBuffer target) throws IOException {
-    ByteBuffer stored = ByteBuffer.allocate(Blocks.cells(target.limit()) * Integer.BYTES);
+    return readFully(data, offset, target.duplicate())
+        && matches(version.digest(), offset, target, sums);
+  }
+
+  /** Whether a buffer, from its start to its limit, has the version's bytes at this offset. */
+  static boolean matches(Digest version, long offset, ByteBuffer bytes, FileChannel sums)
+      throws IOException {
+    ByteBuffer stored = ByteBuffer.allocate(Blocks.cells(bytes.limit()) * Integer.BYTES);
     return readFully(sums, sumOffset(offset), stored)
-        && readFully(data, offset, target.duplicate())
-        && stored.flip().equals(sumsOf(offset, target));
+        && stored.flip().equals(sumsOf(version, offset, bytes));
   }
 
   /**
@@ -97,7 +104,7 @@ final class ChecksummedFile implements AutoCloseable {
         buffered += bytes;
         if (buffered == buffer.capacity() || written + buffered == length) {
           long at = offset + written;
-          ByteBuffer checksums = sumsOf(at, buffer.slice(0, buffered));
+          ByteBuffer checksums = sumsOf(version.digest(), at, buffer.slice(0, buffered));
           // The file system lets one writer in at a time; the others would spin in the kernel.
           synchronized (ChecksummedFile.this) {
             writeFully(data, at, buffer.slice(0, buffered));
@@ -117,7 +124,7 @@ final class ChecksummedFile implements AutoCloseable {
   }
 
   /** The version and the position are mixed in, so that the remains of another file never match. */
-  private ByteBuffer sumsOf(long offset, ByteBuffer bytes) {
+  private static ByteBuffer sumsOf(Digest version, long offset, ByteBuffer bytes) {
     int length = bytes.limit();
     ByteBuffer result = ByteBuffer.allocate(Blocks.cells(length) * Integer.BYTES);
     ByteBuffer cell = bytes.duplicate();
@@ -125,7 +132,7 @@ final class ChecksummedFile implements AutoCloseable {
     for (int at = 0; at < length; at += CELL) {
       crc.reset();
       crc.update(cell.limit(Math.min(length, at + CELL)));
-      result.putInt((int) (crc.getValue() ^ version.digest().low() ^ ((offset + at) / CELL)));
+      result.putInt((int) (crc.getValue() ^ version.low() ^ ((offset + at) / CELL)));
     }
     return result.flip();
   }

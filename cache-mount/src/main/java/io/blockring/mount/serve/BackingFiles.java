@@ -90,6 +90,9 @@ public final class BackingFiles implements AutoCloseable {
   /**
    * Notes a handle, also one that is known already, and returns its backing id; 0 for none. Release
    * the handle after a failure too.
+   *
+   * @throws ErrnoException ESTALE when the inode's backing file was dropped: the open needs a new
+   *     inode
    */
   int open(long inode, long handle, OpenObject object) throws ErrnoException {
     Version version = Objects.requireNonNull(object.version());
@@ -108,8 +111,11 @@ public final class BackingFiles implements AutoCloseable {
   }
 
   private synchronized int register(
-      long inode, long handle, Digest version, @Nullable Path complete) throws IOException {
+      long inode, long handle, Digest version, @Nullable Path complete) throws IOException, ErrnoException {
     OpenInode open = inodes.computeIfAbsent(inode, _ -> hold(version, backingId(complete)));
+    if (open.backingId() != NO_BACKING && complete == null) {
+      throw new ErrnoException(Errno.ESTALE, "the cached file " + version + " is damaged, or its disk hangs");
+    }
     open.handles().add(handle);
     if (open.backingId() == NO_BACKING) {
       cached.put(version, inode);

@@ -178,7 +178,12 @@ public final class FileSystem {
       throw stale(file);
     }
     long handle = pending.request().header().id();
-    int backingId = backing == null ? 0 : backing.open(file.id(), handle, current);
+    int backingId;
+    try {
+      backingId = backing == null ? 0 : backing.open(file.id(), handle, current);
+    } catch (ErrnoException e) {
+      throw e.errno() == Errno.ESTALE ? stale(file) : e;
+    }
     files.put(handle, new FileReads.OpenFile(current));
     if (!pending.answer(Replies.opened(handle, backingId))) {
       release(file.id(), handle);

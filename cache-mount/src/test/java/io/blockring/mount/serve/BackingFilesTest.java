@@ -1,5 +1,7 @@
 package io.blockring.mount.serve;
 
+import io.blockring.mount.filecache.FileScrub;
+import io.blockring.mount.kernel.Errno;
 import static io.blockring.mount.serve.FakeCluster.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -151,6 +153,25 @@ class BackingFilesTest {
     zero(path(file, "data"), 100);
     assertThat(read(file, 0, 10)).isFalse();
     assertThat(path(file, "data")).doesNotExist();
+  }
+
+  @Test
+  void the_scrub_drops_damaged_files_and_no_new_open_gets_their_bytes() throws Exception {
+    OpenObject whole = copy(put("whole", SIZE));
+    OpenObject damaged = copy(put("damaged", SIZE));
+    OpenObject withoutSums = copy(put("without sums", SIZE));
+    restart();
+    assertThat(local.open(1, 1, damaged)).isPositive();
+    zero(path(damaged, "data"), SIZE - 4);
+    Files.delete(path(withoutSums, "sums"));
+
+    new FileScrub(directory).pass();
+
+    assertThat(List.of(whole, damaged, withoutSums)).map(local.fileCache()::percent).containsExactly(100, 0, 0);
+    assertThatThrownBy(() -> local.open(1, 2, damaged))
+        .isInstanceOfSatisfying(ErrnoException.class, e -> assertThat(e.errno()).isEqualTo(Errno.ESTALE));
+    assertThat(local.open(2, 3, damaged)).isZero();
+    assertThat(path(copy(damaged), "data")).hasBinaryContent(bytes(damaged, 0, SIZE));
   }
 
   @Test
