@@ -1,6 +1,5 @@
 package io.blockring.mount;
 
-import io.blockring.mount.filecache.FileScrub;
 import io.blockring.client.CacheClient;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.Version;
@@ -9,6 +8,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.filecache.CacheDirectory;
 import io.blockring.mount.filecache.FileCache;
+import io.blockring.mount.filecache.FileScrub;
 import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
@@ -212,7 +212,7 @@ final class Daemon {
     BackingFiles backing =
         new BackingFiles(cluster, cacheOptions, device, state == null ? null : state.directory());
     log.info("{}", backing.describe());
-new FileScrub(directory).start();
+    new FileScrub(directory).start();
     return backing;
   }
 

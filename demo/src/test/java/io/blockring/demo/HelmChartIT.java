@@ -1,6 +1,5 @@
 package io.blockring.demo;
 
-import java.nio.file.attribute.PosixFilePermissions;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -16,6 +15,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,8 +62,10 @@ class HelmChartIT {
     assertThat(node.volumes()).containsOnlyKeys("models");
     assertThat(work.resolve(FOLDER, "reader").toFile().list())
         .containsOnly("ca.pem", "token", "secretAccessKey");
-    assertThat(work.resolve("keys.yaml")).content()
-        .contains("role: monitor, token: '" + Files.readString(work.resolve(FOLDER, "reader/token")))
+    assertThat(work.resolve("keys.yaml"))
+        .content()
+        .contains(
+            "role: monitor, token: '" + Files.readString(work.resolve(FOLDER, "reader/token")))
         .contains(
             "secretAccessKey: '"
                 + Files.readString(work.resolve(FOLDER, "reader/secretAccessKey"))

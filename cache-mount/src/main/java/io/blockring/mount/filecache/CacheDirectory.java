@@ -1,6 +1,5 @@
 package io.blockring.mount.filecache;
 
-import java.nio.file.NoSuchFileException;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
@@ -10,6 +9,7 @@ import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -207,7 +207,8 @@ public final class CacheDirectory implements AutoCloseable {
         if (name.matches()) {
           try {
             BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-            found.add(new Found(Digest.parse(name.group(1)), name.group(2).equals("data"), attributes));
+            found.add(
+                new Found(Digest.parse(name.group(1)), name.group(2).equals("data"), attributes));
           } catch (NoSuchFileException e) {
             // The file was evicted or completed meanwhile.
           }

@@ -1,7 +1,7 @@
 package io.blockring.mount.filecache;
 
-import io.blockring.client.names.Digest;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.TierName;

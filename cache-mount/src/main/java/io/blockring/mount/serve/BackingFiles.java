@@ -111,10 +111,12 @@ public final class BackingFiles implements AutoCloseable {
   }
 
   private synchronized int register(
-      long inode, long handle, Digest version, @Nullable Path complete) throws IOException, ErrnoException {
+      long inode, long handle, Digest version, @Nullable Path complete)
+      throws IOException, ErrnoException {
     OpenInode open = inodes.computeIfAbsent(inode, _ -> hold(version, backingId(complete)));
     if (open.backingId() != NO_BACKING && complete == null) {
-      throw new ErrnoException(Errno.ESTALE, "the cached file " + version + " is damaged, or its disk hangs");
+      throw new ErrnoException(
+          Errno.ESTALE, "the cached file " + version + " is damaged, or its disk hangs");
     }
     open.handles().add(handle);
     if (open.backingId() == NO_BACKING) {

@@ -1,7 +1,5 @@
 package io.blockring.mount.serve;
 
-import io.blockring.mount.filecache.FileScrub;
-import io.blockring.mount.kernel.Errno;
 import static io.blockring.mount.serve.FakeCluster.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,6 +10,8 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.filecache.CacheDirectory;
 import io.blockring.mount.filecache.FileCache;
+import io.blockring.mount.filecache.FileScrub;
+import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.Passthrough;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -167,9 +167,12 @@ class BackingFilesTest {
 
     new FileScrub(directory).pass();
 
-    assertThat(List.of(whole, damaged, withoutSums)).map(local.fileCache()::percent).containsExactly(100, 0, 0);
+    assertThat(List.of(whole, damaged, withoutSums))
+        .map(local.fileCache()::percent)
+        .containsExactly(100, 0, 0);
     assertThatThrownBy(() -> local.open(1, 2, damaged))
-        .isInstanceOfSatisfying(ErrnoException.class, e -> assertThat(e.errno()).isEqualTo(Errno.ESTALE));
+        .isInstanceOfSatisfying(
+            ErrnoException.class, e -> assertThat(e.errno()).isEqualTo(Errno.ESTALE));
     assertThat(local.open(2, 3, damaged)).isZero();
     assertThat(path(copy(damaged), "data")).hasBinaryContent(bytes(damaged, 0, SIZE));
   }

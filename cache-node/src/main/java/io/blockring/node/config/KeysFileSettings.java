@@ -20,10 +20,10 @@ public record KeysFileSettings(Map<String, Key> keys) {
     /** The roles, as the file names them. */
     public enum RoleName {
       MONITOR,
-READER,
-WRITER,
-OPERATOR
-}
+      READER,
+      WRITER,
+      OPERATOR
+    }
 
     public Key {
       boolean isId = accessKeyId.length() <= 128 && accessKeyId.indexOf('/') < 0;
@@ -41,7 +41,8 @@ OPERATOR
         throw new IllegalArgumentException(
             "accessKeyId: a monitor gets no bytes, so it has no key for the S3 port; give it a token");
       }
-      checkBoth("accessKeyId", !accessKeyId.isEmpty(), "secretAccessKey", secretAccessKey.isGiven());
+      checkBoth(
+          "accessKeyId", !accessKeyId.isEmpty(), "secretAccessKey", secretAccessKey.isGiven());
       if (accessKeyId.isEmpty() && !token.isGiven()) {
         throw new IllegalArgumentException("token: is not set, nor is accessKeyId");
       }

@@ -39,7 +39,7 @@ record S3Connection(S3Client s3, SdkHttpClient http, AwsCredentialsProvider cred
     var overrides = ClientOverrideConfiguration.builder();
     overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
     overrides.addExecutionInterceptor(new PathTraversalGuard());
-overrides.addExecutionInterceptor(clock);
+    overrides.addExecutionInterceptor(clock);
     overrides.addExecutionInterceptor(new BucketDetails.XmlCapture());
     if (settings.options().flag("requesterPays")) {
       overrides.putHeader("x-amz-request-payer", "requester");

@@ -1,6 +1,5 @@
 package io.blockring.origin.s3;
 
-import io.blockring.origin.IdentityMode;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
@@ -8,6 +7,7 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.IdentityMode;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.Origin;
@@ -48,7 +48,7 @@ public final class S3Origin implements Origin {
   private final String bucket;
   private final String prefix;
   private final BucketClock clock = new BucketClock();
-private final S3Connection connection;
+  private final S3Connection connection;
   private final S3Client s3;
   private final S3Answers answers;
   private final OriginCalls calls;

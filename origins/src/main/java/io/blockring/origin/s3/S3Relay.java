@@ -1,9 +1,5 @@
 package io.blockring.origin.s3;
 
-import java.time.Clock;
-import java.util.function.Consumer;
-import java.util.regex.Pattern;
-import io.blockring.client.names.Digest;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
@@ -13,20 +9,13 @@ import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.HexFormat;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.StringJoiner;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
-import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
@@ -89,7 +78,7 @@ public final class S3Relay implements AutoCloseable {
   public record Response(int status, Map<String, String> headers, byte[] body) {}
 
   private final S3Connection connection;
-private final BucketClock clock;
+  private final BucketClock clock;
   private final String region;
   private final boolean isRequesterPays;
 
@@ -98,7 +87,7 @@ private final BucketClock clock;
 
   /** Makes no request. */
   S3Relay(OriginSettings settings, BucketClock clock) {
-this.clock = clock;
+    this.clock = clock;
     OriginLimits usual = settings.limits();
     OriginLimits limits =
         usual
@@ -133,9 +122,10 @@ this.clock = clock;
    * @throws IOException when there is no answer; the bucket may have acted if it got the whole body
    */
   public Response send(Request request, Consumer<Response> onKeepAlive) throws IOException {
-Clock signedBy = clock.get();
+    Clock signedBy = clock.get();
     WatchedBody body = new WatchedBody(request.body(), request.length());
-    HttpExecuteRequest.Builder http = HttpExecuteRequest.builder().request(signed(request, signedBy));
+    HttpExecuteRequest.Builder http =
+        HttpExecuteRequest.builder().request(signed(request, signedBy));
     if (request.length() > 0) {
       http.contentStreamProvider(() -> body);
     }

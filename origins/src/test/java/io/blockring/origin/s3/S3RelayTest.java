@@ -44,7 +44,9 @@ class S3RelayTest extends ScriptedBucketTests {
   void a_write_that_finds_the_clock_wrong_may_be_repeated() throws Exception {
     bucket.then(SKEWED);
 
-    assertThatThrownBy(this::put).isInstanceOf(ConnectException.class).hasMessageContaining("clock");
+    assertThatThrownBy(this::put)
+        .isInstanceOf(ConnectException.class)
+        .hasMessageContaining("clock");
     assertThat(put().status()).as("the clock is no longer the cause").isEqualTo(403);
     assertThat(bucket.requests().getLast().header("x-amz-date")).startsWith("20151021");
   }
@@ -55,7 +57,9 @@ class S3RelayTest extends ScriptedBucketTests {
     bucket.then(text(200, page)).then(text(404, page)).then(error(404, "NoSuchUpload", Map.of()));
 
     assertThatThrownBy(this::put).isExactlyInstanceOf(IOException.class);
-    assertThatThrownBy(this::put).isInstanceOf(ConnectException.class).hasMessageContaining("proxy");
+    assertThatThrownBy(this::put)
+        .isInstanceOf(ConnectException.class)
+        .hasMessageContaining("proxy");
     assertThat(put().status()).isEqualTo(404);
   }
 

@@ -164,7 +164,9 @@ public final class AdminAccess {
     if (route.kind() == RequestKind.OBJECTS && !asker.mayGetBytes()) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
-          "key " + asker.name() + " is a monitor and gets no bytes; use a key with the role reader");
+          "key "
+              + asker.name()
+              + " is a monitor and gets no bytes; use a key with the role reader");
     }
     if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
       throw new OperationException(

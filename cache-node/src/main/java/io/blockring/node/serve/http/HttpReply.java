@@ -72,7 +72,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   private boolean isLast;
   private boolean isBegun;
   private boolean isChunked;
-private boolean isReset;
+  private boolean isReset;
 
   /** The kernel has the last byte, so a reader that leaves now has lost nothing. */
   private volatile boolean isSent;
@@ -170,7 +170,8 @@ private boolean isReset;
     if (isReaderGone) {
       throw new ReaderGoneException("the reader closed its connection");
     }
-    if (isBegun && !isChunked) { runner.counters.resets.increment();
+    if (isBegun && !isChunked) {
+      runner.counters.resets.increment();
       LOG.warn("{} broke off, trace {}: {}", resource(), traceId, failure.getMessage());
       reset();
     } else {
@@ -384,7 +385,8 @@ private boolean isReset;
       if (!isBegun) {
         header("x-cache", deepest.label());
       }
-      write(Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled, committed == length);
+      write(
+          Unpooled.wrappedBuffer(filled.slice(0, filled.position())), filled, committed == length);
     }
   }
 
@@ -505,14 +507,15 @@ private boolean isReset;
   /**
    * @param lent is given back when the write has completed; null for a document
    */
-  private void write(ByteBuf piece, @Nullable ByteBuffer lent, boolean isEnd) throws IOException { if (isOnEventLoop()) {
+  private void write(ByteBuf piece, @Nullable ByteBuffer lent, boolean isEnd) throws IOException {
+    if (isOnEventLoop()) {
       connection.writeHead(head());
       connection.write(piece, true, this::endOnLoop);
       return;
     }
     awaitReader();
     ByteBuf head = isBegun ? null : head();
-    
+
     connection.onLoop(
         () -> {
           if (head != null) {

@@ -27,7 +27,7 @@ final class CheckedBody {
 
   private final S3Request request;
   private final Map<String, String> claimed;
-private final TimedInput in;
+  private final TimedInput in;
   private final String payloadHash;
   private final @Nullable AwsChunks chunks;
   private final @Nullable MessageDigest sha256;
@@ -43,9 +43,13 @@ private final TimedInput in;
    * @param claimed the headers with this body's checksums, which may come from a presigned query
    */
   CheckedBody(
-      S3Request request, TimedInput in, SigV4.@Nullable Chain signatures, Map<String, String> claimed) throws S3Exception {
- this.request = request;
-this.claimed = claimed;
+      S3Request request,
+      TimedInput in,
+      SigV4.@Nullable Chain signatures,
+      Map<String, String> claimed)
+      throws S3Exception {
+    this.request = request;
+    this.claimed = claimed;
     this.in = in;
     this.payloadHash =
         Objects.toString(
@@ -194,8 +198,7 @@ this.claimed = claimed;
       String name = checksum.getKey();
       String value = checksum.getValue().value();
       boolean isTrailer = name.equals(trailerName);
-      compare(
-          S3Code.BAD_DIGEST, name, isTrailer ? trailers.get(name) : claimed.get(name), value);
+      compare(S3Code.BAD_DIGEST, name, isTrailer ? trailers.get(name) : claimed.get(name), value);
       if (isTrailer) {
         trailer = name + ":" + value;
       }

@@ -239,7 +239,8 @@ final class ObjectHandler {
       throw new S3Exception(
               S3Code.NO_SUCH_VERSION,
               "only the current version is served, which is '" + current + "'")
-          .detail("Key", object.name().key()).detail("VersionId", wanted);
+          .detail("Key", object.name().key())
+          .detail("VersionId", wanted);
     }
   }
 

@@ -1,13 +1,13 @@
 package io.blockring.node.serve.s3;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpReply;
 import io.blockring.node.serve.http.RequestBody;
 import io.blockring.node.serve.http.RequestRunner;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;

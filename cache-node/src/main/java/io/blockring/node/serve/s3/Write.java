@@ -1,14 +1,13 @@
 package io.blockring.node.serve.s3;
 
-import java.util.function.Consumer;
-import io.blockring.client.read.OpenObject;
-import io.blockring.client.read.ReadException;
-import io.blockring.client.read.TrafficClass;
-import io.blockring.client.read.ReadScope;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.CacheOnWrite;
@@ -30,6 +29,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -136,7 +136,9 @@ final class Write {
     }
   }
 
-  private WriteResult send(CheckedBody body, byte[] document, Consumer<S3Relay.Response> onKeepAlive) throws S3Exception {
+  private WriteResult send(
+      CheckedBody body, byte[] document, Consumer<S3Relay.Response> onKeepAlive)
+      throws S3Exception {
     WriteMarks.Mark mark = mark();
     RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, spooled) : null;
     try {

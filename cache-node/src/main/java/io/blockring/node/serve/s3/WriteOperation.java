@@ -120,7 +120,8 @@ enum WriteOperation {
   static Map<String, String> headers(S3Request request) throws S3Exception {
     Map<String, String> headers = new TreeMap<>();
     for (S3Request.Parameter parameter : request.parameters()) {
-      if (parameter.name().matches("(?i)x-amz-(?!sdk-checksum-).*") && !isPlaceholder(parameter, request)) {
+      if (parameter.name().matches("(?i)x-amz-(?!sdk-checksum-).*")
+          && !isPlaceholder(parameter, request)) {
         add(parameter.name(), parameter.value(), headers);
       }
     }

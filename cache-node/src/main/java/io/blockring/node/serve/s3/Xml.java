@@ -13,7 +13,7 @@ import java.util.Locale;
  */
 final class Xml {
   static final String DECLARATION = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-static final String S3_NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
+  static final String S3_NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
 
   private static final DateTimeFormatter DATE =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)

@@ -1,12 +1,12 @@
 package io.blockring.node.serve.s3;
 
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class CheckedBodyTest {
@@ -25,7 +25,8 @@ class CheckedBodyTest {
     S3Request request =
         S3Request.parse("PUT", "/m/k", new Headers().add("Content-Length", "100").head(), "");
     CheckedBody body =
-        new CheckedBody(request, new TimedInput(byteEachSecond, () -> now.toNanos()), null, Map.of());
+        new CheckedBody(
+            request, new TimedInput(byteEachSecond, () -> now.toNanos()), null, Map.of());
 
     assertThat(body.next(25)).hasSize(25);
     now = now.plusMinutes(1);

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A bucket sends blanks while it completes an upload, and goes on only when the client has them. */
+/**
+ * A bucket sends blanks while it completes an upload, and goes on only when the client has them.
+ */
 @Timeout(180)
 class SlowCompletionTest {
   private static final String END = "";
@@ -29,8 +31,10 @@ class SlowCompletionTest {
   private final BlockingQueue<String> fromBucket = new LinkedBlockingQueue<>();
 
   @Test
-  void the_client_gets_each_keep_alive_and_then_one_document(@TempDir Path folder) throws Exception {
-    HttpServer bucket = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+  void the_client_gets_each_keep_alive_and_then_one_document(@TempDir Path folder)
+      throws Exception {
+    HttpServer bucket =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     bucket.setExecutor(Thread::startVirtualThread);
     bucket.createContext("/", this::answer);
     bucket.start();
@@ -45,7 +49,8 @@ class SlowCompletionTest {
                 "--volumes.data.origin.url=s3://bucket/prod",
                 "--volumes.data.origin.pathStyle=true",
                 "--volumes.data.origin.credentials.anonymous=true",
-                "--volumes.data.origin.endpoint=http://127.0.0.1:" + bucket.getAddress().getPort());
+                "--volumes.data.origin.endpoint=http://127.0.0.1:"
+                    + bucket.getAddress().getPort());
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       URI upload = URI.create("http://127.0.0.1:" + node.address.s3Port() + "/data/k?uploadId=u");
       String result = "CompleteMultipartUploadResult";
