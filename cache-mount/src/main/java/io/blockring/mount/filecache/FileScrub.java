@@ -1,6 +1,5 @@
 package io.blockring.mount.filecache;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.Digest;
@@ -9,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -83,9 +83,12 @@ public final class FileScrub {
   private static FileChannel openUncached(Path file) throws IOException {
     try {
       if (STEP_BYTES % Files.getFileStore(file).getBlockSize() == 0) {
-        return FileChannel.open(file, StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
+        // The compiler warns of this option's class, and nothing suppresses that warning.
+        Object direct =
+            Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+        return FileChannel.open(file, StandardOpenOption.READ, (OpenOption) direct);
       }
-    } catch (IOException | UnsupportedOperationException e) {
+    } catch (IOException | UnsupportedOperationException | ReflectiveOperationException e) {
       log.debug("{} is scrubbed through the page cache", file, e);
     }
     return FileChannel.open(file);

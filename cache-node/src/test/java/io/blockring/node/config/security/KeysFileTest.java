@@ -46,7 +46,9 @@ class KeysFileTest {
     ApiKey oncall = Objects.requireNonNull(keys.ofToken("a-secret-that-is-long-enough-3"));
     assertThat(oncall.mayChange()).isTrue();
     assertThat(oncall.mayRead("/anything/at/all")).isTrue();
-    assertThat(keys.ofToken("a-secret-that-is-long-enough-4")).isNull();
+    ApiKey metrics = Objects.requireNonNull(keys.ofToken("a-secret-that-is-long-enough-4"));
+    assertThat(metrics.mayGetBytes()).isFalse();
+    assertThat(keys.ofToken("a-secret-that-is-long-enough-5")).isNull();
     assertThat(keys.ofToken("")).isNull();
     assertThat(keys.ofAccessKeyId("")).isNull();
   }
@@ -66,6 +68,7 @@ class KeysFileTest {
               f: {tokn: hunter2}
               g: {token: "hunter4 hunter4 hunter4"}
               "h i": {token: hunter5-hunter5-hunter5}
+              j: {role: monitor, accessKeyId: J, secretAccessKey: hunter2-hunter2-hunter2}
             """);
     assertThat(told)
         .contains("keys.a.secretAccessKey: has 7 characters, at least 16")
@@ -73,11 +76,12 @@ class KeysFileTest {
         .contains("keys.d.token: key c has the same")
         .contains("keys.c.paths: they are for readers")
         .contains("keys.d.paths: 'm' is not /VOLUME")
-        .contains("'admin' is not one of [reader, writer, operator]")
+        .contains("'admin' is not one of [monitor, reader, writer, operator]")
         .contains("keys.e.accessKeyId: is not set, but secretAccessKey is")
         .contains("keys.yaml:8: keys.f.tokn is not a setting; the nearest is keys.f.token")
         .contains("'h i' is not 1 to 64 of")
         .contains("or a blank")
+        .contains("keys.j.accessKeyId: a monitor gets no bytes")
         .doesNotContain("hunter");
     assertThat(refused("keys: {}")).contains("there is none");
     assertThat(refused("keys: [hunter2]")).contains("takes keys").doesNotContain("hunter");

@@ -361,14 +361,14 @@ class S3WritesTest {
         Map.of("x-amz-checksum-crc32", "AAAAAA==", "x-amz-sdk-checksum-algorithm", "CRC32");
 
     assertThat(putPresigned(signed, content(8))).contains("<Code>BadDigest<", "<TraceId>");
-    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "prod/presigned"));
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "prod/signed"));
     assertThat(putPresigned(signed, content(9))).isEmpty();
     assertThat(putPresigned(byAnSdk, content(7))).isEmpty();
-    assertEverywhere("data", "presigned", content(7));
+    assertEverywhere("data", "signed", content(7));
   }
 
   private static String putPresigned(Map<String, String> query, byte[] body) throws Exception {
-    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + "/data/presigned");
+    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + "/data/signed");
     var request = SdkHttpRequest.builder().method(SdkHttpMethod.PUT).uri(uri);
     query.forEach(request::putRawQueryParameter);
     var signed =
