@@ -58,6 +58,7 @@ final class Ports {
    */
   MemberAddress open(AtomicBoolean isReady) throws StartException {
     LibraryLogs.limit();
+    node.closing((AutoCloseable) node.cluster::leave);
     int controlPort = openControl();
     int blockPort = openBlocks();
     S3Endpoint s3 = node.closing(s3());

@@ -15,6 +15,7 @@ import io.blockring.wire.v1.StateExchange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,7 @@ public final class Cluster implements AutoCloseable {
   private final Membership membership;
   private final Supplier<Collection<ControlAddress>> seeds;
   private final StateExchanger exchanger;
+  private final Probes probes;
   private final Presence presence;
   private final RingHistory rings;
   private final HeldRecords held;
@@ -68,7 +70,7 @@ public final class Cluster implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final PeriodicTask updates =
-      PeriodicTask.onPlatformThread("cluster", TICK, this::update).gatheringWakeUps(UPDATES_APART);
+      PeriodicTask.onPlatformThread("cluster", TICK, this::step).gatheringWakeUps(UPDATES_APART);
   private @Nullable LocalRecord ownRecord;
 
   /** The ring by which the cluster state says what is held here. The lock guards its file too. */
@@ -120,6 +122,7 @@ public final class Cluster implements AutoCloseable {
             courier,
             callDeadline,
             nanoTime);
+    this.probes = new Probes(exchanger::heardNanos, nanoTime);
     List<Member> members = observeMembers(nanoTime.getAsLong());
     this.held = new HeldRecords(clusterState, nodeId);
     this.rings = new RingHistory(nodeId, parameters, ringMembers(members), nanoTime.getAsLong());
@@ -153,12 +156,26 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
+  private void step() {
+    update();
+    probes.due().forEach(call -> Thread.ofVirtual().name("member-probe").start(() -> probe(call)));
+  }
+
+  private void probe(Probes.Call call) {
+    try {
+      exchanger.exchangeWith(List.of(call.address()));
+    } finally {
+      call.ended().run();
+    }
+  }
+
   /** Does one step of the background threads, for tests with a clock of their own. */
   void tick(boolean isExchanging) {
     update();
     if (isExchanging) {
       exchanger.exchangeNow();
     }
+    probes.due().forEach(this::probe);
   }
 
   /**
@@ -423,6 +440,14 @@ public final class Cluster implements AutoCloseable {
   private List<Member> observeMembers(long nowNanos) {
     SortedMap<String, MemberRecord> living = records.living();
     Set<String> present = membership.present();
+    Map<String, ControlAddress> unreported = new HashMap<>();
+    living.forEach(
+        (id, record) -> {
+          if (!present.contains(id) && !id.equals(nodeId)) {
+            unreported.put(id, MemberRecords.address(record).control());
+          }
+        });
+    probes.follow(present, unreported);
     List<Presence.Sighting> sightings = new ArrayList<>();
     living.forEach((id, record) -> sightings.add(sighting(id, record, present.contains(id))));
     presence.update(sightings, nowNanos);
@@ -436,6 +461,7 @@ public final class Cluster implements AutoCloseable {
         id,
         MemberRecords.ringWeight(record),
         isInGroup || id.equals(nodeId),
+        probes.isSilent(id),
         exchanger.heardNanos(id),
         isExcused(record),
         !record.getNotAwaited());
@@ -532,13 +558,20 @@ public final class Cluster implements AutoCloseable {
     return peers;
   }
 
-  /** Leaves the group; the record stays, because a stop is not a departure. */
-  @Override
-  public void close() {
+  /**
+   * Leaves the group and calls nobody any more, so that the others know at once that this node is
+   * away. Call it when the control port has closed. The record stays: a stop is not a departure.
+   */
+  public void leave() {
     // An interrupt could break the writing of a file.
     updates.stop();
     exchanger.close();
     membership.close();
+  }
+
+  @Override
+  public void close() {
+    leave();
     updates.awaitEnd(CLOSE_TIMEOUT); // The caller may remove the directory next.
     clusterState.close();
   }

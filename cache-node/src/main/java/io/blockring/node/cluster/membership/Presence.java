@@ -23,17 +23,16 @@ import org.jspecify.annotations.Nullable;
  * mass loss, the grace of the rest begins anew. See ADR 0033.
  */
 final class Presence {
-  /** A member that is not heard for this long is away. So a hang is noticed within 6 s. */
-  static final Duration SILENCE = Duration.ofMillis(5500);
 
   // Losses are noticed some seconds after they happen.
-  private static final long LOSS_WINDOW_NANOS = SILENCE.plusMinutes(1).toNanos();
+  private static final long LOSS_WINDOW_NANOS = Probes.SILENCE.plusMinutes(1).toNanos();
   private static final int LOSS_DIVISOR = 10;
 
   /**
    * What is known of a member now.
    *
    * @param isPresent whether the group has it (or it is this node)
+   * @param isSilent whether {@link Probes} has found that it does not answer
    * @param heardNanos the time of its last exchange, or null if it had none
    * @param isExcused whether it is in maintenance, and so never counts as gone
    * @param isAwaited whether it may be held, because no operator has given it up
@@ -42,6 +41,7 @@ final class Presence {
       String id,
       int weight,
       boolean isPresent,
+      boolean isSilent,
       @Nullable Long heardNanos,
       boolean isExcused,
       boolean isAwaited) {}
@@ -68,6 +68,7 @@ final class Presence {
     states.keySet().retainAll(sightings.stream().map(Sighting::id).collect(Collectors.toSet()));
     firstNanos.keySet().retainAll(states.keySet());
     releasedNanos.keySet().retainAll(states.keySet());
+    sightings.forEach(one -> firstNanos.putIfAbsent(one.id(), nowNanos));
     followMassLoss(sightings, nowNanos);
     boolean isHolding =
         isMassLoss(sightings, one -> lostTogether.contains(one.id()) && !one.isExcused());
@@ -83,7 +84,7 @@ final class Presence {
   }
 
   private Member.Liveness liveness(Sighting one, long nowNanos) {
-    if (isAlive(one, nowNanos)) {
+    if (!one.isSilent()) {
       return Member.Liveness.ALIVE;
     }
     // A record that came back through a third member gets a whole grace, as does a released one.
@@ -92,12 +93,8 @@ final class Presence {
     return isOverdue && !one.isExcused() ? Member.Liveness.GONE : Member.Liveness.AWAY;
   }
 
-  private boolean isAlive(Sighting one, long nowNanos) {
-    return nowNanos - heardNanos(one, nowNanos) < SILENCE.toNanos() || one.isPresent();
-  }
-
   private long firstNanos(Sighting one, long nowNanos) {
-    return firstNanos.computeIfAbsent(one.id(), _ -> nowNanos);
+    return firstNanos.getOrDefault(one.id(), nowNanos);
   }
 
   /** A member that was never heard counts as heard when its record came: others may see it. */
@@ -115,7 +112,7 @@ final class Presence {
     Set<String> missing = new HashSet<>();
     Set<String> recent = new HashSet<>();
     for (Sighting one : sightings) {
-      if (!isAlive(one, nowNanos)) {
+      if (one.isSilent()) {
         missing.add(one.id());
         State was = states.get(one.id());
         // The last update may be long ago, when this node was paused.

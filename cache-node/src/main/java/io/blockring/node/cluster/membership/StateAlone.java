@@ -5,9 +5,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A membership without a group, for networks that do not allow Hazelcast. Only the exchanges of the
- * cluster state show who is alive, so a member that dies is noticed after seconds instead of at
- * once.
+ * A membership without a group, for {@code cluster.port} 0. It reports nobody, so {@link Probes}
+ * calls every member. That suits small clusters only, and a death is noticed after 6 s.
  */
 public final class StateAlone implements Membership {
 

@@ -21,27 +21,29 @@ class PresenceTest {
   private final Presence presence = new Presence(GRACE);
 
   @Test
-  void group_or_exchange_makes_alive_and_silence_of_both_makes_away_then_gone() {
+  void a_silent_member_is_away_and_is_gone_a_grace_after_it_was_last_seen() {
     assertThat(state(0, present("a")).liveness()).isEqualTo(Liveness.ALIVE);
-    assertThat(state(20, heard("a", 15)).liveness()).isEqualTo(Liveness.ALIVE);
-    assertThat(state(22, heard("a", 15)).liveness()).isEqualTo(Liveness.AWAY);
-    assertThat(state(15 + 599, heard("a", 15)).liveness()).isEqualTo(Liveness.AWAY);
-    assertThat(state(15 + 600, heard("a", 15)).liveness()).isEqualTo(Liveness.GONE);
+    assertThat(
+            state(20, new Presence.Sighting("a", 1, false, false, at(15), false, true)).liveness())
+        .isEqualTo(Liveness.ALIVE);
+    assertThat(state(22, silentSince("a", 15)).liveness()).isEqualTo(Liveness.AWAY);
+    assertThat(state(15 + 599, silentSince("a", 15)).liveness()).isEqualTo(Liveness.AWAY);
+    assertThat(state(15 + 600, silentSince("a", 15)).liveness()).isEqualTo(Liveness.GONE);
     assertThat(state(1000, present("a")).liveness()).isEqualTo(Liveness.ALIVE);
   }
 
   @Test
-  void a_member_never_seen_has_six_seconds() {
-    assertThat(state(0, unseen("a")).liveness()).isEqualTo(Liveness.ALIVE);
-    assertThat(state(5, unseen("a")).liveness()).isEqualTo(Liveness.ALIVE);
-    assertThat(state(6, unseen("a")).liveness()).isEqualTo(Liveness.AWAY);
+  void the_grace_of_a_member_never_seen_begins_when_its_record_comes() {
+    assertThat(state(100, unseen("a")).liveness()).isEqualTo(Liveness.AWAY);
+    assertThat(state(699, unseen("a")).liveness()).isEqualTo(Liveness.AWAY);
+    assertThat(state(700, unseen("a")).liveness()).isEqualTo(Liveness.GONE);
   }
 
   @Test
   void maintenance_keeps_from_gone() {
     state(0, present("a"));
     assertThat(state(3000, excused("a")).liveness()).isEqualTo(Liveness.AWAY);
-    assertThat(state(3001, heard("a", 0)).liveness()).isEqualTo(Liveness.GONE);
+    assertThat(state(3001, silentSince("a", 0)).liveness()).isEqualTo(Liveness.GONE);
   }
 
   @ParameterizedTest
@@ -60,8 +62,8 @@ class PresenceTest {
 
   @Test
   void drained_nodes_and_those_in_maintenance_make_no_mass_loss_of_one_death() {
-    Presence.Sighting drained = new Presence.Sighting("c", 0, false, at(0), false, true);
-    update(10, List.of(heard("a", 0), excused("b"), drained, present("d")));
+    Presence.Sighting drained = new Presence.Sighting("c", 0, false, true, at(0), false, true);
+    update(10, List.of(silentSince("a", 0), excused("b"), drained, present("d")));
     assertThat(presence.of("a", at(10)).isHeld()).isFalse();
   }
 
@@ -100,15 +102,21 @@ class PresenceTest {
             i ->
                 i < 3
                     ? new Presence.Sighting(
-                        "n" + i, 1, false, wasHeard ? Long.valueOf(at(-60)) : null, false, i == 2)
+                        "n" + i,
+                        1,
+                        false,
+                        true,
+                        wasHeard ? Long.valueOf(at(-60)) : null,
+                        false,
+                        i == 2)
                     : present("n" + i))
         .toList();
   }
 
   @Test
   void maintenance_can_be_announced_for_who_is_away_or_gone_already() {
-    state(0, heard("a", 0));
-    assertThat(state(700, heard("a", 0)).liveness()).isEqualTo(Liveness.GONE);
+    state(0, silentSince("a", 0));
+    assertThat(state(700, silentSince("a", 0)).liveness()).isEqualTo(Liveness.GONE);
     assertThat(state(701, excused("a")).liveness()).isEqualTo(Liveness.AWAY);
   }
 
@@ -134,14 +142,16 @@ class PresenceTest {
             i ->
                 sightings.add(
                     i < lost
-                        ? new Presence.Sighting("n" + i, 1, false, at(-60), false, true)
+                        ? new Presence.Sighting("n" + i, 1, false, true, at(-60), false, true)
                         : present("n" + i)));
     update(second, sightings);
     return presence.of("n0", at(second));
   }
 
   private Presence.State state(int second, Presence.Sighting sighting) {
-    update(second, List.of(sighting, new Presence.Sighting("self", 100, true, null, false, true)));
+    update(
+        second,
+        List.of(sighting, new Presence.Sighting("self", 100, true, false, null, false, true)));
     return Objects.requireNonNull(presence.of("a", at(second)));
   }
 
@@ -150,19 +160,19 @@ class PresenceTest {
   }
 
   private static Presence.Sighting present(String id) {
-    return new Presence.Sighting(id, 1, true, null, false, true);
+    return new Presence.Sighting(id, 1, true, false, null, false, true);
   }
 
-  private static Presence.Sighting heard(String id, int second) {
-    return new Presence.Sighting(id, 1, false, at(second), false, true);
+  private static Presence.Sighting silentSince(String id, int second) {
+    return new Presence.Sighting(id, 1, false, true, at(second), false, true);
   }
 
   private static Presence.Sighting excused(String id) {
-    return new Presence.Sighting(id, 1, false, at(0), true, true);
+    return new Presence.Sighting(id, 1, false, true, at(0), true, true);
   }
 
   private static Presence.Sighting unseen(String id) {
-    return new Presence.Sighting(id, 1, false, null, false, true);
+    return new Presence.Sighting(id, 1, false, true, null, false, true);
   }
 
   private static long at(int second) {
