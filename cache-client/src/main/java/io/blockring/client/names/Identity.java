@@ -21,6 +21,11 @@ public record Identity(Kind kind, String value) {
   public enum Kind {
     VERSION_ID('v'),
     ETAG('e'),
+    /**
+     * The id that a node gave to the write, followed by the strong ETag. Two contents can have one
+     * MD5, and so one ETag (ADR 0055). A listing does not show the id.
+     */
+    WRITE('r'),
     /** Size, modification time and the weak ETag, if any. A bucket cannot be asked for it. */
     WEAK('w'),
     FILE('f');
@@ -44,6 +49,15 @@ public record Identity(Kind kind, String value) {
   /** Returns the identity that a strong ETag is; null for a weak or an empty one. */
   public static @Nullable Identity ofEtag(String etag) {
     return etag.startsWith("\"") ? new Identity(Kind.ETAG, etag) : null;
+  }
+
+  /**
+   * Returns the identity of an object with a strong ETag, which has its quotes.
+   *
+   * @param writeId empty when no node has written the object
+   */
+  public static Identity ofWrite(String writeId, String etag) {
+    return new Identity(writeId.isEmpty() ? Kind.ETAG : Kind.WRITE, writeId + etag);
   }
 
   /** Reads what {@link #toString} wrote. */

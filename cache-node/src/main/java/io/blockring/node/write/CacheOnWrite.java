@@ -4,6 +4,7 @@ import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
@@ -52,13 +53,21 @@ public final class CacheOnWrite implements AutoCloseable {
    *
    * @param etag from the bucket's answer, without quotes
    * @param versionId from the same answer; empty when it has none
+   * @param writeId the id that this write gave to the object; empty when it is unknown
    * @param bodies the spooled parts of the object, in order
    */
   public record Written(
-      VolumeInfo volume, String key, String etag, String versionId, List<UploadSpool.Body> bodies) {
+      VolumeInfo volume,
+      String key,
+      String etag,
+      String versionId,
+      String writeId,
+      List<UploadSpool.Body> bodies) {
 
-    boolean hasBytesOf(OpenObject current) {
+    boolean hasBytesOf(OpenObject current, Identity identity) {
       return !etag.isEmpty()
+          && (identity.kind() != Identity.Kind.WRITE
+              || identity.equals(Identity.ofWrite(writeId, current.etag())))
           && current.etag().equals("\"" + etag + "\"")
           && (current.versionId().isEmpty() || current.versionId().equals(versionId))
           && bodies.stream().allMatch(UploadSpool.Body::isWhole)
@@ -118,7 +127,8 @@ public final class CacheOnWrite implements AutoCloseable {
         throw new IOException("the object has no identity yet");
       }
       Deque<UploadSpool.Body> spooled =
-          new ArrayDeque<>(written.hasBytesOf(current) ? written.bodies : List.of());
+          new ArrayDeque<>(
+              written.hasBytesOf(current, version.identity()) ? written.bodies : List.of());
       for (int index = 0; index < version.blockCount(); index++) {
         BlockRange block = BlockRange.whole(version, index);
         boolean isNew = !spooled.isEmpty() && storeNext(block, spooled);

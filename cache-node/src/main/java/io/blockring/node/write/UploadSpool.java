@@ -44,6 +44,7 @@ public final class UploadSpool implements AutoCloseable {
   private static final long SPARE_BYTES = 1L << 30;
 
   private static final int MAX_PARTS = 20_000;
+  private static final int MAX_UPLOADS = 5_000;
   private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
   private static final Duration DISK_DEADLINE = Duration.ofSeconds(10);
 
@@ -64,6 +65,9 @@ public final class UploadSpool implements AutoCloseable {
           .scheduler(Scheduler.systemScheduler())
           .<Part, Body>evictionListener((_, body, _) -> Objects.requireNonNull(body).discard())
           .build();
+
+  private final Cache<Upload, String> writeIds =
+      Caffeine.newBuilder().maximumSize(MAX_UPLOADS).build();
 
   /**
    * Deletes what an earlier process left in the folder.
@@ -96,6 +100,16 @@ public final class UploadSpool implements AutoCloseable {
       body.discard();
     }
     return body;
+  }
+
+  /** Notes the id of the write that an upload's object will have. */
+  public void created(Upload upload, String writeId) {
+    writeIds.put(upload, writeId);
+  }
+
+  /** Returns what {@link #created} has noted; empty when the upload began elsewhere. */
+  public String writeId(Upload upload) {
+    return Objects.requireNonNullElse(writeIds.getIfPresent(upload), "");
   }
 
   /** Takes a body over until its upload ends. */

@@ -274,6 +274,7 @@ volumes:
 
     # What distinguishes two contents of a key: version-id, etag, or auto. Auto takes the version id, else the strong
     # ETag, else weak ETag, size and modification time once the object is 10 s old.
+    # With auto, a write through a node also gives the object an id in its metadata, which counts beside the ETag.
     # Files always use size and modification time.
     identity: auto
 

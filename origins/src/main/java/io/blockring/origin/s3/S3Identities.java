@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
@@ -19,6 +20,8 @@ import software.amazon.awssdk.utils.DateUtils;
 
 /** Takes identities from the headers of responses, as a volume's identity mode demands. */
 record S3Identities(IdentityMode mode) {
+  private static final Pattern WRITE_ID = Pattern.compile("[0-9a-f]{16}");
+
   /** Headers that describe an object and hold for any range of it, besides user metadata. */
   private static final Set<String> OBJECT_HEADERS =
       Set.of(
@@ -48,7 +51,7 @@ record S3Identities(IdentityMode mode) {
             ? null
             : new Identity(Identity.Kind.VERSION_ID, versionId);
     Identity byEtag =
-        etag.isEmpty() || etag.startsWith("W/") ? null : new Identity(Identity.Kind.ETAG, etag);
+        etag.isEmpty() || etag.startsWith("W/") ? null : Identity.ofWrite(writeId(response), etag);
     Identity identity =
         switch (mode) {
           case AUTO -> byVersion != null ? byVersion : byEtag;
@@ -66,8 +69,15 @@ record S3Identities(IdentityMode mode) {
     return new ObjectMetadata(identity, size, modified, etag, headers);
   }
 
+  /** Returns the id that a node gave to the object's write; empty when there is none. */
+  String writeId(SdkHttpResponse response) {
+    String id = header(response, S3Relay.WRITE_ID);
+    return mode == IdentityMode.AUTO && WRITE_ID.matcher(id).matches() ? id : "";
+  }
+
   private static boolean isObjectHeader(String name) {
-    return OBJECT_HEADERS.contains(name) || name.startsWith("x-amz-meta-");
+    return OBJECT_HEADERS.contains(name)
+        || (name.startsWith("x-amz-meta-") && !name.equals(S3Relay.WRITE_ID));
   }
 
   /** Returns the wanted headers of a response, by lower-case names. */

@@ -158,7 +158,15 @@ public final class S3Origin implements Origin {
           RangeCheck check = check(what, head);
           switch (identity.kind()) {
             case VERSION_ID -> check.requireIdentity(identity, head.versionId());
-            case ETAG -> check.requireIdentity(identity, S3Identities.quoted(head.eTag()));
+            case ETAG, WRITE -> {
+              String etag = S3Identities.quoted(head.eTag());
+              check.requireIdentity(new Identity(Identity.Kind.ETAG, etagOf(identity)), etag);
+              String writeId = identities.writeId(head.sdkHttpResponse());
+              if (!Identity.ofWrite(writeId, etag).equals(identity)) {
+                throw new OriginException(
+                    Kind.CHANGED, what + ": was written again with the ETag " + etag);
+              }
+            }
             case WEAK, FILE ->
                 requireWeak(what, identity, head.sdkHttpResponse(), check.objectSize());
           }
@@ -172,12 +180,17 @@ public final class S3Origin implements Origin {
         }
         request.versionId(identity.value());
       }
-      case ETAG -> request.ifMatch(identity.value());
+      case ETAG, WRITE -> request.ifMatch(etagOf(identity));
       case WEAK -> {} // If-Match takes no weak ETag; the answer is compared instead.
       case FILE -> throw new IllegalArgumentException(identity + " is not of a bucket");
     }
     Body body = get(new Question(what, true), request.build(), deadlineNanos, isAsked);
     return confirmed(Objects.requireNonNull(body), key, identity, deadlineNanos);
+  }
+
+  private static String etagOf(Identity identity) {
+    int start = identity.kind() == Identity.Kind.WRITE ? identity.value().indexOf('"') : 0;
+    return identity.value().substring(Math.max(0, start));
   }
 
   /**

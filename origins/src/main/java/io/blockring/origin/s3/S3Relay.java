@@ -9,8 +9,10 @@ import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -42,6 +44,10 @@ public final class S3Relay implements AutoCloseable {
   /** The header that has the SHA-256 of the body, or names its framing. */
   public static final String PAYLOAD_HASH = "x-amz-content-sha256";
 
+  /** The user metadata in which an object keeps the id of its write: see {@link #newWriteId}. */
+  public static final String WRITE_ID = "x-amz-meta-blockring-write";
+
+  private static final SecureRandom RANDOM = new SecureRandom();
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_ANSWER_BYTES = 4 << 20;
 
@@ -112,6 +118,11 @@ public final class S3Relay implements AutoCloseable {
             .toUri()
             .toString()
             .replaceFirst("/?$", "/");
+  }
+
+  /** Returns an id that tells a write from every other write of its key: 16 hex digits. */
+  public static String newWriteId() {
+    return HexFormat.of().toHexDigits(RANDOM.nextLong());
   }
 
   /**

@@ -12,6 +12,7 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLimits;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -191,6 +192,26 @@ class S3MetadataTest extends ScriptedBucketTests {
       assertFails(Kind.CHANGED, () -> readVersion(byEtag, "v1"), "identity: etag");
     }
     assertThat(bucket.requests()).isEmpty();
+  }
+
+  @Test
+  void a_range_of_another_write_with_the_same_etag_is_refused() throws Exception {
+    Map<String, String> headers = headers(0, 5000, 5000);
+    headers.put(S3Relay.WRITE_ID, "a".repeat(16));
+    bucket.then(answer(206, headers, slice(0, 5000)));
+
+    Identity own = Identity.ofWrite("a".repeat(16), ETAG);
+    try (Origin.Body body = origin.getRange("key", own, OBJECT.length, 0, 5000, in(60_000))) {
+      assertThat(body.metadata().identity()).isEqualTo(own);
+      assertThat(readDirect(body)).isEqualTo(slice(0, 5000));
+    }
+    assertThat(bucket.requests().getFirst().header("If-Match")).isEqualTo(ETAG);
+    for (Identity other : List.of(IDENTITY, Identity.ofWrite("b".repeat(16), ETAG))) {
+      assertFails(
+          Kind.CHANGED,
+          () -> origin.getRange("key", other, OBJECT.length, 0, 5000, in(60_000)),
+          "written again");
+    }
   }
 
   private Map<String, String> withVersion(String id) {

@@ -14,6 +14,7 @@ import io.blockring.node.write.CacheOnWrite;
 import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
+import io.blockring.origin.IdentityMode;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
 import io.blockring.wire.v1.WriteMark.Outcome;
@@ -57,6 +58,9 @@ final class Write {
   private final Map<String, String> query;
   private final Map<String, String> headers;
 
+  /** The id that the object gets as a part of its identity; empty when this write gives none. */
+  private final String writeId;
+
   /** The keys whose current version this write may change. */
   private final List<String> changed = new ArrayList<>();
 
@@ -97,6 +101,15 @@ final class Write {
     if (source != null) {
       headers.put(COPY_SOURCE, sourceInBucket(source));
     }
+    // A copy that keeps its source's metadata also keeps the id, which belongs to those bytes.
+    boolean keepsMetadata =
+        source != null && headers.getOrDefault("x-amz-metadata-directive", "COPY").equals("COPY");
+    boolean setsMetadata =
+        operation == WriteOperation.CREATE_UPLOAD
+            || (operation == WriteOperation.PUT_OBJECT && !keepsMetadata);
+    boolean hasId = setsMetadata && volume.settings().identity() == IdentityMode.AUTO;
+    this.writeId = hasId ? S3Relay.newWriteId() : "";
+    headers.compute(S3Relay.WRITE_ID, (_, _) -> hasId ? writeId : null);
   }
 
   /** Returns the headers with the body's checksums. Those of a completion describe the object. */
@@ -237,31 +250,32 @@ final class Write {
 
   private void cache(WriteResult answer, byte[] document) {
     switch (operation) {
-      case PUT_OBJECT -> cacheObject(answer, takeSpooled());
+      case PUT_OBJECT -> cacheObject(answer, writeId, takeSpooled());
+      case CREATE_UPLOAD -> {
+        String id = answer.document() == null ? "" : answer.document().textOf("UploadId");
+        writes.spool().created(new UploadSpool.Upload(upload().name(), id), writeId);
+      }
       case COMPLETE_UPLOAD ->
-          cacheObject(answer, writes.spool().end(upload(), parts(document, answer.etag())));
+          cacheObject(
+              answer,
+              writes.spool().writeId(upload()),
+              writes.spool().end(upload(), parts(document, answer.etag())));
       case UPLOAD_PART -> {
         var part =
             new UploadSpool.Part(upload(), request.parameterOr("partNumber", ""), answer.etag());
         takeSpooled().forEach(body -> writes.spool().keep(part, body));
       }
       case ABORT_UPLOAD -> writes.spool().end(upload(), List.of());
-      case CREATE_UPLOAD,
-          DELETE_OBJECT,
-          DELETE_OBJECTS,
-          LIST_PARTS,
-          LIST_UPLOADS,
-          PUT_TAGS,
-          DELETE_TAGS -> {}
+      case DELETE_OBJECT, DELETE_OBJECTS, LIST_PARTS, LIST_UPLOADS, PUT_TAGS, DELETE_TAGS -> {}
     }
   }
 
-  private void cacheObject(WriteResult answer, List<UploadSpool.Body> bodies) {
+  private void cacheObject(WriteResult answer, String id, List<UploadSpool.Body> bodies) {
     writes
         .cache()
         .keep(
             new CacheOnWrite.Written(
-                volume.info(), request.key(), answer.etag(), answer.versionId(), bodies));
+                volume.info(), request.key(), answer.etag(), answer.versionId(), id, bodies));
   }
 
   private List<UploadSpool.Body> takeSpooled() {

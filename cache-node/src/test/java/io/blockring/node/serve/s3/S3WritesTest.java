@@ -73,6 +73,15 @@ class S3WritesTest {
   private static final String SECRET = "secret-of-sixteen-characters";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Deque<AutoCloseable> OPEN = new ArrayDeque<>();
+
+  /** Two texts with one MD5, by Marc Stevens. */
+  private static final byte[][] COLLIDING = {
+    "TEXTCOLLBYfGiJUETHQ4hAcKSMd5zYpgqf1YRDhkmxHkhPWptrkoyz28wnI9V0aHeAuaKnak"
+        .getBytes(StandardCharsets.US_ASCII),
+    "TEXTCOLLBYfGiJUETHQ4hEcKSMd5zYpgqf1YRDhkmxHkhPWptrkoyz28wnI9V0aHeAuaKnak"
+        .getBytes(StandardCharsets.US_ASCII)
+  };
+
   private static BucketLine line;
   private static TestedNode first;
   private static TestedNode second;
@@ -171,6 +180,55 @@ class S3WritesTest {
     assertRefused("NoSuchKey", () -> get(two, "data", "copy"));
     assertThat(delete(one, key)).containsExactly(key);
     assertRefused("NoSuchKey", () -> get(two, "data", key));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"data", "kept"})
+  void other_bytes_with_the_same_etag_are_a_new_version(String volume) {
+    put(bucket, "bucket", (volume.equals("data") ? "prod/" : "kept/") + "md5", COLLIDING[0]);
+    assertEverywhere(volume, "md5", COLLIDING[0]);
+    String etag = one.headObject(h -> h.bucket(volume).key("md5")).eTag();
+    Map<String, String> forged = Map.of("blockring-write", "0".repeat(16));
+
+    for (int i = 1; i <= 3; i++) {
+      byte[] bytes = COLLIDING[i % 2];
+      one.putObject(
+          p -> p.bucket(volume).key("md5").metadata(forged), RequestBody.fromBytes(bytes));
+      assertEverywhere(volume, "md5", bytes);
+      var head = two.headObject(h -> h.bucket(volume).key("md5"));
+      assertThat(head.eTag()).isEqualTo(etag);
+      assertThat(head.metadata()).isEmpty();
+    }
+  }
+
+  @Test
+  void parts_and_copies_with_the_same_etag_are_new_versions_too() {
+    for (byte[] bytes : COLLIDING) {
+      String id = one.createMultipartUpload(c -> c.bucket("kept").key("md5-parts")).uploadId();
+      CompletedPart part = part(one, "md5-parts", id, 1, bytes);
+      one.completeMultipartUpload(
+          c -> c.bucket("kept").key("md5-parts").uploadId(id).multipartUpload(m -> m.parts(part)));
+      assertEverywhere("kept", "md5-parts", bytes);
+      copy(two, "kept", "md5-parts", "md5-copy");
+      assertEverywhere("data", "md5-copy", bytes);
+    }
+  }
+
+  @Test
+  void written_bytes_are_not_kept_for_another_write_with_their_etag() {
+    Map<String, String> ofAnotherNode = Map.of("blockring-write", "1".repeat(16));
+    line.passesAnswer =
+        request -> {
+          if (request.startsWith("PUT")) {
+            bucket.putObject(
+                p -> p.bucket("bucket").key("kept/md5-race").metadata(ofAnotherNode),
+                RequestBody.fromBytes(COLLIDING[1]));
+          }
+          return true;
+        };
+    put(one, "kept", "md5-race", COLLIDING[0]);
+
+    assertEverywhere("kept", "md5-race", COLLIDING[1]);
   }
 
   @Test
