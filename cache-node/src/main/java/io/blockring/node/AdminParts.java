@@ -1,5 +1,6 @@
 package io.blockring.node;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Namespace;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
@@ -38,8 +39,10 @@ import io.blockring.node.admin.why.ReadHistory;
 import io.blockring.node.admin.why.ReadSampler;
 import io.blockring.node.admin.why.ReadsHandler;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.NodeSettings;
+import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.DeclaredObject;
@@ -51,9 +54,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The parts that look at a node and its cluster: stats, meters, checks and the admin API. */
 final class AdminParts {
@@ -63,6 +68,7 @@ final class AdminParts {
   final ReadSampler sampler;
   final LocalStats stats;
   private final DeclaredObjects declared;
+  private final List<Supplier<@Nullable String>> shortages = new CopyOnWriteArrayList<>();
 
   AdminParts(NodeParts node) {
     this.node = node;
@@ -124,11 +130,28 @@ final class AdminParts {
                 Stream.of(
                         node.liveVolumes.problems(),
                         mounts.problems(),
+                        fullPools(),
                         OverBudget.problems(node.metadataCounters.overBudget()))
                     .flatMap(List::stream)
                     .toList());
     node.cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
     return problems;
+  }
+
+  /** Shows the pools of a port in metrics, and in status who holds a full one. */
+  void watch(ConnectionLimit connections, List<Permits> pools) {
+    shortages.add(connections::shortage);
+    for (Permits pool : pools) {
+      shortages.add(pool::shortage);
+      EdgeMeters.bindPool(node.metrics, pool);
+    }
+  }
+
+  private List<Problem> fullPools() {
+    return shortages.stream()
+        .flatMap(shortage -> Stream.ofNullable(shortage.get()))
+        .map(message -> Problems.degraded("pool_full", node.nodeId, message))
+        .toList();
   }
 
   private void bindMeters(Metrics metrics) {

@@ -92,12 +92,14 @@ final class Ports {
       new MountService(admin.mounts::add),
       new DoctorService(admin.checks()::examine)
     };
-    node.control.answerSelf(services);
+
     ControlServer.Limits limits = ControlServer.Limits.of(settings.limits().connections());
     ControlServer server =
         node.closing(
             new ControlServer(
                 host, settings.ports().control(), node.security.admission(), limits, services));
+    node.control.answerSelf(server.pooled(services));
+    admin.watch(server.connectionLimit(), server.pools());
     health.watch("control", server.eventLoops());
     admin.sampler.watch(names::traces);
     ClusterMeters.bindControl(node.metrics, server);
@@ -119,6 +121,7 @@ final class Ports {
                 node.blocks,
                 () -> node.cluster.view().ring().fingerprint(),
                 _ -> node.cluster.mergeSoon()));
+    admin.watch(port.connectionLimit(), List.of());
     health.watch("block", port.eventLoops());
     admin.sampler.watch(port::traces);
     PeerMeters.bindPort(node.metrics, port.counters());
@@ -144,6 +147,7 @@ final class Ports {
 
   private int openS3(S3Endpoint endpoint) throws StartException {
     EdgeMeters.bindS3(node.metrics, endpoint.counters());
+    admin.watch(endpoint.connectionLimit(), endpoint.pools());
     try {
       int port = endpoint.listen(host, settings.ports().s3());
       health.watch("S3", endpoint.eventLoops());
@@ -161,7 +165,7 @@ final class Ports {
     AdminServer server =
         node.closing(
             new AdminServer(host, port, node.security.tls(), access, routes, node.metrics::scrape));
-    EdgeMeters.bindAdmin(node.metrics, server.limits());
+    admin.watch(server.connectionLimit(), server.pools());
     try {
       health.start();
       return server.start(health);

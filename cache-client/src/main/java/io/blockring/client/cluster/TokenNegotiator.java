@@ -22,6 +22,9 @@ public final class TokenNegotiator implements InternalProtocolNegotiator.Protoco
   /** The role of the other end of a connection; absent when it has proved none. */
   public static final Attributes.Key<Role> ROLE = Attributes.Key.create("io.blockring.role");
 
+  /** The {@link TokenHandshake#name} of the other end; present when {@link #ROLE} is. */
+  public static final Attributes.Key<String> NAME = Attributes.Key.create("io.blockring.name");
+
   private final BiFunction<InetSocketAddress, InetSocketAddress, TokenHandshake> handshakes;
 
   /**
@@ -57,17 +60,18 @@ public final class TokenNegotiator implements InternalProtocolNegotiator.Protoco
           handshakes.apply(
               (InetSocketAddress) context.channel().localAddress(),
               (InetSocketAddress) context.channel().remoteAddress());
-      ChannelHandler handler = new TokenHandshakeHandler(handshake, role -> end(context, role));
+      ChannelHandler handler =
+          new TokenHandshakeHandler(handshake, role -> end(context, role, handshake.name()));
       context.pipeline().addBefore(context.name(), null, handler);
     }
 
-    private void end(ChannelHandlerContext context, @Nullable Role role) {
+    private void end(ChannelHandlerContext context, @Nullable Role role, String name) {
       if (role != null) {
         ProtocolNegotiationEvent event = getProtocolNegotiationEvent();
         Attributes known = InternalProtocolNegotiationEvent.getAttributes(event);
         replaceProtocolNegotiationEvent(
             InternalProtocolNegotiationEvent.withAttributes(
-                event, known.toBuilder().set(ROLE, role).build()));
+                event, known.toBuilder().set(ROLE, role).set(NAME, name).build()));
       }
       fireProtocolNegotiationEvent(context);
     }

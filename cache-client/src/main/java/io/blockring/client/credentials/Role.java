@@ -2,6 +2,8 @@ package io.blockring.client.credentials;
 
 import java.security.cert.X509Certificate;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -16,6 +18,8 @@ public enum Role {
   /** A mount or an application: reads every volume, and is never asked for anything. */
   READER;
 
+  private static final Pattern COMMON_NAME = Pattern.compile("(?:^|,)CN=([^,]+)");
+
   /** The name in tokens, certificates and options. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
@@ -27,6 +31,17 @@ public enum Role {
       return of((X509Certificate) session.getPeerCertificates()[0]);
     } catch (SSLPeerUnverifiedException e) {
       return null;
+    }
+  }
+
+  /** The common name in the certificate of the other end, or else its whole subject. */
+  public static String nameOf(SSLSession session) {
+    try {
+      String subject = session.getPeerPrincipal().getName();
+      Matcher common = COMMON_NAME.matcher(subject);
+      return common.find() ? common.group(1) : subject;
+    } catch (SSLPeerUnverifiedException e) {
+      return "";
     }
   }
 

@@ -41,6 +41,7 @@ public final class TokenGate {
     private @Nullable PeerToken token;
     private String transcript = "";
     private @Nullable Role role;
+    private String name = Role.MEMBER.label();
 
     Accepted(InetSocketAddress local, InetSocketAddress caller) {
       this.local = local;
@@ -108,7 +109,13 @@ public final class TokenGate {
       if (Instant.now().isAfter(expiry)) {
         throw refusal("the token of " + reader.group(1) + " expired at " + expiry);
       }
+      name = reader.group(1);
       return Role.READER;
+    }
+
+    @Override
+    public String name() {
+      return name;
     }
 
     private IOException refusal(String reason) {

@@ -38,6 +38,11 @@ public interface TokenHandshake {
   /** The role of the other end; null until the handshake is complete. */
   @Nullable Role role();
 
+  /** The name in the token of a reader at the other end, or else {@code member}. */
+  default String name() {
+    return Role.MEMBER.label();
+  }
+
   /** The caller's side. {@link TokenGate} has the node's side. */
   final class Caller implements TokenHandshake {
     private final PeerToken token;

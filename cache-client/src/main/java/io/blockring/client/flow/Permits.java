@@ -1,54 +1,417 @@
 package io.blockring.client.flow;
 
-import java.util.concurrent.Semaphore;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Limits how many calls run at once, and counts for metrics how many it has refused. Safe for many
- * threads.
+ * A pool that bounds what runs at once, and shares it among credentials and addresses. Safe for
+ * many threads. See ADR 0054.
+ *
+ * <ul>
+ *   <li>A holder may have 7 times what is still free, and a credential or an address 15 times. So a
+ *       lone holder gets 7/8 of the pool, and a newcomer finds room at once. These are the dynamic
+ *       thresholds of Choudhury and Hahne, IEEE/ACM Transactions on Networking 6(2), 1998.
+ *   <li>Other callers wait. The credential that has least goes first, and within it the address
+ *       that has least. The callers of one holder keep their order.
+ *   <li>A permit that is {@linkplain Permit#stalled stalled} goes to a waiting holder that has
+ *       less.
+ *   <li>At most {@link #MAX_WAITING} callers wait. One more ends the newest wait of the holder with
+ *       the longest queue.
+ * </ul>
  */
 public final class Permits {
-  private final int limit;
-  private final Semaphore free;
-  private final LongAdder refused = new LongAdder();
+  public static final int MAX_WAITING = 4096;
 
-  public Permits(int limit) {
-    this.limit = limit;
-    this.free = new Semaphore(limit);
-  }
+  private static final Logger LOG = LoggerFactory.getLogger(Permits.class);
+  private static final long HOLDER_FACTOR = 7;
+  private static final long GROUP_FACTOR = 15;
 
-  /** Takes a permit if one is free. The caller must then {@link #release} it. */
-  public boolean tryAcquire() {
-    return counted(free.tryAcquire());
-  }
+  /** A shorter wait is no shortage. */
+  private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Takes a permit, and waits for one until the timeout if none is free. */
-  public boolean tryAcquire(long timeoutNanos) throws InterruptedException {
-    return counted(free.tryAcquire() || free.tryAcquire(timeoutNanos, TimeUnit.NANOSECONDS));
-  }
+  /** A shortage is reported for this long after it has cost a caller its turn. */
+  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private boolean counted(boolean isAcquired) {
-    if (!isAcquired) {
-      refused.increment();
+  /**
+   * Who asks for a permit.
+   *
+   * @param credential the name of a key, a token or a certificate; never a secret
+   */
+  public record Holder(String credential, String address) {
+    @Override
+    public String toString() {
+      return credential + " at " + address;
     }
-    return isAcquired;
   }
 
-  public void release() {
-    free.release();
+  /**
+   * The figures of a pool.
+   *
+   * @param waiting callers that wait now
+   * @param refused callers whose wait ended without a permit, so far
+   * @param evicted stalled permits that were taken away, so far
+   */
+  public record Stats(int inUse, int waiting, long refused, long evicted) {}
+
+  private final String name;
+  private final int limit;
+  private final LongSupplier nanoClock;
+  private final OncePerMinute warnings;
+
+  @GuardedBy("this")
+  private final Map<Holder, Integer> byHolder = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Map<String, Integer> byCredential = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Map<String, Integer> byAddress = new HashMap<>();
+
+  /** The holder that was served longest ago comes first. No queue is empty. */
+  @GuardedBy("this")
+  private final SequencedMap<Holder, SequencedSet<Permit>> queues = new LinkedHashMap<>();
+
+  /** The stalled permits of each holder, oldest first, with what ends their work. */
+  @GuardedBy("this")
+  private final Map<Holder, SequencedMap<Permit, Runnable>> stalls = new HashMap<>();
+
+  @GuardedBy("this")
+  private int inUse;
+
+  @GuardedBy("this")
+  private int waiting;
+
+  @GuardedBy("this")
+  private long refused;
+
+  @GuardedBy("this")
+  private long evicted;
+
+  @GuardedBy("this")
+  private @Nullable String lastShortage;
+
+  @GuardedBy("this")
+  private long lastShortageNanos;
+
+  /**
+   * @param name of the pool in metrics and messages
+   */
+  public Permits(String name, int limit) {
+    this(name, limit, System::nanoTime);
+  }
+
+  Permits(String name, int limit, LongSupplier nanoClock) {
+    this.name = name;
+    this.limit = limit;
+    this.nanoClock = nanoClock;
+    this.warnings = new OncePerMinute(nanoClock);
+  }
+
+  /**
+   * Asks for a part of the pool, and does not wait. The caller closes the permit in any case.
+   *
+   * @param amount at most 7/8 of the limit; 0 is granted at once
+   */
+  public synchronized Permit request(Holder holder, int amount) {
+    Permit permit = new Permit(holder, amount, nanoClock.getAsLong());
+    if (amount == 0 || (!queues.containsKey(holder) && fits(permit))) {
+      grant(permit);
+      return permit;
+    }
+    queues.computeIfAbsent(holder, first -> new LinkedHashSet<>()).add(permit);
+    waiting++;
+    serveQueues();
+    if (waiting > MAX_WAITING) {
+      Collections.max(queues.values(), Comparator.comparingInt(SequencedSet::size))
+          .getLast()
+          .close();
+    }
+    return permit;
+  }
+
+  /**
+   * Waits for a part of the pool.
+   *
+   * @throws TimeoutException with {@link #refusal}, when the caller's turn did not come in time
+   */
+  public Permit acquire(Holder holder, int amount, Duration timeout)
+      throws InterruptedException, TimeoutException {
+    Permit permit = request(holder, amount);
+    try {
+      if (!permit.await(timeout)) {
+        throw new TimeoutException(
+            refusal() + ", and no turn came in " + timeout.toMillis() + " ms");
+      }
+      return permit;
+    } catch (InterruptedException | TimeoutException e) {
+      permit.close();
+      throw e;
+    }
+  }
+
+  /** Returns what a refused caller is told. It names no other holder. */
+  public String refusal() {
+    return "the pool " + name + " of this node is full at its limit of " + limit;
+  }
+
+  public String name() {
+    return name;
   }
 
   public int limit() {
     return limit;
   }
 
-  public int inUse() {
-    return limit - free.availablePermits();
+  public synchronized Stats stats() {
+    return new Stats(inUse, waiting, refused, evicted);
   }
 
-  /** Returns how many callers have got no permit so far. */
-  public long refused() {
-    return refused.sum();
+  /**
+   * Names who holds the most, while a caller has waited for a second, and for 10 s after such a
+   * caller gave up or a permit was taken away. Returns null at other times.
+   */
+  public synchronized @Nullable String shortage() {
+    if (queues.values().stream().anyMatch(queue -> queue.getFirst().hasWaitedLong())) {
+      return describe();
+    }
+    return nanoClock.getAsLong() - lastShortageNanos < RECENT_NANOS ? lastShortage : null;
+  }
+
+  @GuardedBy("this")
+  private String describe() {
+    Holder most = byHolder.keySet().stream().max(this::compareShares).orElse(null);
+    return most == null
+        ? "the pool " + name + " is too small for a request"
+        : "the pool %s is full: %s holds %d of %d (%d with this credential), and %d wait"
+            .formatted(name, most, held(most), limit, byCredential.get(most.credential()), waiting);
+  }
+
+  @GuardedBy("this")
+  private void noteShortage() {
+    long now = nanoClock.getAsLong();
+    if (lastShortage == null || now - lastShortageNanos >= LONG_WAIT_NANOS) {
+      lastShortage = describe();
+      lastShortageNanos = now;
+      if (warnings.isDue()) {
+        LOG.warn("{}", lastShortage);
+      }
+    }
+  }
+
+  @GuardedBy("this")
+  private int held(Holder holder) {
+    return byHolder.getOrDefault(holder, 0);
+  }
+
+  @GuardedBy("this")
+  private int heldByCredential(Holder holder) {
+    return byCredential.getOrDefault(holder.credential(), 0);
+  }
+
+  private synchronized int compareShares(Holder one, Holder other) {
+    int credentials = heldByCredential(one) - heldByCredential(other);
+    return credentials != 0 ? credentials : held(one) - held(other);
+  }
+
+  @GuardedBy("this")
+  private boolean fits(Permit permit) {
+    long free = limit - inUse - permit.amount + 1L; // The last unit of the permit counts as free.
+    int group =
+        Math.max(
+            heldByCredential(permit.holder), byAddress.getOrDefault(permit.holder.address(), 0));
+    return held(permit.holder) + permit.amount <= HOLDER_FACTOR * free
+        && group + permit.amount <= GROUP_FACTOR * free;
+  }
+
+  /** Grants what fits, and makes room at the cost of stalled permits. */
+  @GuardedBy("this")
+  private void serveQueues() {
+    while (!queues.isEmpty()) {
+      Permit next = neediest(true);
+      if (next != null) {
+        dequeue(next);
+        grant(next);
+      } else if (!evictFor(neediest(false))) {
+        return;
+      }
+    }
+  }
+
+  /** Returns the first waiting permit of the holder that has least. */
+  @GuardedBy("this")
+  private @Nullable Permit neediest(boolean mustFit) {
+    Permit best = null;
+    for (SequencedSet<Permit> queue : queues.values()) {
+      Permit first = queue.getFirst();
+      if ((!mustFit || fits(first))
+          && (best == null || compareShares(first.holder, best.holder) < 0)) {
+        best = first;
+      }
+    }
+    return best;
+  }
+
+  /** Takes one stalled permit from a holder that has more than the waiting one would have. */
+  @GuardedBy("this")
+  private boolean evictFor(@Nullable Permit needy) {
+    if (needy == null || stalls.isEmpty()) {
+      return false;
+    }
+    Holder most = Collections.max(stalls.keySet(), this::compareShares);
+    int lead =
+        most.credential().equals(needy.holder.credential())
+            ? held(most) - held(needy.holder)
+            : heldByCredential(most) - heldByCredential(needy.holder);
+    if (lead <= needy.amount) {
+      return false;
+    }
+    noteShortage();
+    evicted++;
+    Map.Entry<Permit, Runnable> oldest = Objects.requireNonNull(stalls.get(most)).firstEntry();
+    release(oldest.getKey());
+    oldest.getValue().run();
+    return true;
+  }
+
+  @GuardedBy("this")
+  private void dequeue(Permit permit) {
+    SequencedSet<Permit> queue = Objects.requireNonNull(queues.remove(permit.holder));
+    queue.remove(permit);
+    waiting--;
+    if (!queue.isEmpty()) {
+      queues.put(permit.holder, queue);
+    }
+  }
+
+  @GuardedBy("this")
+  private void grant(Permit permit) {
+    permit.isHeld = true;
+    count(permit.holder, permit.amount);
+    permit.turn.complete(true);
+  }
+
+  @GuardedBy("this")
+  private void release(Permit permit) {
+    permit.resumed();
+    permit.isHeld = false;
+    count(permit.holder, -permit.amount);
+  }
+
+  @GuardedBy("this")
+  private void count(Holder holder, int amount) {
+    inUse += amount;
+    add(byHolder, holder, amount);
+    add(byCredential, holder.credential(), amount);
+    add(byAddress, holder.address(), amount);
+  }
+
+  private static <K> void add(Map<K, Integer> sums, K key, int amount) {
+    sums.merge(key, amount, Integer::sum);
+    sums.remove(key, 0);
+  }
+
+  /** A place in the queue, and then a part of the pool. Closing it twice is harmless. */
+  public final class Permit implements AutoCloseable {
+    private final Holder holder;
+    private final int amount;
+    private final long askedNanos;
+    private final CompletableFuture<Boolean> turn = new CompletableFuture<>();
+    private boolean isHeld; // The pool's lock guards it.
+
+    private Permit(Holder holder, int amount, long askedNanos) {
+      this.holder = holder;
+      this.amount = amount;
+      this.askedNanos = askedNanos;
+    }
+
+    /** Whether the permit is neither granted nor refused yet. */
+    public boolean isWaiting() {
+      return !turn.isDone();
+    }
+
+    /** Whether the caller's turn has come. */
+    public boolean isGranted() {
+      return turn.getNow(false);
+    }
+
+    /** Waits until the permit is granted or refused, and returns {@link #isGranted}. */
+    public boolean await(Duration timeout) throws InterruptedException {
+      try {
+        return turn.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (TimeoutException | ExecutionException e) {
+        return false;
+      }
+    }
+
+    /** Runs the step when the permit is granted or refused. It must neither block nor call here. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The turn never fails.
+    public void afterWait(Runnable step) {
+      turn.thenRun(step);
+    }
+
+    /**
+     * Notes that the work waits for its own client, so that the pool may take the permit away.
+     *
+     * @param evict ends the work after that. It must neither block nor call here
+     */
+    public void stalled(Runnable evict) {
+      synchronized (Permits.this) {
+        if (isHeld
+            && amount > 0
+            && stalls.computeIfAbsent(holder, first -> new LinkedHashMap<>()).put(this, evict)
+                == null) {
+          serveQueues();
+        }
+      }
+    }
+
+    /** Notes that the client goes on. */
+    public void resumed() {
+      synchronized (Permits.this) {
+        Map<Permit, Runnable> own = stalls.get(holder);
+        if (own != null && own.remove(this) != null && own.isEmpty()) {
+          stalls.remove(holder);
+        }
+      }
+    }
+
+    private boolean hasWaitedLong() {
+      return nanoClock.getAsLong() - askedNanos >= LONG_WAIT_NANOS;
+    }
+
+    /** Releases the permit, or ends its wait. */
+    @Override
+    public void close() {
+      synchronized (Permits.this) {
+        if (isHeld) {
+          release(this);
+        } else if (isWaiting()) {
+          if (hasWaitedLong() || waiting > MAX_WAITING) {
+            noteShortage();
+          }
+          dequeue(this);
+          refused++;
+          turn.complete(false);
+        }
+        serveQueues();
+      }
+    }
   }
 }

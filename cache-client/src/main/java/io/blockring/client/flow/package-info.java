@@ -5,7 +5,8 @@
  * <ul>
  *   <li>{@link Retry} asks again after a failure, with the pauses of a {@link Backoff}. A {@link
  *       RetryBudget} bounds the retries of many callers together.
- *   <li>{@link TokenBucket} limits a rate, and {@link Permits} the calls that run at once.
+ *   <li>{@link TokenBucket} limits a rate, and {@link Permits} the calls that run at once, in fair
+ *       shares.
  *   <li>{@link Breaker} leaves something alone that fails, and probes it now and then.
  *   <li>{@link PeriodicTask} repeats work on a thread of its own.
  *   <li>{@link WorkerPool} runs tasks on a few threads, behind a bounded queue.

@@ -1,12 +1,13 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ final class PeerConnections {
   private final PeerNames names;
   final Watchdog watchdog;
   private final PeerCounters counters;
-  private final Permits permits;
+  private final Semaphore permits;
   private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
   private final ConcurrentLinkedDeque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
   private volatile long heardNanos = System.nanoTime();
@@ -38,7 +39,7 @@ final class PeerConnections {
     this.names = names;
     this.watchdog = watchdog;
     this.counters = counters;
-    this.permits = new Permits(settings.connectionsPerPeer());
+    this.permits = new Semaphore(settings.connectionsPerPeer());
   }
 
   /**
@@ -50,12 +51,12 @@ final class PeerConnections {
     long timeout =
         Math.min(settings.queueing().toNanos(), scope.deadlineNanos() - System.nanoTime());
     try {
-      if (permits.tryAcquire(timeout)) {
+      if (permits.tryAcquire() || permits.tryAcquire(timeout, TimeUnit.NANOSECONDS)) {
         return null;
       }
       counters.shed.increment();
       return new Answer.Busy(
-          "all " + permits.limit() + " connections to " + peer + " are in use",
+          "all " + settings.connectionsPerPeer() + " connections to " + peer + " are in use",
           settings.queueing());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -65,7 +66,7 @@ final class PeerConnections {
 
   /** Returns the number of reads that use a connection now. */
   int inUse() {
-    return permits.inUse();
+    return settings.connectionsPerPeer() - permits.availablePermits();
   }
 
   void leave() {

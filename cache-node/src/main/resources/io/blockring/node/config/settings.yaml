@@ -172,7 +172,7 @@ limits:
   # The JVM's own threads (collector, compilers) follow -XX:ActiveProcessorCount.
   cpu: 0                        # at least 0
 
-  # Connections of the block port, and again of the control port. A full port shares them equally among addresses.
+  # Connections of the block port, and again of the control port. Members can always have half of a full port.
   connections: 4096             # at least 1
 
   # What this node's pages of the metadata cache may take of the disk with node.stateDir. A name takes about 80 bytes on

@@ -52,6 +52,7 @@ final class AdminExchange {
   private final String traceId = ReadScope.newTraceId();
   private final Buffer body = Buffer.buffer();
   private boolean isAnswered;
+  private Permits.@Nullable Permit permit;
   private @Nullable Thread handlerThread;
 
   /** Call it on the request's event loop. */
@@ -64,12 +65,12 @@ final class AdminExchange {
   }
 
   /**
-   * Finds the route and the caller's key, reads the body, takes a place among the requests of the
+   * Finds the route and the caller's key, reads the body, waits for a turn in the pool of the
    * route's kind, starts the handler.
    */
   void begin(
       List<Route> routes,
-      Map<String, Permits> limits,
+      Map<RequestKind, Permits> pools,
       ConnectionLimit connections,
       ReadHealth health) {
     if (HttpServers.isBackedUp(request.connection())) {
@@ -89,14 +90,14 @@ final class AdminExchange {
       ApiKey asker = access.admit(request, found.route);
       if (access.needsLogin(request, found.route)
           && found.route.kind() != RequestKind.PROBES
-          && !HttpServers.admit(request.connection(), connections)) {
+          && !HttpServers.admit(request.connection(), connections, asker.name())) {
         throw new OperationException(OperationException.Kind.BUSY, connections.refusal());
       }
       Duration deadline = deadline();
       long deadlineNanos = System.nanoTime() + deadline.toNanos();
-      Permits limit = Objects.requireNonNull(limits.get(found.route.kind().label));
-      guard(deadline);
-      readBody(() -> run(found, asker, limit, deadlineNanos));
+      Permits pool = Objects.requireNonNull(pools.get(found.route.kind()));
+      guard(deadline, pool);
+      readBody(() -> run(found, asker, pool, deadlineNanos));
     } catch (OperationException e) {
       send(Reply.error(e, traceId));
     }
@@ -170,15 +171,17 @@ final class AdminExchange {
   }
 
   /** Answers and interrupts when the handler does not come to an end by itself. */
-  private void guard(Duration deadline) {
+  private void guard(Duration deadline, Permits pool) {
     long timer =
         vertx.setTimer(
             deadline.toMillis(),
             fired -> {
               OperationException late =
-                  new OperationException(
-                      OperationException.Kind.DEADLINE,
-                      "no answer within the deadline of " + deadline.toMillis() + " ms");
+                  permit != null && handlerThread == null
+                      ? new OperationException(OperationException.Kind.BUSY, pool.refusal())
+                      : new OperationException(
+                          OperationException.Kind.DEADLINE,
+                          "no answer within the deadline of " + deadline.toMillis() + " ms");
               if (send(Reply.error(late, traceId))) {
                 interruptHandler();
               }
@@ -190,6 +193,8 @@ final class AdminExchange {
   private void interruptHandler() {
     if (handlerThread != null) {
       handlerThread.interrupt();
+    } else if (permit != null) {
+      permit.close();
     }
   }
 
@@ -216,7 +221,7 @@ final class AdminExchange {
         });
   }
 
-  private void run(Found found, ApiKey asker, Permits limit, long deadlineNanos) {
+  private void run(Found found, ApiKey asker, Permits pool, long deadlineNanos) {
 
     Call call =
         new Call(
@@ -232,12 +237,18 @@ final class AdminExchange {
       send(Objects.requireNonNull(replyOf(found.route, call)));
       return;
     }
-    if (!limit.tryAcquire()) {
-      String why =
-          "too many requests under way in %s: the limit is %d"
-              .formatted(found.route.kind().label, limit.limit());
-      OperationException e = new OperationException(OperationException.Kind.BUSY, why);
-      send(Reply.error(e, traceId));
+    Permits.Permit turn =
+        pool.request(new Permits.Holder(asker.name(), request.remoteAddress().hostAddress()), 1);
+    permit = turn;
+    turn.afterWait(() -> eventLoop.runOnContext(now -> start(found, call, turn)));
+  }
+
+  /**
+   * The port has fewer connections than a pool's queue has room, so only this class ends a wait.
+   */
+  private void start(Found found, Call call, Permits.Permit turn) {
+    if (isAnswered || response.closed()) {
+      turn.close();
       return;
     }
     // The signature of an event is not checked yet, so a stranger could fill the log here.
@@ -246,7 +257,7 @@ final class AdminExchange {
           "{} {} by {} from {}, trace {}",
           request.method(),
           request.path(),
-          asker.name(),
+          call.asker().name(),
           request.remoteAddress().hostAddress(),
           traceId);
     }
@@ -254,18 +265,16 @@ final class AdminExchange {
     // carriers.
     boolean isRead = found.route.kind() == RequestKind.OBJECTS;
     Thread.Builder threads = isRead ? Thread.ofVirtual() : Thread.ofPlatform().daemon();
-    handlerThread = threads.name("admin-request").start(() -> answer(found.route, limit, call));
+    handlerThread = threads.name("admin-request").start(() -> answer(found.route, turn, call));
   }
 
-  /** Runs on the handler's thread, which has a place within the limit. */
-  private void answer(Route route, Permits limit, Call call) {
-    try {
+  /** Runs on the handler's thread. */
+  private void answer(Route route, Permits.Permit turn, Call call) {
+    try (turn) {
       Reply reply = replyOf(route, call);
       if (reply != null) {
         eventLoop.runOnContext(now -> send(reply));
       }
-    } finally {
-      limit.release();
     }
   }
 
@@ -347,6 +356,16 @@ final class AdminExchange {
     boolean isFirst = !isAnswered && !response.ended() && !response.closed();
     isAnswered = true;
     return isFirst;
+  }
+
+  /** Tells the pool, on the handler's thread, whether the request waits for its own client. */
+  void noteClient(boolean isSlow) {
+    Permits.Permit held = Objects.requireNonNull(permit);
+    if (isSlow) {
+      held.stalled(() -> HttpServers.reset(request.connection()));
+    } else {
+      held.resumed();
+    }
   }
 
   HttpServerResponse response() {

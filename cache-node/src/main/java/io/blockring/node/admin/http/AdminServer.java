@@ -11,8 +11,7 @@ import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +35,7 @@ public final class AdminServer implements AutoCloseable {
   private final AdminAccess access;
   private final String host;
   private final int port;
-  private final Map<String, Permits> limits = new LinkedHashMap<>();
+  private final Map<RequestKind, Permits> pools = new EnumMap<>(RequestKind.class);
   private final List<Route> routes;
   private final ConnectionLimit connections =
       new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
@@ -70,7 +69,7 @@ public final class AdminServer implements AutoCloseable {
                 new Reply.Text(
                     200, "text/plain; version=0.0.4; charset=utf-8", metrics.get(), List.of())));
     for (RequestKind kind : RequestKind.values()) {
-      limits.put(kind.label, new Permits(kind.limit));
+      pools.put(kind, new Permits(kind.label, kind.limit));
     }
   }
 
@@ -101,7 +100,7 @@ public final class AdminServer implements AutoCloseable {
 
     starting.requestHandler(
         request ->
-            new AdminExchange(vertx, request, access).begin(routes, limits, connections, health));
+            new AdminExchange(vertx, request, access).begin(routes, pools, connections, health));
     try {
       starting.listen().await(START_SECONDS, TimeUnit.SECONDS);
     } catch (Exception e) {
@@ -111,9 +110,14 @@ public final class AdminServer implements AutoCloseable {
     return starting.actualPort();
   }
 
-  /** Returns the limit of each kind of request, by the kind's label. */
-  public Map<String, Permits> limits() {
-    return Collections.unmodifiableMap(limits);
+  /** Returns the pool of each kind of request, for metrics and status. */
+  public List<Permits> pools() {
+    return List.copyOf(pools.values());
+  }
+
+  /** See {@link ConnectionLimit#shortage}. */
+  public ConnectionLimit connectionLimit() {
+    return connections;
   }
 
   /** Stops listening and breaks what is under way. Closing twice is harmless. */

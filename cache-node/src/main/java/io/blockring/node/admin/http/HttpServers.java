@@ -1,5 +1,6 @@
 package io.blockring.node.admin.http;
 
+import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.netty.channel.Channel;
@@ -75,9 +76,9 @@ public final class HttpServers {
   }
 
   /** See {@link ConnectionLimit#admit}. */
-  public static boolean admit(HttpConnection connection, ConnectionLimit limit) {
+  public static boolean admit(HttpConnection connection, ConnectionLimit limit, String key) {
     Channel channel = channel(connection);
-    return limit.admit(channel.remoteAddress(), channel.localAddress());
+    return limit.admit(channel.remoteAddress(), channel.localAddress(), Role.READER, key);
   }
 
   /**

@@ -13,6 +13,7 @@ import io.vertx.core.http.HttpServerResponse;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,6 +34,9 @@ final class ObjectStream implements ObjectResponse.Transport {
 
   /** The size of one read. Each read has its own timeout; the whole object has none. */
   static final int WINDOW_BYTES = 16 * 1024 * 1024;
+
+  /** A reader that takes no chunk for this long may lose its permit to others. */
+  private static final Duration SLOW = Duration.ofSeconds(2);
 
   private final AdminExchange exchange;
   private final String traceId;
@@ -179,7 +183,13 @@ final class ObjectStream implements ObjectResponse.Transport {
 
   private void awaitLastWrite() throws IOException {
     try {
-      lastWrite.get(AdminLimits.MAX_STALL.toMillis(), TimeUnit.MILLISECONDS);
+      try {
+        lastWrite.get(SLOW.toMillis(), TimeUnit.MILLISECONDS);
+      } catch (TimeoutException slow) {
+        exchange.noteClient(true);
+        lastWrite.get(AdminLimits.MAX_STALL.minus(SLOW).toMillis(), TimeUnit.MILLISECONDS);
+        exchange.noteClient(false);
+      }
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException("the reader is gone or took no byte: " + e.getMessage(), e);
     } catch (InterruptedException e) {

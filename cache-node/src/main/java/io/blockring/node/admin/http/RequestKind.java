@@ -1,8 +1,8 @@
 package io.blockring.node.admin.http;
 
 /**
- * The kinds of admin requests. Each has a limit of its own, so that slow readers of objects cannot
- * keep out a scrape of metrics. A request beyond the limit is refused at once.
+ * The kinds of admin requests. Each has a pool of its own, so that slow readers of objects cannot
+ * keep out a scrape of metrics. A request beyond the limit waits until its deadline.
  */
 public enum RequestKind {
   REQUESTS("admin-requests", AdminLimits.MAX_REQUESTS),

@@ -45,7 +45,7 @@ public final class ClusterMeters {
   }
 
   public static void bindControl(Metrics metrics, ControlServer server) {
-    metrics.gauge(NodeMeter.CONTROL_IN_FLIGHT, server::runningCalls);
+
     metrics.counter(NodeMeter.CONTROL_SHED, server::shedCalls);
   }
 

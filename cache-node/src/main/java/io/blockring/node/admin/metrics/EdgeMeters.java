@@ -3,10 +3,9 @@ package io.blockring.node.admin.metrics;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.s3.S3Code;
 import io.blockring.node.serve.s3.S3Counters;
-import java.util.Map;
 import java.util.function.LongSupplier;
 
-/** Shows the S3 port with its writes, and the admin port. */
+/** Shows the S3 port with its writes, and the pools of all ports. */
 public final class EdgeMeters {
   private EdgeMeters() {}
 
@@ -18,7 +17,7 @@ public final class EdgeMeters {
     }
     metrics.gauge(NodeMeter.S3_CONNECTIONS, counters.connections::get);
     metrics.gauge(NodeMeter.S3_IN_FLIGHT, counters.active::sum);
-    metrics.gauge(NodeMeter.S3_QUEUED, counters.queued::sum);
+
     metrics.counter(NodeMeter.S3_SHED, counters.shedRequests::sum, "request");
     metrics.counter(NodeMeter.S3_SHED, counters.shedConnections::sum, "connection");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.resets::sum, "reset");
@@ -36,13 +35,11 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }
 
-  /** Shows the requests of the admin port. */
-  public static void bindAdmin(Metrics metrics, Map<String, Permits> limits) {
-    limits.forEach(
-        (name, permits) -> {
-          metrics.gauge(NodeMeter.ADMIN_IN_FLIGHT, permits::inUse, name);
-          metrics.gauge(NodeMeter.ADMIN_LIMIT, permits::limit, name);
-          metrics.counter(NodeMeter.ADMIN_SHED, permits::refused, name);
-        });
+  public static void bindPool(Metrics metrics, Permits pool) {
+    metrics.gauge(NodeMeter.POOL_IN_USE, () -> pool.stats().inUse(), pool.name());
+    metrics.gauge(NodeMeter.POOL_LIMIT, pool::limit, pool.name());
+    metrics.gauge(NodeMeter.POOL_WAITING, () -> pool.stats().waiting(), pool.name());
+    metrics.counter(NodeMeter.POOL_REFUSED, () -> pool.stats().refused(), pool.name());
+    metrics.counter(NodeMeter.POOL_EVICTED, () -> pool.stats().evicted(), pool.name());
   }
 }

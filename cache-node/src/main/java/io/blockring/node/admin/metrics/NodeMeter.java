@@ -243,8 +243,9 @@ public enum NodeMeter {
   BLOCK_PORT_SHED(
       Type.COUNTER, "Connections and requests refused there because a limit was reached."),
   BLOCK_PORT_BROKEN_OFF(Type.COUNTER, "Replies broken off after their head had left."),
-  CONTROL_IN_FLIGHT(Type.GAUGE, "Calls running on the control port."),
-  CONTROL_SHED(Type.COUNTER, "Calls refused there because too many ran."),
+
+  CONTROL_SHED(
+      Type.COUNTER, "Calls and connections that the control port refused because it was full."),
 
   WRITE_REQUESTS(
       Type.COUNTER,
@@ -266,8 +267,9 @@ public enum NodeMeter {
       "status"),
   S3_CONNECTIONS(Type.GAUGE, "Connections open on the S3 endpoint."),
   S3_IN_FLIGHT(
-      Type.GAUGE, "Requests being answered there, with hits that the limit of 256 does not count."),
-  S3_QUEUED(Type.GAUGE, "Requests there that are queued."),
+      Type.GAUGE,
+      "Requests being answered there, with hits and with those that wait for their turn."),
+
   S3_SHED(
       Type.COUNTER,
       "What was refused there because a limit was reached: request (waited too long, 503),"
@@ -279,9 +281,14 @@ public enum NodeMeter {
           + " reader took no bytes), disconnect (the reader left).",
       "reason"),
 
-  ADMIN_IN_FLIGHT(Type.GAUGE, "Requests under way on the admin port.", "kind"),
-  ADMIN_LIMIT(Type.GAUGE, "Requests that may be under way there.", "kind"),
-  ADMIN_SHED(Type.COUNTER, "Requests refused there because too many were under way.", "kind"),
+  POOL_IN_USE(Type.GAUGE, "What the callers of a port hold of one of its pools.", "pool"),
+  POOL_LIMIT(Type.GAUGE, "The size of that pool. One holder gets 7/8 of it at most.", "pool"),
+  POOL_WAITING(Type.GAUGE, "Callers that wait for their turn there.", "pool"),
+  POOL_REFUSED(Type.COUNTER, "Callers whose wait there ended before their turn.", "pool"),
+  POOL_EVICTED(
+      Type.COUNTER,
+      "Stalled callers that lost their connection there, because another holder waited.",
+      "pool"),
 
   WARMUPS_RUNNING(Type.GAUGE, "Warm sets that run here."),
   WARM_SETS_INCOMPLETE(

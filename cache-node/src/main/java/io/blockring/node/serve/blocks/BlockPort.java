@@ -123,6 +123,11 @@ public final class BlockPort implements AutoCloseable {
     return http.eventLoops();
   }
 
+  /** See {@link ConnectionLimit#shortage}. */
+  public ConnectionLimit connectionLimit() {
+    return context.connections();
+  }
+
   public BlockPortCounters counters() {
     return counters;
   }

@@ -8,6 +8,7 @@ import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.TokenHandshakeHandler;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.node.serve.http.HttpConnection;
@@ -17,6 +18,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /** A connection of the block port: checks who asks, and starts an exchange for each request. */
@@ -31,6 +33,7 @@ final class Connection extends HttpConnection {
   private final long loginExpiresNanos =
       System.nanoTime() + PeerAdmission.MAX_CONNECTION_AGE.toNanos();
   private @Nullable Role role;
+  private String credential = ApiKey.ANYONE.name();
   private @Nullable PortExchange exchange;
   private @Nullable NamedVersion named;
   private boolean isMarked;
@@ -49,7 +52,14 @@ final class Connection extends HttpConnection {
       context
           .pipeline()
           .addBefore(
-              context.name(), null, new TokenHandshakeHandler(handshake, shown -> role = shown));
+              context.name(),
+              null,
+              new TokenHandshakeHandler(
+                  handshake,
+                  shown -> {
+                    role = shown;
+                    credential = handshake.name();
+                  }));
     }
   }
 
@@ -112,7 +122,7 @@ final class Connection extends HttpConnection {
       named = request.named();
       mark(request.scope().trafficClass());
       exchange = new PortExchange(this, port, request);
-      if (admit()) {
+      if (admit(caller, credential)) {
         exchange.start();
       } else {
         exchange.refuse(
@@ -137,7 +147,9 @@ final class Connection extends HttpConnection {
       return Role.MEMBER;
     }
     if (role == null && isEncrypted()) {
-      role = Role.of(channel().pipeline().get(SslHandler.class).engine().getSession());
+      SSLSession session = channel().pipeline().get(SslHandler.class).engine().getSession();
+      role = Role.of(session);
+      credential = Role.nameOf(session);
     }
     if (role == null) {
       throw new RefusedException(Refusal.UNAUTHORISED, "this port needs a token of its cluster");

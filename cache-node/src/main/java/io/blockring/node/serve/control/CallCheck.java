@@ -1,16 +1,20 @@
 package io.blockring.node.serve.control;
 
+import com.google.protobuf.Message;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.flow.Permits;
+import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.NamesGrpc;
+import io.blockring.wire.v1.OfferReply;
+import io.blockring.wire.v1.PageReply;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -19,20 +23,20 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 
 /**
  * Decides whether a call may run. It checks the caller's role, then admits the connection, then
- * takes a permit. So a stranger holds neither, and no call waits.
- *
- * @param needsRole whether the port has credentials. Members may then call every method, readers
- *     those in {@link #FOR_READERS}, and strangers none
- * @param calls bounds the calls that run concurrently
+ * queues the call in its pool. So a stranger holds neither a connection's place nor a permit.
  */
-record CallCheck(boolean needsRole, ConnectionLimit connections, Permits calls)
-    implements ServerInterceptor {
+final class CallCheck implements ServerInterceptor {
   /** The address that the current call came from. A call of this node itself has none. */
   static final Context.Key<InetAddress> CALLER = Context.key("caller");
 
@@ -43,16 +47,70 @@ record CallCheck(boolean needsRole, ConnectionLimit connections, Permits calls)
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
           NamesGrpc.getListMethod().getFullMethodName());
 
+  /** Members make these calls for their own readers, who so decide how many there are. */
+  private static final Set<String> LOOKUPS =
+      Set.of(
+          NamesGrpc.getGetPagesMethod().getFullMethodName(),
+          NamesGrpc.getListMethod().getFullMethodName(),
+          NamesGrpc.getFetchFirstMethod().getFullMethodName());
+
+  /** The callers of these methods give up on a node that sends no keep-alives. */
+  private static final Map<String, Message> KEEP_ALIVES =
+      Map.of(
+          NamesGrpc.getGetPagesMethod().getFullMethodName(),
+          PageReply.newBuilder().setIsWorking(true).build(),
+          NamesGrpc.getOfferPagesMethod().getFullMethodName(),
+          OfferReply.newBuilder().setIsWorking(true).build(),
+          NamesGrpc.getFetchFirstMethod().getFullMethodName(),
+          FirstReply.newBuilder().setIsWorking(true).build());
+
+  private static final Permits.Holder SELF = new Permits.Holder(Role.MEMBER.label(), "this node");
+
+  private final boolean needsRole;
+  private final ConnectionLimit connections;
+  private final Permits readers;
+  private final Permits lookups;
+  private final Permits members;
+  private final Set<OpenCall<?, ?>> open = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param needsRole whether the port has credentials. Members may then call every method, readers
+   *     those in {@link #FOR_READERS}, and strangers none
+   * @param calls the limit of each pool
+   */
+  CallCheck(boolean needsRole, ConnectionLimit connections, int calls) {
+    this.needsRole = needsRole;
+    this.connections = connections;
+    this.readers = new Permits("control-readers", calls);
+    this.lookups = new Permits("control-lookups", calls);
+    this.members = new Permits("control-members", calls);
+  }
+
+  List<Permits> pools() {
+    return List.of(readers, lookups, members);
+  }
+
+  /** See {@link OpenCall#tick}. */
+  void tick() {
+    long now = System.nanoTime();
+    open.forEach(call -> call.tick(now));
+  }
+
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Attributes ends = call.getAttributes();
-    InetSocketAddress caller =
-        (InetSocketAddress) Objects.requireNonNull(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    String method = call.getMethodDescriptor().getFullMethodName();
+    Permits ofMember = LOOKUPS.contains(method) ? lookups : members;
+    if (!(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress caller)) {
+      return start(call, ofMember, SELF, () -> {}, opened -> next.startCall(opened, headers));
+    }
+    // Without credentials, only the method tells who calls.
+    Role role = FOR_READERS.contains(method) ? Role.READER : Role.MEMBER;
+    String name = ApiKey.ANYONE.name();
     if (needsRole) {
       SSLSession tls = ends.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-      Role role = tls != null ? Role.of(tls) : ends.get(TokenNegotiator.ROLE);
-      String method = call.getMethodDescriptor().getFullMethodName();
+      role = tls != null ? Role.of(tls) : ends.get(TokenNegotiator.ROLE);
       if (role == null) {
         return refuse(call, Status.UNAUTHENTICATED, "this port needs a token of its cluster");
       }
@@ -60,38 +118,42 @@ record CallCheck(boolean needsRole, ConnectionLimit connections, Permits calls)
         return refuse(
             call, Status.PERMISSION_DENIED, method + " needs the role member, not reader");
       }
+      name =
+          tls != null ? Role.nameOf(tls) : Objects.requireNonNull(ends.get(TokenNegotiator.NAME));
     }
-    if (!connections.admit(caller, ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))) {
+    SocketAddress local = ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
+    if (!connections.admit(caller, local, role, name)) {
       return refuse(call, Status.RESOURCE_EXHAUSTED, connections.refusal());
     }
-    if (!calls.tryAcquire()) {
-      return refuse(
-          call, Status.RESOURCE_EXHAUSTED, calls.limit() + " control calls are running already");
-    }
     Context context = Context.current().withValue(CALLER, caller.getAddress());
-    return releasingAtEnd(Contexts.interceptCall(context, call, headers, next));
+    return start(
+        call,
+        role == Role.MEMBER ? ofMember : readers,
+        new Permits.Holder(name, caller.getAddress().getHostAddress()),
+        () -> connections.reset(caller, local),
+        opened -> Contexts.interceptCall(context, opened, headers, next));
+  }
+
+  private <Q, R> ServerCall.Listener<Q> start(
+      ServerCall<Q, R> call,
+      Permits pool,
+      Permits.Holder holder,
+      Runnable disconnect,
+      Function<ServerCall<Q, R>, ServerCall.Listener<Q>> handler) {
+    Message keepAlive = KEEP_ALIVES.get(call.getMethodDescriptor().getFullMethodName());
+    OpenCall<Q, R> opened = new OpenCall<>(call, pool, holder, keepAlive, disconnect);
+    if (opened.isRefused()) {
+      return refuse(call, Status.RESOURCE_EXHAUSTED, pool.refusal());
+    }
+    ServerCall.Listener<Q> listener =
+        opened.listen(handler.apply(opened), () -> open.remove(opened));
+    open.add(opened);
+    return listener;
   }
 
   private static <Q> ServerCall.Listener<Q> refuse(
       ServerCall<Q, ?> call, Status status, String why) {
     call.close(status.withDescription(why), new Metadata());
     return new ServerCall.Listener<>() {};
-  }
-
-  /** Releases the call's permit at its end. gRPC reports exactly one of the two ends. */
-  private <Q> ServerCall.Listener<Q> releasingAtEnd(ServerCall.Listener<Q> listener) {
-    return new SimpleForwardingServerCallListener<>(listener) {
-      @Override
-      public void onComplete() {
-        calls.release();
-        super.onComplete();
-      }
-
-      @Override
-      public void onCancel() {
-        calls.release();
-        super.onCancel();
-      }
-    };
   }
 }

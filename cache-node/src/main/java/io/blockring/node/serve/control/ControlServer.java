@@ -4,6 +4,7 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TokenGate;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.PeerAdmission;
@@ -13,6 +14,7 @@ import io.grpc.BindableService;
 import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.epoll.Epoll;
@@ -29,9 +31,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
-/** Listens on the control port. Calls run on virtual threads, a bounded number of them. */
+/**
+ * Listens on the control port. Calls run on virtual threads, within the pools of {@link CallCheck}.
+ */
 public final class ControlServer implements AutoCloseable {
   private static final int MAX_HEADER_BYTES = 16 << 10;
   private static final int MAX_CALLS_PER_CONNECTION = 1024;
@@ -43,11 +48,12 @@ public final class ControlServer implements AutoCloseable {
    * The limits of the port.
    *
    * @param connections see {@link ConnectionLimit}
-   * @param calls that may run concurrently; further ones are refused as busy
-   * @param handshake how long a connection may take for its TLS and token handshakes
+   * @param calls that may run concurrently in each pool; further ones wait
+   * @param stall how long a caller may take for its handshakes, for sending a request, and for
+   *     taking an answer. It then loses its connection
    */
-  public record Limits(int connections, int calls, Duration handshake) {
-    /** Returns limits with a handshake timeout of 10 s. */
+  public record Limits(int connections, int calls, Duration stall) {
+    /** Returns limits with a stall timeout of 10 s. */
     public static Limits of(int connections) {
       return new Limits(connections, connections, Duration.ofSeconds(10));
     }
@@ -58,7 +64,8 @@ public final class ControlServer implements AutoCloseable {
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final EventLoops loops = new EventLoops("control", 0, Epoll.isAvailable());
   private final LongAdder shedConnections = new LongAdder();
-  private final Permits calls;
+  private final CallCheck check;
+  private final PeriodicTask ticks;
   private final ConnectionLimit connections;
   private final Server server;
 
@@ -72,9 +79,12 @@ public final class ControlServer implements AutoCloseable {
       String host, int port, PeerAdmission admission, Limits limits, BindableService... services) {
     this.host = host;
     this.port = port;
-    this.calls = new Permits(limits.calls());
+
     this.connections = new ConnectionLimit("control", limits.connections(), shedConnections);
     boolean needsRole = !(admission instanceof PeerAdmission.Everyone);
+    this.check = new CallCheck(needsRole, connections, limits.calls());
+    Duration tick = limits.stall().dividedBy(OpenCall.TICKS_PER_STALL);
+    this.ticks = PeriodicTask.onVirtualThread("control-stalls", tick, check::tick);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
             .executor(executor)
@@ -88,12 +98,12 @@ public final class ControlServer implements AutoCloseable {
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxConnectionIdle(10, TimeUnit.MINUTES)
-            .handshakeTimeout(limits.handshake().toMillis(), TimeUnit.MILLISECONDS)
+            .handshakeTimeout(limits.stall().toMillis(), TimeUnit.MILLISECONDS)
             .maxRstFramesPerWindow(MAX_RESETS, 10)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(connections.guard(loops::newListener))
-            .intercept(new CallCheck(needsRole, connections, calls));
+            .intercept(check);
     for (BindableService service : services) {
       builder.addService(service);
     }
@@ -130,7 +140,9 @@ public final class ControlServer implements AutoCloseable {
    */
   public int start() throws StartException {
     try {
-      return server.start().getPort();
+      int bound = server.start().getPort();
+      ticks.start();
+      return bound;
     } catch (IOException e) {
       loops.close();
       executor.shutdown();
@@ -143,24 +155,34 @@ public final class ControlServer implements AutoCloseable {
     return loops.executors();
   }
 
-  /** Calls running now. */
-  public int runningCalls() {
-    return calls.inUse();
+  /**
+   * Returns the services within this port's pools, for the calls that this node makes to itself.
+   */
+  public BindableService[] pooled(BindableService... services) {
+    return Stream.of(services)
+        .<BindableService>map(service -> () -> ServerInterceptors.intercept(service, check))
+        .toArray(BindableService[]::new);
   }
 
-  /** Connections open now. */
-  int openConnections() {
-    return connections.open();
+  /** Returns the pools of calls, for metrics and status. */
+  public List<Permits> pools() {
+    return check.pools();
+  }
+
+  /** See {@link ConnectionLimit#shortage}. */
+  public ConnectionLimit connectionLimit() {
+    return connections;
   }
 
   /** Calls and connections refused because there were too many. */
   public long shedCalls() {
-    return calls.refused() + shedConnections.sum();
+    return pools().stream().mapToLong(pool -> pool.stats().refused()).sum() + shedConnections.sum();
   }
 
   /** Stops listening, lets running calls end for up to a second, then breaks them off. */
   @Override
   public void close() {
+    ticks.close();
     server.shutdown();
     try {
       if (!server.awaitTermination(1, TimeUnit.SECONDS)) {

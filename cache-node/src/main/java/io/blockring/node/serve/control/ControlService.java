@@ -44,7 +44,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   private static final Duration LONGEST_CALL = Duration.ofSeconds(30);
 
   /** A mount's --timeout can be this long. */
-  private static final Duration MAX_DEADLINE = Duration.ofMinutes(10);
+  static final Duration MAX_DEADLINE = Duration.ofMinutes(10);
 
   private final String clusterName;
   private final Cluster cluster;

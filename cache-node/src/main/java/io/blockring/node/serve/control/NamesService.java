@@ -1,7 +1,6 @@
 package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.flow.Permits;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
@@ -25,7 +24,6 @@ import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMarkReply;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
 import java.util.List;
@@ -45,17 +43,14 @@ import org.jspecify.annotations.Nullable;
  * IllegalArgumentException} means that the caller's request is wrong; its message is sent.
  */
 public final class NamesService extends NamesGrpc.NamesImplBase {
-  private static final int KEEP_ALIVE_MILLIS = 200;
-  private static final int MAX_RUNNING = 4_096;
+  static final int KEEP_ALIVE_MILLIS = 200;
+
   private static final int MAX_KEYS = 10_000;
   private static final int MAX_KEY_CHARACTERS = 4096;
   private static final int MAX_ID_LENGTH = 64;
 
   private final VolumeTable volumes;
   private final MetadataCache metadata;
-
-  /** Work goes on after its call was cancelled, so the port's limit on calls does not bound it. */
-  private final Permits running = new Permits(MAX_RUNNING);
 
   private final ReadLog readLog = new ReadLog();
   private final Set<ReadTrace> traces = ConcurrentHashMap.newKeySet();
@@ -184,22 +179,13 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     return name;
   }
 
-  /** Does the work on a thread of its own, which a caller that leaves does not interrupt. */
+  /**
+   * Does the work on a thread of its own, which a caller that leaves does not interrupt. It returns
+   * only after the work, so that the call keeps its permit.
+   */
   private <T> void answerWithKeepAlives(StreamObserver<T> reply, T keepAlive, Callable<T> work) {
-    if (!running.tryAcquire()) {
-      reply.onError(
-          Status.RESOURCE_EXHAUSTED
-              .withDescription(running.limit() + " questions about names are running already")
-              .asRuntimeException());
-      return;
-    }
     FutureTask<T> answer = new FutureTask<>(work);
-    Runnable run =
-        () -> {
-          answer.run();
-          running.release();
-        };
-    Thread.ofVirtual().name("names").start(run);
+    Thread.ofVirtual().name("names").start(answer);
     ControlService.answer(reply, () -> await(answer, () -> reply.onNext(keepAlive)));
   }
 

@@ -1,7 +1,9 @@
 package io.blockring.node.serve.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.credentials.Role;
 import io.blockring.client.flow.OncePerMinute;
+import io.blockring.client.flow.Permits.Holder;
 import io.blockring.node.config.LimitSettings;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -19,24 +21,29 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the connections of one port, and shares them fairly among addresses. Safe for many
+ * Bounds the connections of one port, and shares them fairly among their holders. Safe for many
  * threads.
  *
  * <p>A connection counts from the moment it is accepted, before any handshake. It is
  * <em>pending</em> until the port {@linkplain #admit admits} it for a request with good
  * credentials. A full port still accepts: it closes the oldest pending connection of the address
  * that has the most of them. So strangers displace only each other, and a health probe always finds
- * room. One address may use the whole limit while no other address needs its share. See ADR 0032.
+ * room. One holder may use the whole limit while no other needs its share. Members can always have
+ * half of it, and so can readers. See ADRs 0032 and 0054.
  */
 public final class ConnectionLimit {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
+
+  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private record Ends(@Nullable SocketAddress remote, @Nullable SocketAddress local) {}
 
@@ -45,14 +52,19 @@ public final class ConnectionLimit {
   private final LongAdder shed;
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
-  @GuardedBy("this")
-  private final Map<Ends, Channel> channels = new HashMap<>();
+  private final Map<Ends, Channel> channels = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
-  private final ByAddress pending = new ByAddress();
+  private final ByHolder pending = new ByHolder();
 
   @GuardedBy("this")
-  private final ByAddress admitted = new ByAddress();
+  private final ByHolder members = new ByHolder();
+
+  @GuardedBy("this")
+  private final ByHolder readers = new ByHolder();
+
+  @GuardedBy("this")
+  private long shortageEndNanos = System.nanoTime();
 
   @GuardedBy("this")
   private int closing;
@@ -94,17 +106,19 @@ public final class ConnectionLimit {
       displace(pending, pending.largest().getFirst());
     }
     channels.put(ends, channel);
-    pending.add(
-        channel,
+    String address =
         channel.remoteAddress() instanceof InetSocketAddress remote
             ? remote.getAddress().getHostAddress()
-            : "");
+            : "";
+    pending.add(channel, new Holder("a stranger", address));
     listener.config().setAutoRead(closing < LimitSettings.CLOSING_CONNECTIONS);
   }
 
   private synchronized void closed(Channel listener, Ends ends, Channel channel) {
     channels.remove(ends, channel);
-    if (pending.remove(channel) == null && admitted.remove(channel) == null) {
+    if (pending.remove(channel) == null
+        && members.remove(channel) == null
+        && readers.remove(channel) == null) {
       closing--;
       listener
           .config()
@@ -114,27 +128,47 @@ public final class ConnectionLimit {
 
   /**
    * Admits a connection whose request has good credentials; calling it again is harmless. On a full
-   * port, the address with the most connections loses its newest one.
+   * port, the role with more connections loses one. Within a role, the holder with the most loses
+   * its newest one.
    *
-   * @return false when the port is full and the address has its share: answer with {@link #refusal}
+   * @param credential the name of what the caller has shown
+   * @return false when the port is full and the holder has its share: answer with {@link #refusal}
    */
-  public synchronized boolean admit(@Nullable SocketAddress remote, @Nullable SocketAddress local) {
+  public synchronized boolean admit(
+      @Nullable SocketAddress remote, @Nullable SocketAddress local, Role role, String credential) {
     Channel channel = channels.get(new Ends(remote, local));
-    String address = pending.addresses.get(channel);
-    if (channel == null || address == null) {
+    Holder stranger = pending.holders.get(channel);
+    if (channel == null || stranger == null) {
       return true; // Admitted already, or closed: its request then ends by itself.
     }
-    if (admitted.addresses.size() >= limit) {
-      SequencedSet<Channel> largest = admitted.largest();
-      if (largest.size() <= admitted.count(address) + 1) {
-        countShed(address);
+    Holder holder = new Holder(credential, stranger.address());
+    ByHolder own = role == Role.MEMBER ? members : readers;
+    ByHolder other = role == Role.MEMBER ? readers : members;
+    if (own.size() + other.size() >= limit) {
+      shortageEndNanos = System.nanoTime() + RECENT_NANOS;
+      if (other.size() > own.size() + 1) {
+        displace(other, other.largest().getLast());
+      } else if (own.size() > 0 && own.largest().size() > own.count(holder) + 1) {
+        displace(own, own.largest().getLast());
+      } else {
+        countShed(holder.toString());
         return false;
       }
-      displace(admitted, largest.getLast());
     }
     pending.remove(channel);
-    admitted.add(channel, address);
+    own.add(channel, holder);
     return true;
+  }
+
+  /** Names who has the most connections, for 10 s after the port was full. Else returns null. */
+  public synchronized @Nullable String shortage() {
+    ByHolder most = members.size() > readers.size() ? members : readers;
+    if (System.nanoTime() - shortageEndNanos >= 0 || most.size() == 0) {
+      return null;
+    }
+    SequencedSet<Channel> largest = most.largest();
+    return "the %s port is full: %s holds %d of %d connections"
+        .formatted(port, most.holders.get(largest.getFirst()), largest.size(), limit);
   }
 
   /** Why a connection was not admitted. */
@@ -145,20 +179,28 @@ public final class ConnectionLimit {
 
   /** Connections that are pending or admitted now. */
   public synchronized int open() {
-    return pending.addresses.size() + admitted.addresses.size();
+    return pending.size() + members.size() + readers.size();
   }
 
   @GuardedBy("this")
-  private void displace(ByAddress group, Channel channel) {
+  private void displace(ByHolder group, Channel channel) {
     countShed(String.valueOf(group.remove(channel)));
     closing++;
     reset(channel);
   }
 
-  private void countShed(String address) {
+  private void countShed(String holder) {
     shed.increment();
-    if (warnings.isDue(address)) {
-      LOG.warn("the {} port has its {} connections: dropping some from {}", port, limit, address);
+    if (warnings.isDue(holder)) {
+      LOG.warn("the {} port has its {} connections: dropping some of {}", port, limit, holder);
+    }
+  }
+
+  /** Resets the connection between these ends, if it is still open. It takes no lock. */
+  public void reset(@Nullable SocketAddress remote, @Nullable SocketAddress local) {
+    Channel channel = channels.get(new Ends(remote, local));
+    if (channel != null) {
+      reset(channel);
     }
   }
 
@@ -179,28 +221,32 @@ public final class ConnectionLimit {
     }
   }
 
-  /** Connections by their remote address, oldest first. */
-  private static final class ByAddress {
-    final Map<Channel, String> addresses = new HashMap<>();
-    private final Map<String, SequencedSet<Channel>> groups = new LinkedHashMap<>();
+  /** Connections by their holder, oldest first. */
+  private static final class ByHolder {
+    final Map<Channel, Holder> holders = new HashMap<>();
+    private final Map<Holder, SequencedSet<Channel>> groups = new LinkedHashMap<>();
 
-    void add(Channel channel, String address) {
-      addresses.put(channel, address);
-      groups.computeIfAbsent(address, _ -> new LinkedHashSet<>()).add(channel);
+    void add(Channel channel, Holder holder) {
+      holders.put(channel, holder);
+      groups.computeIfAbsent(holder, _ -> new LinkedHashSet<>()).add(channel);
     }
 
-    /** Returns the channel's address, or null when the channel is not here. */
-    @Nullable String remove(Channel channel) {
-      String address = addresses.remove(channel);
-      SequencedSet<Channel> group = groups.get(address);
+    /** Returns the channel's holder, or null when the channel is not here. */
+    @Nullable Holder remove(Channel channel) {
+      Holder holder = holders.remove(channel);
+      SequencedSet<Channel> group = groups.get(holder);
       if (group != null && group.remove(channel) && group.isEmpty()) {
-        groups.remove(address);
+        groups.remove(holder);
       }
-      return address;
+      return holder;
     }
 
-    int count(String address) {
-      SequencedSet<Channel> group = groups.get(address);
+    int size() {
+      return holders.size();
+    }
+
+    int count(Holder holder) {
+      SequencedSet<Channel> group = groups.get(holder);
       return group == null ? 0 : group.size();
     }
 

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import io.blockring.client.credentials.Role;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.netty.buffer.ByteBuf;
@@ -37,6 +38,9 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /** How long a client may go on sending a body that nobody reads. */
   private static final long DISCARD_NANOS = 5 * LINGER_NANOS;
 
+  /** A client that moves too few bytes for this long may lose its permits to others. */
+  private static final long SLOW_NANOS = 2_000_000_000;
+
   /**
    * The limits of a client.
    *
@@ -65,6 +69,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   private @Nullable RequestBody body;
   private @Nullable Future<?> tick;
   private long quietSinceNanos;
+  private long bodyMovedNanos;
   private boolean isReplying;
   private boolean isServing;
   private boolean isLingering;
@@ -169,9 +174,10 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** See {@link ConnectionLimit#admit}. Any thread may call this. */
-  public final boolean admit() {
+  public final boolean admit(Role role, String credential) {
     if (!isAdmitted) {
-      isAdmitted = connections.admit(channel.remoteAddress(), channel.localAddress());
+      isAdmitted =
+          connections.admit(channel.remoteAddress(), channel.localAddress(), role, credential);
     }
     return isAdmitted;
   }
@@ -188,6 +194,9 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /** Returns the body that follows the current request's head, or null when there is none. */
   protected final @Nullable RequestBody openBody(HttpHead head) throws MalformedHeadException {
     body = RequestBody.of(head, this, limits.stall);
+    if (body != null) {
+      bodyMovedNanos = System.nanoTime();
+    }
     return body;
   }
 
@@ -357,6 +366,9 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     if (isReplying && isMoving()) {
       quietSinceNanos = now;
     }
+    if (body != null && body.isMoving()) {
+      bodyMovedNanos = now;
+    }
     long quiet = now - quietSinceNanos;
     if (isReplying) {
       onTick(now, quiet > limits.stall.toNanos());
@@ -367,6 +379,12 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     } else if (quiet > limits.head.toNanos()) {
       refuse(BadHead.TOO_SLOW, "a head must be whole within " + limits.head.toMillis() + " ms");
     }
+  }
+
+  /** Whether the current reply has waited for its client for 2 s. Call it in {@link #onTick}. */
+  protected final boolean isSlow(long nowNanos) {
+    return nowNanos - quietSinceNanos > SLOW_NANOS
+        || (body != null && nowNanos - bodyMovedNanos > SLOW_NANOS);
   }
 
   /** Whether the client took a byte since the last tick, or no byte waits for the client. */

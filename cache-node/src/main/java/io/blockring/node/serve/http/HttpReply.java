@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
@@ -16,13 +17,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +67,11 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   private final List<String> headers = new ArrayList<>();
 
   private String encodedHeaders = "";
+  private String credential = "";
+
+  /** Only the request's thread replaces the list. */
+  private volatile List<Permits.Permit> permits = List.of();
+
   private @Nullable Thread thread;
   private volatile boolean isReaderGone;
   private volatile boolean isStalled;
@@ -126,16 +132,64 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     run(step);
   }
 
-  /**
-   * Leaves the event loop: the step runs on a virtual thread as soon as it has a permit. The thread
-   * is interrupted when the client goes away. The connection's next request follows the step.
-   */
+  /** Notes the name of the caller's key. The request's permits count towards that key's share. */
+  public void askedBy(String credential) {
+    this.credential = credential;
+  }
+
+  /** Like {@link #continueWithoutPermit}, but the step waits for its turn in the pool of reads. */
   public void continueOnThread(Step step) {
-    // A reply whose head has left cannot be refused any more, only broken off.
-    Duration wait = isBegun ? runner.limits.requestDeadline() : runner.limits.queueTimeout();
+    continueWithoutPermit(
+        () -> {
+          acquire(runner.reads, 1);
+          step.run();
+        });
+  }
+
+  /**
+   * Waits for a part of a pool, on the request's thread. The request keeps it until its step ends.
+   *
+   * @throws TimeoutException when its turn did not come in time
+   */
+  public void acquire(Permits pool, int amount) throws InterruptedException, TimeoutException {
+    Permits.Holder holder = new Permits.Holder(credential, connection.address());
+    try {
+      Permits.Permit permit = pool.acquire(holder, amount, runner.limits.queueTimeout());
+      permits = Stream.concat(permits.stream(), Stream.of(permit)).toList();
+    } catch (TimeoutException e) {
+      runner.counters.shedRequests.increment();
+      throw e;
+    }
+  }
+
+  /** Tells the pools, on the event loop, whether the request waits for its own client. */
+  public void noteClient(boolean isSlow) {
+    for (Permits.Permit permit : permits) {
+      if (isSlow) {
+        permit.stalled(() -> connection.onLoop(this::dropStalled));
+      } else {
+        permit.resumed();
+      }
+    }
+  }
+
+  /** Ends the reply of a client that has stalled, on the event loop. */
+  public void dropStalled() {
+    readerLeft(true);
+    connection.reset();
+  }
+
+  /**
+   * Leaves the event loop: the step runs on a virtual thread, and sends no object. The thread is
+   * interrupted when the client goes away. The connection's next request follows the step.
+   */
+  public void continueWithoutPermit(Step step) {
     Runnable work =
         () -> {
-          run(() -> runner.runWithPermit(step, wait));
+          runner.counters.active.increment();
+          run(step);
+          permits.forEach(Permits.Permit::close);
+          runner.counters.active.decrement();
           if (!isReset) {
             connection.onLoop(() -> connection.replied(isLast));
           }

@@ -53,6 +53,9 @@ public final class RequestBody extends InputStream {
   private int waitingBytes;
 
   @GuardedBy("this")
+  private long recentBytes;
+
+  @GuardedBy("this")
   private long dueBytes;
 
   @GuardedBy("this")
@@ -98,6 +101,16 @@ public final class RequestBody extends InputStream {
     return dueBytes == 0 && next == Next.NOTHING;
   }
 
+  /** Whether nobody waits for the client, or it has sent 64 KiB since this last returned true. */
+  synchronized boolean isMoving() {
+    boolean isMoving =
+        !isWanted || isComplete() || Math.max(waitingBytes, recentBytes) >= MAX_WAITING_BYTES;
+    if (isMoving) {
+      recentBytes = 0;
+    }
+    return isMoving;
+  }
+
   /** Takes input from the connection, and returns how many bytes it took. */
   synchronized int offer(byte[] input, int length) {
     int at = 0;
@@ -112,6 +125,7 @@ public final class RequestBody extends InputStream {
         int bytes = (int) Math.min(dueBytes, length - at);
         waiting.add(ByteBuffer.wrap(Arrays.copyOfRange(input, at, at + bytes)));
         waitingBytes += bytes;
+        recentBytes += bytes;
         dueBytes -= bytes;
         at += bytes;
       }

@@ -7,11 +7,8 @@ public class RequestCounters {
   /** All requests, whatever became of them. */
   public final LongAdder requests = new LongAdder();
 
-  /** Requests that run on a thread now, and hits that an event loop is sending. */
+  /** Requests that run or wait on a thread now, and hits that an event loop is sending. */
   public final LongAdder active = new LongAdder();
-
-  /** Requests that wait for a permit now. */
-  public final LongAdder queued = new LongAdder();
 
   /** A request waited too long for a permit and got 503. */
   public final LongAdder shedRequests = new LongAdder();

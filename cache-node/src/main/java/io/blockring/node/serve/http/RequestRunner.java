@@ -1,12 +1,10 @@
 package io.blockring.node.serve.http;
 
+import io.blockring.client.flow.Permits;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** What the replies of one port share: permits for their threads, send buffers and counters. */
 public final class RequestRunner {
@@ -17,12 +15,12 @@ public final class RequestRunner {
   /** The segments that no reply uses. */
   final Queue<ByteBuffer> idleSegments;
 
-  private final Semaphore permits;
+  final Permits reads;
   private volatile boolean keepsConnections = true;
 
   /** The limits of a port's requests. */
   public interface Limits {
-    /** How many requests may run on threads at once. */
+    /** How many reads may run on threads at once. */
     int maxRequests();
 
     /** How long a request waits for a permit before it is refused. */
@@ -41,39 +39,19 @@ public final class RequestRunner {
   }
 
   /**
-   * @param name begins the names of the threads
+   * @param name begins the names of the threads and of the pool
    */
   public RequestRunner(String name, Limits limits, RequestCounters counters) {
     this.name = name;
     this.limits = limits;
     this.counters = counters;
-    this.permits = new Semaphore(limits.maxRequests(), true);
+    this.reads = new Permits(name + "-reads", limits.maxRequests());
     this.idleSegments = new ArrayBlockingQueue<>(limits.maxRequests() * HttpReply.WINDOW);
   }
 
-  /**
-   * @throws TimeoutException when no permit became free in time
-   */
-  void runWithPermit(Step step, Duration wait) throws Exception {
-    // Every request counts as queued until it has a permit, even if it does not have to wait.
-    counters.queued.increment();
-    try {
-      if (!permits.tryAcquire(wait.toNanos(), TimeUnit.NANOSECONDS)) {
-        counters.shedRequests.increment();
-        throw new TimeoutException(
-            "%s requests are at work, none ended within %s ms"
-                .formatted(limits.maxRequests(), wait.toMillis()));
-      }
-    } finally {
-      counters.queued.decrement();
-    }
-    counters.active.increment();
-    try {
-      step.run();
-    } finally {
-      permits.release();
-      counters.active.decrement();
-    }
+  /** Returns the pool of the reads that left the event loop, for metrics and status. */
+  public Permits reads() {
+    return reads;
   }
 
   /** Returns the number of send buffers that are allocated and not in use. */

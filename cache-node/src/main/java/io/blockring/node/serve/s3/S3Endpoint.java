@@ -1,6 +1,7 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
@@ -23,6 +24,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -50,6 +52,7 @@ public final class S3Endpoint implements AutoCloseable {
   private final S3Counters counters = new S3Counters();
   private final RequestRunner requests;
   private final S3Service service;
+  private final ConnectionLimit connections;
   private final HttpPort<S3Connection> http;
 
   /**
@@ -67,8 +70,7 @@ public final class S3Endpoint implements AutoCloseable {
     this.settings = settings;
     SSLContext context = tls == null ? null : contextOf(tls);
     S3Settings.Limits limits = settings.limits();
-    ConnectionLimit connections =
-        new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
+    this.connections = new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
     HttpConnection.Limits clientLimits =
         new HttpConnection.Limits(
             limits.maxHeaderBytes(), IDLE_TIMEOUT, HEAD_TIMEOUT, limits.stallDeadline());
@@ -95,6 +97,16 @@ public final class S3Endpoint implements AutoCloseable {
   /** Returns the event loops, for health checks. */
   public List<Executor> eventLoops() {
     return http.eventLoops();
+  }
+
+  /** Returns the pools of reads and writes, for metrics and status. */
+  public List<Permits> pools() {
+    return Stream.concat(Stream.of(requests.reads()), service.writePools().stream()).toList();
+  }
+
+  /** See {@link ConnectionLimit#shortage}. */
+  public ConnectionLimit connectionLimit() {
+    return connections;
   }
 
   public S3Counters counters() {
@@ -224,9 +236,10 @@ public final class S3Endpoint implements AutoCloseable {
 
     @Override
     protected void onTick(long nowNanos, boolean isStalled) {
-      if (isStalled && reply != null) {
-        reply.readerLeft(true);
-        reset();
+      if (reply != null && isStalled) {
+        reply.dropStalled();
+      } else if (reply != null) {
+        reply.noteClient(isSlow(nowNanos));
       }
     }
 

@@ -1,5 +1,7 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.credentials.Role;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
@@ -13,6 +15,7 @@ import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.write.Writes;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -84,22 +87,28 @@ final class S3Service {
    * rest. Whether the bytes are here or in the bucket makes no difference to who may have them.
    */
   void answer(S3Request request, S3Reply reply) throws S3Exception, IOException {
+    ApiKey asker = admit(request, reply.connection());
+    reply.askedBy(asker.name());
     if (!request.isPlainRead()) {
-      reply.continueOnThread(() -> answerOnThread(request, reply));
+      if (writes.takes(request, asker)) {
+        reply.continueWithoutPermit(() -> writes.answer(request, asker, reply));
+      } else {
+        reply.continueOnThread(() -> answerOnThread(request, asker, reply));
+      }
       return;
     }
-    VolumeInfo volume = allowedVolume(request, admit(request, reply.connection()));
+    VolumeInfo volume = allowedVolume(request, asker);
     if (!objects.answerNonBlocking(volume, request, reply)) {
       reply.continueOnThread(() -> objects.answer(volume, request, reply));
     }
   }
 
-  private void answerOnThread(S3Request request, S3Reply reply) throws S3Exception, IOException {
-    ApiKey asker = admit(request, reply.connection());
-    if (writes.takes(request, asker)) {
-      writes.answer(request, asker, reply);
-      return;
-    }
+  List<Permits> writePools() {
+    return writes.pools();
+  }
+
+  private void answerOnThread(S3Request request, ApiKey asker, S3Reply reply)
+      throws S3Exception, IOException {
     if (request.bucket().isEmpty()) {
       reply.begin(200).end(buckets.listBuckets(request, asker));
       return;
@@ -123,7 +132,7 @@ final class S3Service {
   private ApiKey admit(S3Request request, HttpConnection connection) throws S3Exception {
     ApiKeys known = keys.get();
     ApiKey asker = known.isEmpty() ? anyone(request) : login(connection, request, known);
-    if (!connection.admit()) {
+    if (!connection.admit(Role.READER, asker.name())) {
       throw S3Exception.slowDown(connections.refusal());
     }
     return asker;

@@ -31,8 +31,8 @@ public record S3Settings(
    * The limits of the endpoint. See also {@link RequestRunner.Limits}.
    *
    * @param maxConnections see {@link ConnectionLimit}
-   * @param maxRequests that may run on threads concurrently; each holds at most 512 KiB of send
-   *     buffers
+   * @param maxRequests reads that may run on threads concurrently; each holds at most 512 KiB of
+   *     send buffers
    * @param maxHeaderBytes the limit for the request line and all headers together
    * @param eventLoops threads that move bytes between buffers and sockets
    * @param sendBufferBytes of each socket ({@code SO_SNDBUF})
@@ -53,7 +53,7 @@ public record S3Settings(
       return new Limits(
           LimitSettings.S3_CONNECTIONS,
           256,
-          Duration.ofMillis(100),
+          Duration.ofSeconds(30),
           16 * 1024,
           Duration.ofSeconds(30),
           Duration.ofSeconds(30),

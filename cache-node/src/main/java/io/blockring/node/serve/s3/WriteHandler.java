@@ -1,10 +1,13 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Admits writes: who may write, to which volumes, and how many concurrently. */
@@ -17,11 +20,8 @@ final class WriteHandler {
   private final @Nullable Writes writes;
   private final S3Counters counters;
 
-  /** Fewer than the endpoint's requests, so that uploads leave room for readers. */
-  private final WriteLimit requests = new WriteLimit(S3Relay.MAX_REQUESTS, "writes");
-
-  private final WriteLimit documentBytes =
-      new WriteLimit(ALL_DOCUMENTS_BYTES, "bytes of XML requests");
+  private final Permits requests = new Permits("s3-writes", S3Relay.MAX_REQUESTS);
+  private final Permits documentBytes = new Permits("s3-xml-bytes", ALL_DOCUMENTS_BYTES);
 
   /**
    * @param writes null when no volume can be writable
@@ -29,6 +29,10 @@ final class WriteHandler {
   WriteHandler(@Nullable Writes writes, S3Counters counters) {
     this.counters = counters;
     this.writes = writes;
+  }
+
+  List<Permits> pools() {
+    return List.of(requests, documentBytes);
   }
 
   /** Whether this is a write, or a writer's question about the uploads of a writable volume. */
@@ -46,7 +50,8 @@ final class WriteHandler {
     return volume == null || !volume.settings().writable() ? null : volume;
   }
 
-  void answer(S3Request request, ApiKey asker, S3Reply reply) throws S3Exception, IOException {
+  void answer(S3Request request, ApiKey asker, S3Reply reply)
+      throws S3Exception, IOException, InterruptedException {
     try {
       WriteResult result = write(request, asker, reply);
       if (result.isSuccess()) {
@@ -61,7 +66,7 @@ final class WriteHandler {
   }
 
   private WriteResult write(S3Request request, ApiKey asker, S3Reply reply)
-      throws S3Exception, IOException {
+      throws S3Exception, IOException, InterruptedException {
     if (!asker.maySee(request.bucket())) {
       throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
     }
@@ -93,11 +98,13 @@ final class WriteHandler {
           S3Code.MALFORMED_XML,
           "The document has %d bytes, the limit is %d".formatted(held, MAX_DOCUMENT_BYTES));
     }
-    String address = reply.connection().address();
-    try (var _ = requests.take(asker.name(), address, 1);
-        var _ = documentBytes.take(asker.name(), address, (int) held)) {
-      return write.run(body, reply);
+    try {
+      reply.acquire(documentBytes, (int) held);
+      reply.acquire(requests, 1);
+    } catch (TimeoutException e) {
+      throw S3Exception.slowDown(String.valueOf(e.getMessage()));
     }
+    return write.run(body, reply);
   }
 
   private static S3Exception readOnly(S3Request request) {

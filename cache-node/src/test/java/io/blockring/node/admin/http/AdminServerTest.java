@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
+import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.warmup.WarmSets;
@@ -21,9 +23,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -585,7 +587,7 @@ class AdminServerTest {
 
   private void awaitNothingUnderWay() {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (server.limits().values().stream().anyMatch(kind -> kind.inUse() > 0)) {
+    while (server.pools().stream().anyMatch(pool -> pool.stats().inUse() > 0)) {
       assertThat(System.nanoTime()).as("requests are still under way").isLessThan(deadline);
       Thread.onSpinWait();
     }
@@ -602,7 +604,7 @@ class AdminServerTest {
   }
 
   @Test
-  void one_request_too_many_is_refused_at_once_and_metrics_are_not() throws Exception {
+  void requests_beyond_a_share_wait_until_their_deadline_and_metrics_do_not() throws Exception {
     var waiting =
         java.util.stream.IntStream.range(0, AdminLimits.MAX_REQUESTS)
             .mapToObj(
@@ -610,18 +612,22 @@ class AdminServerTest {
                     client.sendAsync(
                         request("/api/v1/stuck").build(), HttpResponse.BodyHandlers.ofString()))
             .toList();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    var requests = Objects.requireNonNull(server.limits().get("admin-requests"));
-    while (requests.inUse() < AdminLimits.MAX_REQUESTS) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      Thread.onSpinWait();
-    }
-    HttpResponse<String> refused = get("/api/v1/nodes");
+    Permits requests = server.pools().getFirst();
+    Eventually.within(
+        Duration.ofSeconds(20), () -> requests.stats().waiting() == 8, requests::stats);
+    HttpResponse<String> refused =
+        send(request("/api/v1/nodes").header("x-blockring-deadline-millis", "500"));
     error(refused, 503, "busy");
     assertThat(refused.headers().firstValue("retry-after")).contains("1");
-    assertThat(requests.refused()).isEqualTo(1);
+    var patient =
+        client.sendAsync(request("/api/v1/nodes").build(), HttpResponse.BodyHandlers.ofString());
+    Eventually.within(
+        Duration.ofSeconds(20),
+        () -> requests.stats().equals(new Permits.Stats(56, 9, 1, 0)),
+        requests::stats);
     assertThat(get("/metrics").body()).isEqualTo("reads_total 42\n");
     waiting.forEach(future -> future.cancel(true));
+    assertThat(patient.get().statusCode()).isEqualTo(200);
     awaitNothingUnderWay();
   }
 

@@ -68,6 +68,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,7 +90,7 @@ class MetricsTest {
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
     EdgeMeters.bindWrites(metrics, () -> 0, () -> 0, () -> 0);
-    EdgeMeters.bindAdmin(metrics, adminRequests());
+    EdgeMeters.bindPool(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
         PeerClient peers =
             new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
@@ -214,10 +215,11 @@ class MetricsTest {
 
   @Test
   void shows_each_kind_of_the_admin_port() {
-    EdgeMeters.bindAdmin(metrics, adminRequests());
-    assertThat(value("blockring_admin_in_flight{kind=\"admin-probes\"}")).isEqualTo(2);
-    assertThat(value("blockring_admin_limit{kind=\"admin-probes\"}")).isEqualTo(8);
-    assertThat(value("blockring_admin_shed_total{kind=\"admin-probes\"}")).isEqualTo(3);
+    EdgeMeters.bindPool(metrics, adminRequests());
+    assertThat(value("blockring_pool_in_use{pool=\"admin-probes\"}")).isEqualTo(2);
+    assertThat(value("blockring_pool_limit{pool=\"admin-probes\"}")).isEqualTo(2);
+    assertThat(value("blockring_pool_waiting{pool=\"admin-probes\"}")).isEqualTo(1);
+    assertThat(value("blockring_pool_refused_total{pool=\"admin-probes\"}")).isEqualTo(3);
   }
 
   @Test
@@ -280,15 +282,14 @@ class MetricsTest {
             new StoreStatistics.Disk("/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, false, 4, 5)));
   }
 
-  private static Map<String, Permits> adminRequests() {
-    Permits probes = new Permits(8);
-    for (int i = 0; i < 8 + 3; i++) {
-      probes.tryAcquire();
-    }
-    while (probes.inUse() > 2) {
-      probes.release();
-    }
-    return Map.of("admin-probes", probes);
+  private static Permits adminRequests() {
+    Permits probes = new Permits("admin-probes", 2);
+    List<Permits.Permit> permits =
+        Stream.generate(() -> probes.request(new Permits.Holder("key", "host"), 1))
+            .limit(6)
+            .toList();
+    permits.subList(3, 6).forEach(Permits.Permit::close);
+    return probes;
   }
 
   private static Cluster cluster(ClusterState clusterState, MemberClient client) {

@@ -238,7 +238,10 @@ class ControlPortTest {
         assertThatThrownBy(() -> member.topology(address, DEADLINE))
             .as("a port without a token")
             .hasMessageContaining("has not proved that it is a member");
-        Eventually.within(DEADLINE, () -> closed.runningCalls() == 0, closed::runningCalls);
+        Eventually.within(
+            DEADLINE,
+            () -> closed.pools().stream().allMatch(pool -> pool.stats().inUse() == 0),
+            () -> "calls are running");
       }
     }
   }
@@ -303,14 +306,14 @@ class ControlPortTest {
         clients.add(new MemberClient(PeerCredentials.none()));
         clients.getLast().topology(address, DEADLINE);
       }
-      assertThat(server.openConnections()).isEqualTo(4);
+      assertThat(server.connectionLimit().open()).isEqualTo(4);
       assertThatThrownBy(() -> late.topology(address, DEADLINE))
           .isInstanceOf(ControlException.class)
           .hasMessageContaining("4 connections");
     } finally {
       clients.forEach(MemberClient::close);
     }
-    while (server.openConnections() > 0) {
+    while (server.connectionLimit().open() > 0) {
       Thread.sleep(20);
     }
     assertThat(client.topology(address, DEADLINE).getCluster()).isEqualTo("test");

@@ -3,6 +3,7 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
 import io.blockring.node.config.security.ApiKeys;
@@ -251,6 +252,32 @@ class S3FaultsTest {
     until("the request has ended", () -> endpoint.counters().active.sum() == 0);
   }
 
+  @Test
+  void stalled_downloads_make_room_for_another_address_long_before_their_deadline()
+      throws Exception {
+    Duration never = Duration.ofHours(1);
+    restart(new S3Settings.Limits(64, 2, never, 16 * 1024, never, never, 2, 64 * 1024));
+    namespace.put("models", "large", 64L << 20);
+    namespace.put("models", "small", 10);
+    Permits reads = endpoint.pools().getFirst();
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try (RawHttp first = new RawHttp(narrowSocket());
+        RawHttp second = new RawHttp(narrowSocket());
+        RawHttp other =
+            new RawHttp(new Socket(loopback, port, InetAddress.getByName("127.0.0.2"), 0))) {
+      first.send("GET", "/models/large");
+      second.send("GET", "/models/large");
+      until("the pool is full", () -> reads.stats().inUse() == 2);
+
+      assertThat(other.get("/models/small?x-id=GetObject&response-expires=0").status())
+          .isEqualTo(200);
+      assertThat(reads.stats().evicted()).isOne();
+      assertThat(reads.shortage()).contains("anyone at 127.0.0.1 holds 2 of 2");
+      until("it is counted", () -> endpoint.counters().stalledReaders.sum() == 1);
+    }
+    until("the pool is empty", () -> reads.stats().inUse() == 0);
+  }
+
   private Socket narrowSocket() throws IOException {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(4096);
@@ -276,7 +303,7 @@ class S3FaultsTest {
   }
 
   @Test
-  void a_request_beyond_the_limit_is_told_to_slow_down() throws Exception {
+  void a_request_whose_turn_does_not_come_in_time_is_told_to_slow_down() throws Exception {
     restart(limits(1, 8, Duration.ofSeconds(30), Duration.ofSeconds(30)));
     namespace.put("models", "k", 10);
     CountDownLatch reached = new CountDownLatch(1);
@@ -291,7 +318,7 @@ class S3FaultsTest {
       assertThat(shed.header("Retry-After")).isEqualTo("1");
       assertThat(shed.text())
           .contains("SlowDown")
-          .contains("1 requests are at work")
+          .contains("s3-reads of this node is full at its limit of 1")
           .contains("100 ms");
       assertThat(endpoint.counters().shedRequests.sum()).isEqualTo(1);
       release.countDown();

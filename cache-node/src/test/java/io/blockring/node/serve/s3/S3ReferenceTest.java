@@ -28,8 +28,8 @@ class S3ReferenceTest {
     long requestKib = (long) S3Reply.WINDOW * S3Reply.SEGMENT_BYTES / 1024;
     assertThat(page)
         .contains("| connections | " + limits.maxConnections() + " |")
-        .contains("| requests at work | " + limits.maxRequests() + " |")
-        .contains("SlowDown after " + limits.queueTimeout().toMillis() + " ms")
+        .contains("| reads at work | " + limits.maxRequests() + " |")
+        .contains("SlowDown after " + limits.queueTimeout().toSeconds() + " s")
         .contains(requestKib + " KiB a request, so " + requestKib * limits.maxRequests() / 1024)
         .contains("| request line and headers | " + limits.maxHeaderBytes() + " bytes |")
         .contains("| a read without any byte | " + limits.requestDeadline().toSeconds() + " s |")
