@@ -3,6 +3,7 @@ package io.blockring.node.serve.control;
 import com.google.protobuf.Message;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.Role;
+import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.serve.http.ConnectionLimit;
@@ -31,6 +32,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a call may run. It checks the caller's role, then admits the connection, then
@@ -64,6 +68,7 @@ final class CallCheck implements ServerInterceptor {
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
           FirstReply.newBuilder().setIsWorking(true).build());
 
+  private static final Logger LOG = LoggerFactory.getLogger(CallCheck.class);
   private static final Permits.Holder SELF = new Permits.Holder(Role.MEMBER.label(), "this node");
 
   private final boolean needsRole;
@@ -71,6 +76,7 @@ final class CallCheck implements ServerInterceptor {
   private final Permits readers;
   private final Permits lookups;
   private final Permits members;
+  private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
   private final Set<OpenCall<?, ?>> open = ConcurrentHashMap.newKeySet();
 
   /**
@@ -125,13 +131,22 @@ final class CallCheck implements ServerInterceptor {
     if (!connections.admit(caller, local, role, name)) {
       return refuse(call, Status.RESOURCE_EXHAUSTED, connections.refusal());
     }
+    Permits.Holder holder = new Permits.Holder(name, caller.getAddress().getHostAddress());
     Context context = Context.current().withValue(CALLER, caller.getAddress());
     return start(
         call,
         role == Role.MEMBER ? ofMember : readers,
-        new Permits.Holder(name, caller.getAddress().getHostAddress()),
-        () -> connections.reset(caller, local),
+        holder,
+        () -> disconnect(holder, caller, local),
         opened -> Contexts.interceptCall(context, opened, headers, next));
+  }
+
+  private void disconnect(
+      Permits.Holder holder, SocketAddress remote, @Nullable SocketAddress local) {
+    if (warnings.isDue(holder.toString())) {
+      LOG.warn("the control port disconnects {}: it sends no request or takes no answer", holder);
+    }
+    connections.reset(remote, local);
   }
 
   private <Q, R> ServerCall.Listener<Q> start(
