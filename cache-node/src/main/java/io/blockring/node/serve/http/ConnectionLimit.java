@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -151,7 +152,7 @@ public final class ConnectionLimit {
       } else if (own.size() > 0 && own.largest().size() > own.count(holder) + 1) {
         displace(own, own.largest().getLast());
       } else {
-        countShed(holder.toString());
+        countShed(holder);
         return false;
       }
     }
@@ -184,15 +185,20 @@ public final class ConnectionLimit {
 
   @GuardedBy("this")
   private void displace(ByHolder group, Channel channel) {
-    countShed(String.valueOf(group.remove(channel)));
+    countShed(Objects.requireNonNull(group.remove(channel)));
     closing++;
     reset(channel);
   }
 
-  private void countShed(String holder) {
+  private void countShed(Holder holder) {
     shed.increment();
-    if (warnings.isDue(holder)) {
-      LOG.warn("the {} port has its {} connections: dropping some of {}", port, limit, holder);
+    if (warnings.isDue(holder.address())) {
+      LOG.warn(
+          "the {} port has its {} connections: dropping some from {} ({})",
+          port,
+          limit,
+          holder.address(),
+          holder.credential());
     }
   }
 
