@@ -96,8 +96,8 @@ tests:
         values: '0+600x200'
       - series: 'blockring_write_requests_total{cluster="c",instance="n1",outcome="refused"}'
         values: '0+600x200'
-      - series: 'blockring_write_marked_keys{cluster="c",instance="n1"}'
-        values: '2000x200'
+      - series: 'blockring_write_quorum{cluster="c",instance="n1"}'
+        values: '1x122 0x2 1x70'
       - series: 'blockring_write_uncached_total{cluster="c",instance="n1"}'
         values: '0x100 1x100'
     promql_expr_test:
@@ -536,16 +536,16 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringWritesFailing"}'
             value: 1
-  - name: BlockringWriteMarksNearLimit
+  - name: BlockringNoQuorum
     interval: 1m
     input_series:
-      - series: 'blockring_write_marked_keys{cluster="c",instance="n1"}'
-        values: '45000x200'
+      - series: 'blockring_write_quorum{cluster="c",instance="n1"}'
+        values: '0x200'
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 125m
         exp_samples:
-          - labels: '{alertname="BlockringWriteMarksNearLimit"}'
+          - labels: '{alertname="BlockringNoQuorum"}'
             value: 1
   - name: BlockringWritesNotCached
     interval: 1m

@@ -352,16 +352,16 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the writes of {{ $labels.cluster }} fail'
           description: 'Writers get server errors, so jobs may fail to save their checkpoints.'
           runbook_url: docs/operate/runbook.md#blockringwritesfailing
-      - alert: BlockringWriteMarksNearLimit
+      - alert: BlockringNoQuorum
         expr: >-
-          max by (cluster) (blockring_write_marked_keys) > 40000
+          min by (cluster, instance) (blockring_write_quorum) == 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} keys of {{ $labels.cluster }} are marked as being written'
-          description: 'Writes get 503 at 50,000 marked keys.'
-          runbook_url: docs/operate/runbook.md#blockringwritemarksnearlimit
+          summary: '{{ $labels.instance }} of {{ $labels.cluster }} has no majority of votes'
+          description: 'It asks the bucket for each name of a writable volume, and may refuse writes.'
+          runbook_url: docs/operate/runbook.md#blockringnoquorum
       - alert: BlockringWritesNotCached
         expr: >-
           sum by (cluster, instance) (increase(blockring_write_uncached_total[1h])) > 3

@@ -97,6 +97,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
         new MetadataClient(
             owners,
             (member, request, scope) -> control.pages(ControlAddress.of(member), request, scope),
+            control::awaitRevocations,
             System::nanoTime);
     this.renewals =
         PeriodicTask.onVirtualThread(

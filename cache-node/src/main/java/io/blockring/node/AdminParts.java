@@ -117,6 +117,13 @@ final class AdminParts {
         () -> epochMillis + System.nanoTime() / 1_000_000);
   }
 
+  private List<Problem> lackOfVotes() {
+    return Stream.ofNullable(node.metadata.quorum.trouble())
+        .map(why -> "each read of a writable volume asks the bucket, because " + why)
+        .map(message -> Problems.degraded("no_quorum", node.nodeId, message))
+        .toList();
+  }
+
   private LocalProblems problems() {
     LocalProblems problems =
         new LocalProblems(
@@ -131,6 +138,7 @@ final class AdminParts {
                         node.liveVolumes.problems(),
                         mounts.problems(),
                         fullPools(),
+                        lackOfVotes(),
                         OverBudget.problems(node.metadataCounters.overBudget()))
                     .flatMap(List::stream)
                     .toList());
@@ -171,8 +179,8 @@ final class AdminParts {
     WarmupMeters.bind(metrics, node.warmups);
     WarmupMeters.bindListings(metrics, node.metadata.store, node.imports);
     Writes writes = node.writes;
-    EdgeMeters.bindWrites(
-        metrics, node.metadata.marked::count, writes.spool()::bytes, writes.cache()::failures);
+    NameMeters.bindWrites(metrics, node.metadata, node.metadataCounters);
+    EdgeMeters.bindWrites(metrics, writes.spool()::bytes, writes.cache()::failures);
   }
 
   /** Returns what this node examines for {@code cachectl doctor}. */

@@ -318,7 +318,7 @@ final class NodeParts {
     long spoolBytes = settings.limits().uploadSpool().bytes();
     return new Writes(
         volumes,
-        new WriteMarks(cluster::view, control, settings.timeouts().control()),
+        new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
         closing(new UploadSpool(state.path().resolve("uploads"), spoolBytes)),
         closing(new CacheOnWrite(namespace, store, buffers, cluster::view, control)),
         namespace);

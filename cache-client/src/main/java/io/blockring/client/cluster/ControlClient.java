@@ -2,6 +2,7 @@ package io.blockring.client.cluster;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ListRequest;
@@ -10,6 +11,8 @@ import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.RevocationRequest;
+import io.blockring.wire.v1.Revoked;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.grpc.BindableService;
@@ -33,6 +36,9 @@ import java.util.function.Predicate;
 public class ControlClient implements AutoCloseable {
   /** Both ends of the control port refuse larger messages. */
   public static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  /** An owner answers {@link #awaitRevocations} after this time even if it has revoked nothing. */
+  public static final Duration REVOCATION_WAIT = Duration.ofSeconds(10);
 
   /** A node sends a keep-alive every 200 ms, but a first call also has to connect. */
   private static final Duration FIRST_SILENCE = Duration.ofSeconds(3);
@@ -118,6 +124,16 @@ public class ControlClient implements AutoCloseable {
     ListRequest scoped =
         request.toBuilder().setDeadlineMillis((int) scope.remainingMillis()).build();
     return call(node, remaining(scope), NamesGrpc::newBlockingStub, stub -> stub.list(scoped));
+  }
+
+  /** Waits at an owner for its next revocations of leases. */
+  public Revoked awaitRevocations(Routes.Member owner, RevocationRequest request)
+      throws ControlException {
+    return call(
+        ControlAddress.of(owner),
+        REVOCATION_WAIT.plus(firstSilence),
+        NamesGrpc::newBlockingStub,
+        stub -> stub.awaitRevocations(request));
   }
 
   /** Tells a node what a mount has counted. */

@@ -69,6 +69,7 @@ public final class MetadataClient implements Folders {
   private final LongSupplier nanoTime;
   private final PageCopies copies;
   private final LeaseRenewals renewals;
+  private final Revocations revocations;
 
   /** These are placed by the hash of their keys. A race only opens a key again. */
   private final @Nullable Opened[] recent = new Opened[1_024];
@@ -83,12 +84,14 @@ public final class MetadataClient implements Folders {
   /**
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
-  public MetadataClient(OwnerCalls calls, Owners owners, LongSupplier nanoTime) {
+  public MetadataClient(
+      OwnerCalls calls, Owners owners, Revocations.Source revoked, LongSupplier nanoTime) {
     this.calls = calls;
     this.owners = owners;
     this.nanoTime = nanoTime;
     this.copies = new PageCopies(nanoTime);
-    this.renewals = new LeaseRenewals(copies, calls, owners, this::splitsOf, nanoTime);
+    this.revocations = new Revocations(copies, revoked);
+    this.renewals = new LeaseRenewals(copies, calls, this::askAsHolder, this::splitsOf, nanoTime);
   }
 
   /** Renews the leases in use that end soon. Call it again after each {@link #RENEWAL_PAUSE}. */
@@ -294,7 +297,7 @@ public final class MetadataClient implements Folders {
       Copy copy = mayUseCopy ? copies.covering(folder, name) : null;
       answer = copy == null ? null : answer(copy, name, needsDetails);
       if (answer == null
-          || answer.copy().terms().getLeaseMicros() == 0
+          || answer.copy().terms().getShowsWrites()
           || !copies.isUncontested(answer.copy(), volume)
           || valid(answer.copy(), answer.leftMicros()).isZero()) {
         throw e;
@@ -505,7 +508,10 @@ public final class MetadataClient implements Folders {
   private List<Copy> ask(Routes.Member member, Folder folder, PageRequest request, ReadScope scope)
       throws ControlException {
     long askedNanos = nanoTime.getAsLong();
-    PageReply reply = owners.ask(member, request, scope);
+    PageReply reply =
+        scope.trafficClass().isForReader()
+            ? askAsHolder(member, request, scope)
+            : owners.ask(member, request, scope);
     if (reply.getPagesCount() == 0) {
       NavigableSet<String> more = new TreeSet<>(KeyOrder.UTF_8);
       more.addAll(reply.getSplitsList());
@@ -518,6 +524,19 @@ public final class MetadataClient implements Folders {
     return scope.trafficClass().isForReader()
         ? copies.keep(reply, askedNanos, member.id())
         : Copy.of(reply, askedNanos, member.id());
+  }
+
+  private PageReply askAsHolder(Routes.Member member, PageRequest request, ReadScope scope)
+      throws ControlException {
+    PageReply reply =
+        owners.ask(member, request.toBuilder().setHolder(revocations.holder).build(), scope);
+    revocations.note(member, reply);
+    return reply;
+  }
+
+  @Override
+  public boolean showsWrites(VolumeInfo volume) {
+    return revocations.showsWrites(volume);
   }
 
   private NavigableSet<String> splitsOf(Folder folder) {

@@ -1,6 +1,7 @@
 package io.blockring.client.metadata;
 
 import io.blockring.wire.v1.PageReply;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 public record Validity(PageReply terms) {
   /** The freshness of names that never change. */
   public static final long IMMUTABLE = TimeUnit.DAYS.toMicros(36_500);
+
+  /** A silent holder delays a write by this time, so no lease on a name with writes is longer. */
+  public static final Duration REVOCABLE_LEASE = Duration.ofSeconds(2);
 
   /** New names appear among immutable ones too. */
   private static final long MAX_IMMUTABLE_LISTING = TimeUnit.MINUTES.toMicros(1);

@@ -29,6 +29,12 @@ public interface Folders {
    */
   record Listing(ListPage page, Duration valid) {}
 
+  /**
+   * Whether a write can end an answer about this volume before its time. No other cache may keep
+   * such an answer, because it would not hear of the write. Call this after the question.
+   */
+  boolean showsWrites(VolumeInfo volume);
+
   /** Returns the fresh answer for a name; null when the cluster has to be asked. */
   @Nullable Found findNonBlocking(VolumeInfo volume, String name);
 

@@ -138,6 +138,7 @@ class OwnerCallsTest {
               ? answer(request)
               : control.pages(ControlAddress.of(member), request, scope);
         },
+        control::awaitRevocations,
         System::nanoTime);
   }
 

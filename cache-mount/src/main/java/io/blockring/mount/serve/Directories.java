@@ -129,7 +129,7 @@ final class Directories {
     synchronized (stream) {
       long position = stream.seek(asked.offset(), scope);
       List<Children.Child> children = stream.from(position, scope);
-      Duration valid = lookups.forKernel(stream.valid());
+      Duration valid = lookups.forKernel(directory, stream.valid());
       boolean isJustListed = stream.age().compareTo(JUST_LISTED) < 0;
       for (Children.Child child : children) {
         if (!names.hasRoomFor(child.name())) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Safe for many threads.
  */
 final class Lookups {
-  /** Events and writes cannot reach the kernel, and new keys appear in immutable volumes too. */
+  /** Events cannot reach the kernel, and new keys appear in immutable volumes too. */
   private static final Duration LONGEST = Duration.ofMinutes(1);
 
   /** How long a missing name stays missing: programs wait for files to appear. */
@@ -65,6 +65,12 @@ final class Lookups {
 
   /** Looks a name up without blocking. Returns null when the cluster must be asked. */
   @Nullable Found cached(Inode.Directory parent, @Nullable String name) throws ErrnoException {
+    Found found = fromCopies(parent, name);
+    return found == null ? null : forKernel(parent, found);
+  }
+
+  private @Nullable Found fromCopies(Inode.Directory parent, @Nullable String name)
+      throws ErrnoException {
     if (name != null && Children.isTooLong(name)) {
       throw new ErrnoException(Errno.ENAMETOOLONG, "a name has at most 255 bytes");
     }
@@ -93,7 +99,9 @@ final class Lookups {
       return Objects.requireNonNull(found);
     }
     VolumeInfo volume = volume(parent.volume());
-    return ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope));
+    return forKernel(
+        parent,
+        ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope)));
   }
 
   /** Returns the volume as it is now. A removed volume leaves stale directories behind. */
@@ -108,6 +116,16 @@ final class Lookups {
   /** Returns how long the kernel may keep an answer that is fresh for this time. */
   Duration forKernel(Duration valid) {
     return valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
+  }
+
+  /** The kernel does not hear of writes, so it keeps no name that a write can change. */
+  Duration forKernel(Inode.Directory parent, Duration valid) {
+    VolumeInfo volume = parent.isListOfVolumes() ? null : cluster.volume(parent.volume());
+    return volume != null && folders.showsWrites(volume) ? Duration.ZERO : forKernel(valid);
+  }
+
+  private Found forKernel(Inode.Directory parent, Found found) {
+    return new Found(found.child(), forKernel(parent, found.valid()));
   }
 
   /** What is known costs no request to the origin, and tells which question is likely enough. */
@@ -182,21 +200,21 @@ final class Lookups {
       witnesses.put(new Folder(volume.name(), key.substring(0, slash + 1)), key);
     }
     ListPage.Entry entry = Objects.requireNonNull(found.entry());
-    return new Found(new Children.Child(name, Stamp.of(entry)), forKernel(found.valid()));
+    return new Found(new Children.Child(name, Stamp.of(entry)), found.valid());
   }
 
-  private Found withoutKey(String name, Folders.Found key, Folders.Found folder) {
+  private static Found withoutKey(String name, Folders.Found key, Folders.Found folder) {
     return exists(folder)
         ? folder(name, folder.valid())
         : nothing(shorter(key.valid(), folder.valid()));
   }
 
-  private Found folder(String name, Duration valid) {
-    return new Found(new Children.Child(name, null), forKernel(valid));
+  private static Found folder(String name, Duration valid) {
+    return new Found(new Children.Child(name, null), valid);
   }
 
-  private Found nothing(Duration valid) {
-    return new Found(null, forKernel(shorter(valid, ABSENCE)));
+  private static Found nothing(Duration valid) {
+    return new Found(null, shorter(valid, ABSENCE));
   }
 
   private static boolean exists(Folders.@Nullable Found found) {

@@ -80,7 +80,9 @@ final class FakeCluster implements Namespace, Folders {
   /** The bucket refuses its key. */
   volatile boolean isDenied;
 
-  /** False for a writable volume, where only blocking calls answer. */
+  volatile boolean showsWrites;
+
+  /** False while the owners grant no leases, so that only blocking calls answer. */
   volatile boolean hasCopies = true;
 
   /** While it is not zero, reads wait for it. */
@@ -186,6 +188,11 @@ final class FakeCluster implements Namespace, Folders {
       int maxKeys,
       ReadScope scope) {
     throw new UnsupportedOperationException("a mount lists folders");
+  }
+
+  @Override
+  public boolean showsWrites(VolumeInfo volume) {
+    return showsWrites;
   }
 
   @Override

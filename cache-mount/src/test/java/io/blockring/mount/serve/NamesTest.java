@@ -107,6 +107,16 @@ class NamesTest {
   }
 
   @Test
+  void the_kernel_keeps_no_name_that_a_write_can_change() throws Exception {
+    cluster.showsWrites = true;
+    cluster.put("f", 1, "1");
+    cluster.put("d/f", 1, "1");
+    for (String name : List.of("f", "d", "missing")) {
+      assertThat(secondsForKernel(name)).as(name).isZero();
+    }
+  }
+
+  @Test
   void a_warm_file_costs_no_call_with_copies_and_two_without() throws Exception {
     put(2);
     kernel.list(ROOT);

@@ -15,6 +15,7 @@ import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.DoctorGrpc;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.ExamineRequest;
+import io.blockring.wire.v1.FenceReply;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.FirstReply;
@@ -34,8 +35,11 @@ import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.VoteReply;
+import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WriteMark;
+import io.blockring.wire.v1.WriteMarkReply;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -208,9 +212,22 @@ public final class MemberClient extends ControlClient {
   }
 
   /** Marks the keys of a write on a member, or ends the mark. */
-  public void markWrite(ControlAddress node, WriteMark mark, Duration deadline)
+  public void markWrite(ControlAddress node, WriteMark mark, ReadScope scope)
       throws ControlException {
-    call(node, deadline, NamesGrpc::newBlockingStub, stub -> stub.markWrite(mark));
+    this.<WriteMarkReply>callWatched(
+        node, scope, (stub, reply) -> stub.markWrite(mark, reply), WriteMarkReply::getIsWorking);
+  }
+
+  /** Asks a witness for its vote. */
+  public VoteReply vote(ControlAddress node, VoteRequest request, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, NamesGrpc::newBlockingStub, stub -> stub.getVote(request));
+  }
+
+  /** Asks a witness to withhold its votes from a member. */
+  public FenceReply fence(ControlAddress node, VoteRequest request, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, NamesGrpc::newBlockingStub, stub -> stub.fence(request));
   }
 
   /** Carries a message about the cluster state. */

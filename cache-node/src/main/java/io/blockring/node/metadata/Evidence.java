@@ -109,7 +109,7 @@ final class Evidence {
       }
     }
 
-    private void add(Folder folder, Fact fact) {
+    void add(Folder folder, Fact fact) {
       byFolder.computeIfAbsent(folder, _ -> new ArrayList<>()).add(fact);
     }
 

@@ -11,19 +11,27 @@ import java.util.function.LongSupplier;
 public final class EvidenceClock {
   private final LongSupplier nanoTime;
   private final LongSupplier epochMillis;
+  private final long startNanos;
   private final AtomicLong offset = new AtomicLong(Long.MIN_VALUE);
   private final AtomicLong last = new AtomicLong();
 
   public EvidenceClock(LongSupplier nanoTime, LongSupplier epochMillis) {
     this.nanoTime = nanoTime;
     this.epochMillis = epochMillis;
+    this.startNanos = nanoTime.getAsLong();
   }
 
-  long now() {
+  /** Returns the time of evidence. */
+  public long now() {
     long wall = epochMillis.getAsLong() * 1_000;
     long steady = nanoTime.getAsLong() / 1_000;
     long now = steady + offset.accumulateAndGet(wall - steady, Math::max);
     return last.updateAndGet(before -> Math.max(before + 1, now));
+  }
+
+  /** Returns the time since this clock was made. Leases use it, because it takes no steps. */
+  long uptimeMicros() {
+    return (nanoTime.getAsLong() - startNanos) / 1_000;
   }
 
   long nanoTime() {

@@ -1,109 +1,203 @@
 package io.blockring.node.metadata;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
-import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
-import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.origin.Origin;
+import io.blockring.wire.v1.FolderName;
+import io.blockring.wire.v1.StoredMark;
 import io.blockring.wire.v1.WriteMark;
-import io.blockring.wire.v1.WrittenKey;
+import io.blockring.wire.v1.WriteMark.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that are being written, and what their writes leave behind in the pages. Every member
- * hears of every write (ADR 0041). While a key is marked, nothing that is known of it counts, and
- * the folders above it are listed by the origin. Safe for many threads.
+ * An owner's part of a write: see docs/design/writes.md. While a name is marked, nothing that is
+ * known of it counts. The end of the write leaves a doubt in the pages. Both steps end the leases
+ * of the name's folder. Marks lie on disk, so they outlast this process. Safe for many threads.
+ *
+ * <p>No mark is ever refused. With too many names, a new mark covers whole folders instead. With
+ * too many of those, it covers all names that show writes.
  */
 public final class MarkedKeys {
-  static final int MAX_KEYS = 50_000;
+  /** Beyond this number new marks cover folders, and beyond twice this number all names. */
+  static final int MAX_NAMES = 50_000;
+
+  /** Each question about a folder goes through the folder's marked names. */
+  static final int MAX_IN_FOLDER = 2_000;
 
   /** This is longer than a node waits for the bucket's answer. */
   static final Duration LIFETIME = Origin.WRITE_TIMEOUT.plusMinutes(5);
 
-  private record Mark(List<ObjectName> names, long sinceNanos) {}
+  private static final int MAX_ENDED = 10_000;
 
-  private final OwnedPages pages;
-  private final MetadataClient client;
-  private final EvidenceClock clock;
+  /** The id of the one mark that covers all names. No write ends it. */
+  private static final String OVERFLOW = "";
 
-  /** The marks by the ids of their writes, the oldest first. */
-  @GuardedBy("this")
-  private final LinkedHashMap<String, Mark> marks = new LinkedHashMap<>();
+  /** A name with the folder that lists it. The empty name stands for all names of the folder. */
+  public record Name(Folder folder, String name) {
+    /** Returns a key, and then the folders above it. */
+    public static List<Name> of(ObjectName key) {
+      Folder own = Folder.ofKey(key.volume(), key.key());
+      List<Name> names = new ArrayList<>(List.of(new Name(own, key.key())));
+      own.chain().forEach(folder -> names.add(new Name(folder.parent(), folder.prefix())));
+      return names;
+    }
 
-  /** The number of writes of each name, or below it. */
-  @GuardedBy("this")
-  private final Map<Folder, NavigableMap<String, Integer>> writes = new HashMap<>();
-
-  private volatile int weight;
-
-  MarkedKeys(OwnedPages pages, MetadataClient client, EvidenceClock clock) {
-    this.pages = pages;
-    this.client = client;
-    this.clock = clock;
+    private boolean isFolder() {
+      return folder.isChild(name);
+    }
   }
 
   /**
-   * Takes note that a write begins, goes on or has ended. A mark expires after 15 minutes.
+   * What is marked in a folder.
    *
-   * @throws IllegalArgumentException when too many keys are marked
+   * @param isWhole whether every name counts as marked
    */
-  public void take(WriteMark mark) {
-    List<ObjectName> names = new ArrayList<>();
-    for (WrittenKey one : mark.getKeysList()) {
-      names.add(new ObjectName(VolumeId.parse(one.getVolumeId()), one.getKey()));
-    }
-    expire();
-    if (mark.getOutcome() == WriteMark.Outcome.RUNNING) {
-      add(mark.getId(), names);
-    }
-    // The doubt at the beginning lies on disk, so it outlasts this process and its mark.
-    record(mark, names);
-    if (mark.getOutcome() != WriteMark.Outcome.RUNNING) {
-      remove(mark.getId());
-    }
-    names.forEach(name -> forEachName(name, (folder, _) -> client.endLeases(folder)));
+  record Marked(List<String> names, boolean isWhole) {}
+
+  private record Mark(Set<Name> names, long until) {}
+
+  private final PageStore store;
+  private final OwnedPages pages;
+  private final Leases leases;
+  private final Quorum quorum;
+  private final EvidenceClock clock;
+
+  /** The marks by the ids of their writes. */
+  @GuardedBy("this")
+  private final Map<String, Mark> marks = new HashMap<>();
+
+  /** The number of writes of each name. */
+  @GuardedBy("this")
+  private final Map<Folder, Map<String, Integer>> writes = new HashMap<>();
+
+  /** The end of a write may overtake a beginning that was late. */
+  private final Cache<String, Boolean> ended =
+      Caffeine.newBuilder().maximumSize(MAX_ENDED).executor(Runnable::run).build();
+
+  private volatile int weight;
+
+  MarkedKeys(PageStore store, OwnedPages pages, Leases leases, Quorum quorum, EvidenceClock clock) {
+    this.store = store;
+    this.pages = pages;
+    this.leases = leases;
+    this.quorum = quorum;
+    this.clock = clock;
+    store.marks().forEach(this::restore);
   }
 
-  private void record(WriteMark mark, List<ObjectName> names) {
-    long now = clock.now();
-    Span span = new Span(now, now);
-    Evidence.Facts facts = new Evidence.Facts();
-    List<Page> newFolders = new ArrayList<>();
-    for (ObjectName name : names) {
-      facts.addKey(name.volume(), fact(mark, name.key(), span));
-      switch (mark.getOutcome()) {
-        case RUNNING, KEPT -> {}
-        case WRITTEN -> {
-          facts.addFolders(name, prefix -> Fact.folder(prefix, span));
-          newFolders.addAll(foldersMadeBy(name));
-        }
-        case DELETED, UNKNOWN, UNRECOGNIZED ->
-            facts.addFolders(name, prefix -> Fact.absent(prefix, span).with(Fact.Trust.QUESTIONED));
+  private synchronized void restore(String id, StoredMark stored) {
+    Set<Name> names = new HashSet<>();
+    for (FolderName one : stored.getNamesList()) {
+      names.add(
+          new Name(new Folder(VolumeId.parse(one.getVolumeId()), one.getFolder()), one.getName()));
+    }
+    put(id, new Mark(names, stored.getUntil()));
+  }
+
+  /**
+   * Takes note that a write begins, goes on or has ended. When this returns, no copy of this
+   * owner's pages hides that. A mark expires after 15 minutes.
+   */
+  public void take(WriteMark mark) throws InterruptedException {
+    String id = mark.getId();
+    List<ObjectName> keys =
+        mark.getKeysList().stream()
+            .map(one -> new ObjectName(VolumeId.parse(one.getVolumeId()), one.getKey()))
+            .toList();
+    Set<Name> names = mark.getOutcome() == Outcome.KEPT ? Set.of() : affected(mark, keys);
+    if (mark.getOutcome() != Outcome.RUNNING) {
+      record(mark, keys, names);
+      end(id);
+    } else if (!names.isEmpty()) {
+      Map.Entry<String, Mark> added = add(id, names);
+      store.putMark(added.getKey(), stored(added.getValue()));
+      if (ended.getIfPresent(id) != null) {
+        end(id);
       }
     }
-    pages.applyIfHeld(facts.pages());
+    store.commit();
+    leases.revoke(names.stream().map(Name::folder).collect(Collectors.toSet()));
+  }
+
+  /** Returns the names that this node keeps and the write may change. */
+  private Set<Name> affected(WriteMark mark, List<ObjectName> keys) {
+    Placement placement = pages.placement();
+    return keys.stream()
+        .flatMap(key -> Name.of(key).stream())
+        .filter(
+            one ->
+                mark.getIsForStandIn()
+                    || quorum.isOwner(one.folder(), one.name())
+                    || placement.isHeldHere(placement.shardOf(one.folder(), one.name())))
+        .distinct()
+        .filter(one -> mark.getMayDelete() || !existsInAllCopies(one))
+        .collect(Collectors.toSet());
+  }
+
+  /** A new key changes nothing for the folders above it that all readers know to exist. */
+  private boolean existsInAllCopies(Name name) {
+    Fact fact = name.isFolder() ? known(name) : null;
+    return fact != null
+        && exists(name, fact)
+        && fact.span().answered() < clock.now() - Leases.MAX_MICROS;
+  }
+
+  private boolean exists(Name name, @Nullable Fact fact) {
+    return fact != null
+        && fact.isSettled()
+        && fact.entry() != null
+        && fact.span().sent() > quorum.right(name.folder(), name.name()).since();
+  }
+
+  private @Nullable Fact known(Name name) {
+    Shard shard = pages.placement().shardOf(name.folder(), name.name());
+    return pages.readStored(shard, name.name(), "", 1).getFirst().fact(name.name());
+  }
+
+  private void record(WriteMark mark, List<ObjectName> keys, Set<Name> names) {
+    // The message may have waited while this node was paused, and must not undo a later write.
+    // Such a node has lapsed, so it trusts none of its older pages anyway.
+    long at = quorum.right().isHeld() ? clock.now() : Math.min(clock.now(), mark.getNow());
+    Span span = new Span(at, at);
+    Evidence.Facts facts = new Evidence.Facts();
+    for (Name name : names) {
+      if (!name.isFolder()) {
+        facts.add(name.folder(), fact(mark, name.name(), span));
+      } else if (mark.getOutcome() == Outcome.DELETED || mark.getOutcome() == Outcome.UNKNOWN) {
+        facts.add(name.folder(), Fact.absent(name.name(), span).with(Fact.Trust.QUESTIONED));
+      } else if (mark.getOutcome() == Outcome.WRITTEN && !exists(name, known(name))) {
+        facts.add(name.folder(), Fact.folder(name.name(), span));
+      }
+    }
+    List<Page> newFolders =
+        mark.getOutcome() == Outcome.WRITTEN
+            ? keys.stream().flatMap(key -> foldersMadeBy(key, names).stream()).toList()
+            : List.of();
+    pages.keep(facts.pages());
     pages.offer(newFolders);
-    if (mark.getOutcome() == WriteMark.Outcome.DELETED) {
+    if (mark.getOutcome() == Outcome.DELETED) {
       names.stream()
-          .map(name -> Folder.ofKey(name.volume(), name.key()))
+          .filter(name -> !name.isFolder())
+          .map(Name::folder)
           .distinct()
-          .filter(folder -> pages.placement().isHeldHere(new Shard(folder, "", Folder.END)))
           .forEach(pages::reportIfEmpty);
     }
   }
@@ -112,7 +206,7 @@ public final class MarkedKeys {
   private static Fact fact(WriteMark mark, String key, Span span) {
     Fact absent = Fact.absent(key, span);
     return switch (mark.getOutcome()) {
-      case RUNNING, KEPT -> absent.with(Fact.Trust.QUESTIONED);
+      case RUNNING, KEPT, QUESTIONED -> absent.with(Fact.Trust.QUESTIONED);
       case DELETED -> absent.with(Fact.Trust.DOUBTED);
       case WRITTEN ->
           mark.hasWritten()
@@ -126,16 +220,11 @@ public final class MarkedKeys {
   /**
    * A folder that was known to be absent was empty then, so the written key completes its listing.
    */
-  private List<Page> foldersMadeBy(ObjectName name) {
-    Placement placement = pages.placement();
-    List<Folder> chain = Folder.ofKey(name.volume(), name.key()).chain();
+  private List<Page> foldersMadeBy(ObjectName key, Set<Name> affected) {
+    List<Folder> chain = Folder.ofKey(key.volume(), key.key()).chain();
     for (int top = chain.size() - 1; top >= 0; top--) {
-      String prefix = chain.get(top).prefix();
-      Shard shard = placement.shardOf(chain.get(top).parent(), prefix);
-      Fact fact =
-          placement.isHeldHere(shard)
-              ? pages.readStored(shard, prefix, "", 1).getFirst().fact(prefix)
-              : null;
+      Name name = new Name(chain.get(top).parent(), chain.get(top).prefix());
+      Fact fact = affected.contains(name) ? known(name) : null;
       if (fact != null && fact.isSettled() && fact.entry() == null) {
         return chain.subList(0, top + 1).stream()
             .map(folder -> Page.of(folder, "", Folder.END, fact.span(), List.of()))
@@ -145,85 +234,118 @@ public final class MarkedKeys {
     return List.of();
   }
 
-  /** Returns the marked names in a range of a folder. */
-  List<String> in(Folder folder, String after, String through) {
-    if (weight == 0) {
-      return List.of();
-    }
-    expire();
-    synchronized (this) {
-      NavigableMap<String, Integer> names = writes.get(folder);
-      return names == null
-          ? List.of()
-          : List.copyOf(names.subMap(after, false, through, true).keySet());
-    }
+  synchronized Marked in(Folder folder) {
+    Set<String> names = writes.getOrDefault(folder, Map.of()).keySet();
+    return new Marked(List.copyOf(names), names.contains("") || marks.containsKey(OVERFLOW));
   }
 
-  /** Returns the number of marked keys. A long key counts as several. */
+  /** Returns the number of marked names and folders. A long name counts as several. */
   public int count() {
     return weight;
   }
 
-  private void expire() {
-    for (Map.Entry<String, Mark> old; (old = expired()) != null; ) {
-      record(
-          WriteMark.newBuilder().setOutcome(WriteMark.Outcome.KEPT).build(),
-          old.getValue().names());
-      remove(old.getKey());
+  /** Ends the marks of the writes whose outcome has stayed unknown. */
+  void expire() {
+    expired()
+        .forEach(
+            (id, mark) -> {
+              long now = clock.now();
+              Evidence.Facts facts = new Evidence.Facts();
+              for (Name name : mark.names()) {
+                if (!name.name().isEmpty()) {
+                  Fact doubt = Fact.absent(name.name(), new Span(now, now));
+                  facts.add(name.folder(), doubt.with(Fact.Trust.QUESTIONED));
+                }
+              }
+              if (facts.pages().isEmpty()) {
+                quorum.distrustPages(); // The mark no longer knows its names.
+              }
+              pages.keep(facts.pages());
+              if (removeIfSame(id, mark)) {
+                store.removeMark(id);
+              }
+            });
+  }
+
+  private synchronized Map<String, Mark> expired() {
+    long now = clock.now();
+    return marks.entrySet().stream()
+        .filter(one -> one.getValue().until() <= now)
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  private synchronized boolean removeIfSame(String id, Mark mark) {
+    return mark.equals(marks.get(id)) && remove(id);
+  }
+
+  private void end(String id) {
+    ended.put(id, true);
+    if (remove(id)) {
+      store.removeMark(id);
     }
   }
 
-  private synchronized Map.@Nullable Entry<String, Mark> expired() {
-    Map.Entry<String, Mark> oldest = marks.firstEntry();
-    return oldest != null && clock.nanoTime() - oldest.getValue().sinceNanos() >= LIFETIME.toNanos()
-        ? oldest
-        : null;
-  }
-
-  private synchronized void add(String id, List<ObjectName> names) {
+  /** Returns the mark that covers the names now, with its id. */
+  private synchronized Map.Entry<String, Mark> add(String id, Set<Name> names) {
     remove(id);
-    if (names.isEmpty() || weight + weight(names) > MAX_KEYS) {
-      throw new IllegalArgumentException(
-          "cannot mark %d keys: %d are marked, the limit is %d"
-              .formatted(weight(names), weight, MAX_KEYS));
+    long until = clock.now() + TimeUnit.MICROSECONDS.convert(LIFETIME);
+    Set<Name> covered = names;
+    if (weight + weight(names) > MAX_NAMES || names.stream().anyMatch(this::isCrowded)) {
+      covered = names.stream().map(one -> new Name(one.folder(), "")).collect(Collectors.toSet());
     }
-    marks.put(id, new Mark(names, clock.nanoTime()));
-    count(names, 1);
+    return weight + weight(covered) <= 2 * MAX_NAMES
+        ? put(id, new Mark(covered, until))
+        : put(OVERFLOW, new Mark(Set.of(), until));
   }
 
-  private synchronized void remove(String id) {
+  private synchronized boolean isCrowded(Name name) {
+    return writes.getOrDefault(name.folder(), Map.of()).size() >= MAX_IN_FOLDER;
+  }
+
+  @GuardedBy("this")
+  private Map.Entry<String, Mark> put(String id, Mark mark) {
+    marks.put(id, mark);
+    count(mark.names(), 1);
+    return Map.entry(id, mark);
+  }
+
+  private synchronized boolean remove(String id) {
     Mark mark = marks.remove(id);
     if (mark != null) {
       count(mark.names(), -1);
     }
+    return mark != null;
   }
 
   @GuardedBy("this")
-  @SuppressWarnings({"GuardedBy", "NonAtomicVolatileUpdate"}) // The lambda runs under the lock.
-  private void count(List<ObjectName> names, int step) {
-    for (ObjectName one : names) {
-      forEachName(
-          one,
-          (folder, name) -> {
-            var counts = writes.computeIfAbsent(folder, _ -> new TreeMap<>(KeyOrder.UTF_8));
-            counts.merge(name, step, (old, more) -> old + more == 0 ? null : old + more);
-            if (counts.isEmpty()) {
-              writes.remove(folder);
-            }
-          });
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only a holder of the lock writes it.
+  private void count(Set<Name> names, int step) {
+    for (Name one : names) {
+      Map<String, Integer> counts = writes.computeIfAbsent(one.folder(), _ -> new HashMap<>());
+      counts.merge(one.name(), step, (old, more) -> old + more == 0 ? null : old + more);
+      if (counts.isEmpty()) {
+        writes.remove(one.folder());
+      }
     }
     weight += step * weight(names);
   }
 
-  /** Visits a key and the folders above it, each with the folder that lists it. */
-  private static void forEachName(ObjectName name, BiConsumer<Folder, String> visit) {
-    Folder own = Folder.ofKey(name.volume(), name.key());
-    visit.accept(own, name.key());
-    own.chain().forEach(folder -> visit.accept(folder.parent(), folder.prefix()));
+  /** A long name counts as several, so that a limit on names also limits memory. */
+  private static int weight(Set<Name> names) {
+    return names.stream()
+        .mapToInt(one -> 1 + (one.folder().prefix().length() + one.name().length()) / 200)
+        .sum();
   }
 
-  /** A long key counts as several, so that a limit on keys also limits memory. */
-  private static int weight(List<ObjectName> names) {
-    return names.stream().mapToInt(name -> 1 + name.key().length() / 200).sum();
+  private static StoredMark stored(Mark mark) {
+    StoredMark.Builder stored = StoredMark.newBuilder().setUntil(mark.until());
+    for (Name one : mark.names()) {
+      stored
+          .addNamesBuilder()
+          .setVolumeId(one.folder().volume().toString())
+          .setFolder(one.folder().prefix())
+          .setName(one.name());
+    }
+    return stored.build();
   }
 }

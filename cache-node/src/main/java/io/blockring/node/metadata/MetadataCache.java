@@ -7,16 +7,22 @@ import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Span;
+import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.RevocationRequest;
+import io.blockring.wire.v1.Revoked;
+import io.blockring.wire.v1.WriteMark;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
@@ -40,6 +46,8 @@ public final class MetadataCache implements AutoCloseable {
   public final OwnedPages pages;
   public final FirstBlocks firstBlocks;
   public final MarkedKeys marked;
+  public final Quorum quorum;
+  public final Leases leases;
   public final Resolver resolver;
 
   /** This node's own readers ask here. */
@@ -49,7 +57,11 @@ public final class MetadataCache implements AutoCloseable {
   final Refresher refresher;
   final PageHandoff handoff;
   private final PeriodicTask renewals;
+  private final PeriodicTask expiry =
+      PeriodicTask.onVirtualThread("lease-expiry", Validity.REVOCABLE_LEASE, this::expire);
   private final MemberClient control;
+  public final OwnerCalls calls;
+  public final EvidenceClock clock;
 
   /**
    * The ring and the members that could be asked in the last view. Only the cluster's listener uses
@@ -67,23 +79,30 @@ public final class MetadataCache implements AutoCloseable {
       MetadataCounters counters) {
     this.control = members.control();
     this.firstBlocks = firstBlocks;
+    this.calls = members.calls();
+    this.clock = clock;
+    boolean hasRunBefore = Files.exists(limits.file());
     store = new PageStore(limits.file(), limits.maxBytes(), clock);
     pages = new OwnedPages(store, clock, members.cluster()::view, control, members.calls());
-    handoff = new PageHandoff(store, pages, members.state(), counters, limits.maxPagesInShard());
-    client = new MetadataClient(members.calls(), this::ask, clock::nanoTime);
-    renewals =
-        PeriodicTask.onVirtualThread(
-            "lease-renewals", MetadataClient.RENEWAL_PAUSE, client::renewLeases);
-    marked = new MarkedKeys(pages, client, clock);
-    OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
-    refresher = new Refresher(pages, lookups, clock, counters);
-    Resolver.Rules rules = new Resolver.Rules(volumes, freshness, marked);
-    resolver = new Resolver(pages, lookups, refresher, rules, clock, counters);
-    listings = new Listings(volumes, client, pages, clock);
-
     Runnable followSplits = () -> pages.followSplits(Placement.splitsIn(members.state()));
     members.state().onChange(Placement.SPLIT, followSplits);
     followSplits.run();
+    quorum = new Quorum(members.cluster(), control, volumes, pages, clock, counters);
+    leases = new Leases(clock, counters, hasRunBefore);
+    handoff =
+        new PageHandoff(
+            store, pages, members.state(), quorum::maySplit, counters, limits.maxPagesInShard());
+    client =
+        new MetadataClient(members.calls(), this::ask, this::awaitRevocations, clock::nanoTime);
+    renewals =
+        PeriodicTask.onVirtualThread(
+            "lease-renewals", MetadataClient.RENEWAL_PAUSE, client::renewLeases);
+    marked = new MarkedKeys(store, pages, leases, quorum, clock);
+    OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
+    refresher = new Refresher(pages, lookups, clock, counters);
+    Resolver.Rules rules = new Resolver.Rules(volumes, freshness, marked, quorum, leases);
+    resolver = new Resolver(pages, lookups, refresher, rules, clock, counters);
+    listings = new Listings(volumes, client, pages, clock);
     members.cluster().onChange(this::follow);
   }
 
@@ -100,12 +119,38 @@ public final class MetadataCache implements AutoCloseable {
     }
   }
 
+  private Revoked awaitRevocations(Routes.Member owner, RevocationRequest request)
+      throws ControlException {
+    return owner.isSelf() ? leases.await(request) : control.awaitRevocations(owner, request);
+  }
+
+  /** Gives the mark of a write to an owner, which may be this node. */
+  public void mark(Member owner, WriteMark mark, ReadScope scope)
+      throws ControlException, InterruptedException {
+    if (owner.isSelf()) {
+      marked.take(mark);
+      return;
+    }
+    calls.to(
+        owner.route(),
+        _ -> {
+          control.markWrite(owner.control(), mark, scope);
+          return mark;
+        });
+  }
+
+  void expire() {
+    leases.expire();
+    marked.expire();
+  }
+
   private void follow(ClusterView view) {
     String now = view.ring().fingerprint() + new TreeSet<>(view.asked());
     if (!now.equals(membership)) {
       membership = now;
       pages.unsettle();
       client.endLeases();
+      quorum.wake();
     }
   }
 
@@ -113,6 +158,8 @@ public final class MetadataCache implements AutoCloseable {
    * Begins to check names, and to keep pages with their owners. Call it after the cluster's start.
    */
   public void start() {
+    quorum.start();
+    expiry.start();
     refresher.start();
     renewals.start();
     handoff.start();
@@ -145,6 +192,8 @@ public final class MetadataCache implements AutoCloseable {
 
   @Override
   public void close() {
+    quorum.close();
+    expiry.close();
     renewals.close();
     refresher.close();
     handoff.close();

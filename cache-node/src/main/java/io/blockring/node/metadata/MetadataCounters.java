@@ -22,6 +22,12 @@ public final class MetadataCounters {
   /** The pages that were evicted, because {@code limits.metadata} was reached. */
   public final LongAdder evictedPages = new LongAdder();
 
+  /** The times that a write of this node fenced an owner, because the owner did not answer. */
+  public final LongAdder fences = new LongAdder();
+
+  /** The times that a write waited for the end of a lease, because its holder was silent. */
+  public final LongAdder leasesWaitedOut = new LongAdder();
+
   private final Cache<String, Boolean> overBudget =
       Caffeine.newBuilder()
           .maximumSize(MAX_FOLDERS)

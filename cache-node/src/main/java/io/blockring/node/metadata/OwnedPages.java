@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -77,11 +76,6 @@ public final class OwnedPages {
   private final MemberClient control;
   private final OwnerCalls calls;
   private volatile Map<Folder, NavigableSet<String>> splits = Map.of();
-  private final long startedAt;
-
-  /** The members that have had the time to send what this node missed while it was down. */
-  private final Set<String> caughtUp = ConcurrentHashMap.newKeySet();
-
   private volatile long unsettledAt;
   private volatile long folderChangedAt;
 
@@ -108,8 +102,7 @@ public final class OwnedPages {
     this.view = view;
     this.control = control;
     this.calls = calls;
-    this.startedAt = clock.now();
-    this.unsettledAt = startedAt;
+    this.unsettledAt = clock.now();
   }
 
   Placement placement() {
@@ -143,22 +136,11 @@ public final class OwnedPages {
   }
 
   /**
-   * Returns the start of this process if it may have missed a write of a name while it was down,
-   * and else 0. Call it after {@link #read}.
+   * Has the next {@link #read} of a folder ask the other holders, which may know of later writes.
    */
-  long mayHaveMissedUntil(Folder folder, String name) {
-    Placement placement = placement();
-    Set<String> others = new HashSet<>(placement.owners(placement.shardOf(folder, name)));
-    others.remove(placement.view().selfId());
-    boolean areAlive =
-        others.stream()
-            .allMatch(id -> placement.view().member(id).filter(Member::isAsked).isPresent());
-    if (areAlive && clock.now() - unsettledAt >= SETTLING_MICROS) {
-      caughtUp.addAll(others);
-    }
-    return caughtUp.containsAll(others) || (areAlive && completedRange(folder, name) != null)
-        ? 0
-        : startedAt;
+  void unsettle(Folder folder) {
+    unsettledAt = clock.now();
+    completed.invalidate(folder);
   }
 
   private @Nullable Shard completedRange(Folder folder, String name) {
@@ -317,20 +299,13 @@ public final class OwnedPages {
     folderChangedAt = clock.now();
   }
 
-  /** Takes the facts of a write, which every member hears of. */
-  void applyIfHeld(Collection<Page> evidence) {
+  /** Stores the facts of a write, which the other owner hears of too. The caller commits them. */
+  void keep(Collection<Page> evidence) {
     Placement placement = placement();
-    boolean isAnyHeld = false;
     for (Page page : evidence.stream().flatMap(one -> placement.cut(one).stream()).toList()) {
       Shard shard = placement.shardOf(page);
-      if (placement.isHeldHere(shard)) {
-        store.merge(page, new PageMerge(), placement.otherHolders(shard));
-        grown.add(shard);
-        isAnyHeld = true;
-      }
-    }
-    if (isAnyHeld) {
-      store.commit();
+      store.merge(page, new PageMerge(), placement.otherHolders(shard));
+      grown.add(shard);
     }
   }
 

@@ -6,12 +6,14 @@ import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
+import io.blockring.client.names.VolumeId;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ final class PageHandoff implements AutoCloseable {
   private final PageStore store;
   private final OwnedPages pages;
   private final ClusterState clusterState;
+  private final Predicate<VolumeId> maySplit;
   private final MetadataCounters counters;
   private final int maxPagesInShard;
   private final PeriodicTask task = PeriodicTask.onVirtualThread("page-handoff", PAUSE, this::step);
@@ -45,11 +48,13 @@ final class PageHandoff implements AutoCloseable {
       PageStore store,
       OwnedPages pages,
       ClusterState clusterState,
+      Predicate<VolumeId> maySplit,
       MetadataCounters counters,
       int maxPagesInShard) {
     this.store = store;
     this.pages = pages;
     this.clusterState = clusterState;
+    this.maySplit = maySplit;
     this.counters = counters;
     this.maxPagesInShard = maxPagesInShard;
   }
@@ -78,6 +83,7 @@ final class PageHandoff implements AutoCloseable {
       String middle = store.middle(shard, maxPagesInShard);
       Placement now = pages.placement();
       if (middle != null
+          && maySplit.test(shard.folder().volume())
           && now.shardOf(shard.folder(), middle).equals(shard)
           && now.view().owners(shard.placementHash(), Shard.OWNERS).stream()
               .limit(1)

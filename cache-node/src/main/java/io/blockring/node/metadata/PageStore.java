@@ -10,6 +10,7 @@ import io.blockring.client.metadata.PageMerge;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.names.Digest;
 import io.blockring.wire.v1.PageData;
+import io.blockring.wire.v1.StoredMark;
 import io.blockring.wire.v1.StoredPage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -85,6 +86,7 @@ public final class PageStore implements AutoCloseable {
       MVMap<String, byte[]> heads,
       MVMap<String, byte[]> bodies,
       MVMap<String, byte[]> unsent,
+      MVMap<String, byte[]> marks,
       MVMap<String, String> state,
       AtomicLong bytes) {}
 
@@ -129,7 +131,13 @@ public final class PageStore implements AutoCloseable {
       MVMap<String, String> state = store.openMap("state");
       AtomicLong bytes = new AtomicLong(Long.parseLong(state.getOrDefault(BYTES, "0")));
       return new Maps(
-          store, map(store, "heads"), map(store, "bodies"), map(store, "unsent"), state, bytes);
+          store,
+          map(store, "heads"),
+          map(store, "bodies"),
+          map(store, "unsent"),
+          map(store, "marks"),
+          state,
+          bytes);
     } catch (RuntimeException e) {
       store.closeImmediately();
       throw e;
@@ -493,6 +501,29 @@ public final class PageStore implements AutoCloseable {
           }
           return members.stream().map(keyOf).noneMatch(now.unsent()::containsKey);
         });
+  }
+
+  /** Returns the marks of writes, by their ids. */
+  Map<String, StoredMark> marks() {
+    Map<String, StoredMark> marks = new HashMap<>();
+    run(Map.<String, byte[]>of(), null, now -> Map.copyOf(now.marks()))
+        .forEach(
+            (id, bytes) -> {
+              try {
+                marks.put(id, StoredMark.parseFrom(bytes));
+              } catch (InvalidProtocolBufferException e) {
+                removeMark(id);
+              }
+            });
+    return marks;
+  }
+
+  void putMark(String id, StoredMark mark) {
+    run(false, null, now -> now.marks().put(id, mark.toByteArray()) == null);
+  }
+
+  void removeMark(String id) {
+    run(false, null, now -> now.marks().remove(id) == null);
   }
 
   /** Returns the placement for which all sending was planned; empty for a new store. */

@@ -46,7 +46,12 @@ public final class Resolver {
   private static final int LEASES_PER_FRESHNESS = 6;
 
   /** What the parts of a node say about a volume's names. */
-  record Rules(VolumeTable volumes, PathFreshness freshness, MarkedKeys marked) {}
+  record Rules(
+      VolumeTable volumes,
+      PathFreshness freshness,
+      MarkedKeys marked,
+      Quorum quorum,
+      Leases leases) {}
 
   /** Questions that the same request to the origin answers. */
   private record Subject(Folder folder, String name, @Nullable String listedPrefix, int maxNames) {}
@@ -102,7 +107,7 @@ public final class Resolver {
           one.toBuilder()
               .setNeed(Need.RENEWAL)
               .clearGoneIdentity()
-              .setFromMember(request.getFromMember())
+              .setHolder(request.getHolder())
               .build();
       // The caller may still hold pages of a volume that was removed.
       boolean isKnown = rules.volumes().byName(one.getVolumeName()) != null;
@@ -232,33 +237,55 @@ public final class Resolver {
     }
 
     private Known known() {
+      return known(false);
+    }
+
+    /**
+     * @param mayStandIn whether the pages may answer in place of the origin, even without an outage
+     */
+    private Known known(boolean mayStandIn) {
       PageReply.Builder terms = PageReply.newBuilder().setSince(clock.now());
-      // A mark that ends meanwhile has left its doubt in the pages before they are read.
-      List<String> marked = rules.marked().in(folder, "", Folder.END);
       String position = isListing ? Folder.justAfter(name) : name;
-      List<Page> stored = pages.read(volume.info(), folder, position, end(), maxNames);
-      marked.stream()
-          .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))
-          .forEach(terms::addMarked);
       rules.freshness().describe(volume.info(), folder, terms);
       BucketHealth health = volume.health();
       boolean isOutage = health.outage() != null && health.isStaleAllowed();
-      long lease =
-          isOutage
-              ? OUTAGE_LEASE_MICROS
-              : Math.min(MAX_LEASE_MICROS, terms.getFreshnessMicros() / LEASES_PER_FRESHNESS);
-      boolean showsWrites = rules.volumes().showsWrites(volume);
-      // Only members hear of writes. An outage has none, and its answers may be stale anyway.
-      boolean mayMissWrites = showsWrites && !request.getFromMember() && !isOutage;
-      long now = clock.now();
       terms
-          .setVolumeName(request.getVolumeName())
-          .setNotBefore(showsWrites ? pages.mayHaveMissedUntil(folder, position) : 0)
           .setIsOutage(isOutage)
-          .setLeaseMicros(mayMissWrites ? 0 : lease)
-          .setCalmMicros(pages.calmMicros(now))
-          .setNow(now);
+          .setLeaseMicros(
+              isOutage
+                  ? OUTAGE_LEASE_MICROS
+                  : Math.min(MAX_LEASE_MICROS, terms.getFreshnessMicros() / LEASES_PER_FRESHNESS));
+      if (rules.volumes().showsWrites(volume)) {
+        Quorum.Right right = rules.quorum().right(folder, position);
+        limitForWrites(terms, right);
+        if (!right.isHeld() && (isOutage || mayStandIn)) {
+          pages.unsettle(folder);
+        }
+      }
+      // A mark that ends meanwhile has left its doubt in the pages before they are read.
+      MarkedKeys.Marked marked = rules.marked().in(folder);
+      List<Page> stored = pages.read(volume.info(), folder, position, end(), maxNames);
+      marked.names().stream()
+          .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))
+          .forEach(terms::addMarked);
+      if (marked.isWhole()) {
+        terms.setNotBefore(Long.MAX_VALUE);
+      }
+      long now = clock.now();
+      terms.setVolumeName(request.getVolumeName()).setCalmMicros(pages.calmMicros(now)).setNow(now);
       return new Known(stored, new Validity(terms.build()));
+    }
+
+    /** A lease ends with this owner's right, and can be revoked. Only an outage needs no right. */
+    private void limitForWrites(PageReply.Builder terms, Quorum.Right right) {
+      long lease = Math.min(terms.getLeaseMicros(), Leases.MAX_MICROS);
+      if (right.isHeld() || !terms.getIsOutage()) {
+        lease = Math.min(lease, right.leftMicros());
+      }
+      if (lease > 0 && request.getHolder() != 0) {
+        lease = rules.leases().grant(request.getHolder(), folder, lease);
+      }
+      terms.setShowsWrites(true).setNotBefore(right.since()).setLeaseMicros(lease);
     }
 
     /** Doubts the version that a reader has found to be gone, unless another is known by now. */
@@ -416,7 +443,7 @@ public final class Resolver {
       if (request.getAnew()) {
         return null;
       }
-      Known known = known();
+      Known known = known(true);
       PageReply terms = known.validity().terms();
       List<Page> stale = known.pages();
       long asOfEpochMillis = 0; // Only a settled entry also stands in for one failed request.
@@ -429,7 +456,9 @@ public final class Resolver {
         } else if (!MetadataClient.serves(fact, needsDetails)
             || (terms.getMarkedList().contains(name) && !folder.isChild(name))) {
           return null;
-        } else if (fact.isSettled() && fact.entry() != null) {
+        } else if (fact.isSettled()
+            && fact.entry() != null
+            && fact.span().sent() > terms.getNotBefore()) {
           asOfEpochMillis = fact.span().sent() / 1_000;
         }
       }

@@ -136,6 +136,13 @@ public final class Volume implements AutoCloseable {
         && sharesStore(other);
   }
 
+  /** Whether a key of the bucket can belong to both volumes. */
+  boolean overlaps(Volume other) {
+    String prefix = inBucket("");
+    String theirs = other.inBucket("");
+    return (prefix.startsWith(theirs) || theirs.startsWith(prefix)) && sharesBucket(other);
+  }
+
   @Override
   public void close() {
 

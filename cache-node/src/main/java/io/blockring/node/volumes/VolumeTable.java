@@ -93,10 +93,10 @@ public final class VolumeTable {
     return volume;
   }
 
-  /** Whether a writable volume shares this volume's bucket. */
+  /** Whether a writable volume has keys in common with this volume. */
   public boolean showsWrites(Volume volume) {
     return contents.byName().values().stream()
-        .anyMatch(other -> other.settings().writable() && other.sharesBucket(volume));
+        .anyMatch(other -> other.settings().writable() && other.overlaps(volume));
   }
 
   /** The volume of a version. */

@@ -2,60 +2,103 @@ package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
-import io.blockring.node.cluster.MemberClient;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.client.units.Durations;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.MarkedKeys.Name;
+import io.blockring.node.metadata.MetadataCache;
+import io.blockring.node.metadata.Roster;
 import io.blockring.wire.v1.WriteMark;
+import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks every live member to mark the keys of a write, because each may have a copy of their pages.
- * See {@link io.blockring.node.metadata.MarkedKeys} and ADR 0041.
- *
- * @param deadline the timeout for a member's answer
+ * The writer's part of the write protocol, for any port: see docs/design/writes.md. It tells the
+ * owners of a write's names before the write is sent, and again before it is acknowledged. An owner
+ * that does not answer is fenced. Safe for many threads.
  */
-public record WriteMarks(Supplier<ClusterView> view, MemberClient control, Duration deadline) {
+public final class WriteMarks {
+  /** This covers a change of the roster, and then a fence. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(20);
+
   private static final Duration RENEW_AFTER = Duration.ofSeconds(5);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
+  private static final int MAX_CONCURRENT = 64;
+
+  /** An owner that restarts during a write gets the end of its mark if it is back by then. */
+  private static final Duration LATE_TIMEOUT = Duration.ofMinutes(2);
+
+  private static final Duration LATE_PAUSE = Duration.ofSeconds(2);
+  private static final int MAX_LATE = 1_000;
+
+  private final Supplier<ClusterView> view;
+  private final MetadataCache metadata;
+  private final Duration timeout;
+  private final Semaphore late = new Semaphore(MAX_LATE);
+
+  /**
+   * @param timeout the time for each step of a write; {@link #TIMEOUT} outside of tests
+   */
+  public WriteMarks(Supplier<ClusterView> view, MetadataCache metadata, Duration timeout) {
+    this.view = view;
+    this.metadata = metadata;
+    this.timeout = timeout;
+  }
 
   /**
    * Marks keys before their write is sent. Without keys, no member is called.
    *
-   * @throws IOException when a live member did not confirm: the write must not be sent
+   * @param mayDelete whether the write may remove a key, and so empty a folder
+   * @throws IOException when this node is cut off from its cluster: the write must not be sent
    */
-  public Mark begin(List<ObjectName> names) throws IOException {
-    Mark mark = new Mark(names);
+  public Mark begin(List<ObjectName> keys, boolean mayDelete) throws IOException {
+    Mark mark = new Mark(keys, mayDelete);
     try {
       mark.send();
     } catch (IOException e) {
-      Thread.startVirtualThread(
-          () ->
-              mark.end(
-                  WriteMark.Outcome.KEPT, null)); // The client need not wait for that member twice.
+      Thread.startVirtualThread(mark::cancel); // The client need not wait for an owner twice.
       throw e;
     }
     return mark;
   }
 
-  /** The mark of one write. If the outcome of the write is unknown, the mark is left to expire. */
+  /**
+   * The mark of one write. If the outcome of the write is unknown, the mark is left to expire. Its
+   * methods also work on an interrupted thread, whose client has left.
+   */
   public final class Mark {
-    private final List<ObjectName> names;
+    private final List<ObjectName> keys;
     private final WriteMark.Builder message =
         WriteMark.newBuilder().setId(UUID.randomUUID().toString());
+
+    /** The members that may have the mark. */
+    private final Set<String> marked = ConcurrentHashMap.newKeySet();
+
     private long sentNanos;
 
-    private Mark(List<ObjectName> names) {
-      this.names = names;
-      names.forEach(
-          name ->
-              message.addKeysBuilder().setVolumeId(name.volume().toString()).setKey(name.key()));
+    private Mark(List<ObjectName> keys, boolean mayDelete) {
+      this.keys = keys;
+      message.setMayDelete(mayDelete);
     }
 
     /**
@@ -71,56 +114,175 @@ public record WriteMarks(Supplier<ClusterView> view, MemberClient control, Durat
     }
 
     /**
-     * Ends the mark. Call it when the bucket has done the write, or never will.
+     * Ends the mark of a write that the origin has done. When this returns, no node and no mount
+     * serves the older state.
      *
      * @param written what is known of the written object
+     * @throws IOException when that is not certain: the write must not be acknowledged
      */
-    public void end(WriteMark.Outcome outcome, ListPage.@Nullable Entry written) {
+    public void end(Outcome outcome, ListPage.@Nullable Entry written) throws IOException {
       message.setOutcome(outcome);
       if (written != null) {
         message.setWritten(ControlWire.wire(written));
       }
-      try {
-        send();
-      } catch (IOException e) {
-        // A member that has the mark keeps asking the bucket. The other owner tells one that has
-        // not.
-      }
+      send();
+      marked.forEach(this::releaseLater);
     }
 
-    /** This also works on an interrupted thread, whose client has left. */
+    /** Ends the mark of a write that the origin has not done, and never will. */
+    public void cancel() {
+      try {
+        uninterrupted(
+            () -> BoundedThreads.forEach(MAX_CONCURRENT, List.copyOf(marked), this::release));
+      } catch (IOException e) {
+        // The mark expires.
+      }
+      marked.forEach(this::releaseLater);
+    }
+
     private void send() throws IOException {
-      if (names.isEmpty()) {
-        return;
+      if (!keys.isEmpty()) {
+        uninterrupted(this::tellOwners);
       }
       sentNanos = System.nanoTime();
-      WriteMark mark = message.build();
-      List<Member> members = view.get().members();
-      if (members.stream().noneMatch(Member::isSelf)) {
-        throw new IOException("this node is not a member of its cluster");
-      }
-      List<CompletableFuture<String>> calls =
-          members.stream()
-              .filter(member -> member.isAlive() || member.isSelf())
-              .map(
-                  member ->
-                      CompletableFuture.supplyAsync(
-                          () -> failureOf(member, mark), Thread::startVirtualThread))
-              .toList();
-      List<String> failures =
-          calls.stream().map(CompletableFuture::join).filter(text -> !text.isEmpty()).toList();
-      if (!failures.isEmpty()) {
-        throw new IOException(failures.getFirst());
+    }
+
+    private void tellOwners() throws IOException, InterruptedException {
+      ReadScope scope = ReadScope.of(TrafficClass.REPAIR, timeout);
+      Roster roster = metadata.quorum.awaitRoster(scope);
+      WriteMark mark = message.setNow(metadata.clock.now()).build();
+      Set<String> fenced = ConcurrentHashMap.newKeySet();
+      BoundedThreads.forEach(
+          MAX_CONCURRENT,
+          keysBy(name -> roster.owners(name.folder(), name.name())).entrySet(),
+          owner -> {
+            if (!tellOrFence(roster, owner.getKey(), with(mark, owner.getValue()), scope)) {
+              fenced.add(owner.getKey());
+            }
+          });
+      if (!fenced.isEmpty() && mark.getOutcome() != Outcome.RUNNING) {
+        tellStandIns(roster, fenced, mark.toBuilder().setIsForStandIn(true).build(), scope);
       }
     }
 
-    private String failureOf(Member member, WriteMark mark) {
-      try {
-        control.markWrite(member.control(), mark, deadline);
-        return "";
-      } catch (ControlException e) {
-        return "member " + member.id() + " did not mark the key: " + e.getMessage();
+    /** Two members then know of the write, so an outage with one of them dead still shows it. */
+    private void tellStandIns(Roster roster, Set<String> fenced, WriteMark mark, ReadScope scope)
+        throws InterruptedException {
+      Function<Name, Collection<String>> standIn =
+          name ->
+              Collections.disjoint(fenced, roster.owners(name.folder(), name.name()))
+                  ? List.of()
+                  : roster.standIn(name.folder(), name.name(), view.get()).map(Member::id).stream()
+                      .toList();
+      BoundedThreads.forEach(
+          MAX_CONCURRENT,
+          keysBy(standIn).entrySet(),
+          one -> tell(one.getKey(), with(mark, one.getValue()), false, scope));
+    }
+
+    private Map<String, Set<ObjectName>> keysBy(Function<Name, Collection<String>> members) {
+      Map<String, Set<ObjectName>> byMember = new HashMap<>();
+      for (ObjectName key : keys) {
+        Name.of(key).stream()
+            .flatMap(name -> members.apply(name).stream())
+            .forEach(id -> byMember.computeIfAbsent(id, _ -> new HashSet<>()).add(key));
       }
+      return byMember;
+    }
+
+    /** Returns true if the owner has the mark, and false if it was fenced. */
+    private boolean tellOrFence(Roster roster, String owner, WriteMark mark, ReadScope scope)
+        throws IOException, InterruptedException {
+      for (boolean isFirst = true; !scope.isExpired(); isFirst = false) {
+        if (tell(owner, mark, !isFirst, scope)) {
+          return true;
+        }
+        if (metadata.quorum.fence(roster, owner)) {
+          return false;
+        }
+        Thread.sleep(RETRY_PAUSE);
+      }
+      throw new IOException(
+          "member %s owns the key's name and did not answer within %s, nor did enough others"
+              .formatted(owner, Durations.format(timeout)));
+    }
+
+    /**
+     * @param evenIfSilent whether to call a member that is away or has not answered recently
+     */
+    private boolean tell(String id, WriteMark mark, boolean evenIfSilent, ReadScope scope)
+        throws InterruptedException {
+      Member member = view.get().member(id).orElse(null);
+      if (member == null
+          || !(evenIfSilent || (member.isAlive() && metadata.calls.mayAsk(member.route())))) {
+        return false;
+      }
+      if (mark.getOutcome() == Outcome.RUNNING) {
+        marked.add(id);
+      }
+      try {
+        metadata.mark(member, mark, scope);
+      } catch (ControlException e) {
+        return false;
+      }
+      if (mark.getOutcome() != Outcome.RUNNING) {
+        marked.remove(id);
+      }
+      return true;
+    }
+
+    private boolean release(String id) throws InterruptedException {
+      WriteMark kept =
+          WriteMark.newBuilder().setId(message.getId()).setOutcome(Outcome.KEPT).build();
+      return tell(id, kept, false, ReadScope.of(TrafficClass.REPAIR, timeout));
+    }
+
+    /** A mark that is left behind only costs requests to the origin, until it expires. */
+    private void releaseLater(String id) {
+      if (late.tryAcquire()) {
+        Thread.ofVirtual().name("late-mark").start(() -> releaseUntilDone(id));
+      }
+    }
+
+    private void releaseUntilDone(String id) {
+      ReadScope scope = ReadScope.of(TrafficClass.REPAIR, LATE_TIMEOUT);
+      try {
+        do {
+          Thread.sleep(LATE_PAUSE);
+        } while (!release(id) && !scope.isExpired());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      } finally {
+        late.release();
+      }
+    }
+  }
+
+  private static WriteMark with(WriteMark mark, Set<ObjectName> keys) {
+    WriteMark.Builder builder = mark.toBuilder();
+    keys.forEach(
+        key -> builder.addKeysBuilder().setVolumeId(key.volume().toString()).setKey(key.key()));
+    return builder.build();
+  }
+
+  private interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private static void uninterrupted(Step step) throws IOException {
+    CompletableFuture<@Nullable Exception> failure = new CompletableFuture<>();
+    Thread.startVirtualThread(
+        () -> {
+          try {
+            step.run();
+            failure.complete(null);
+          } catch (IOException | InterruptedException | RuntimeException e) {
+            failure.complete(e);
+          }
+        });
+    Exception cause = failure.join();
+    if (cause != null) {
+      throw new IOException(cause.getMessage(), cause);
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Does the cluster's part of a write: members mark its keys, and owners may keep its bytes. The S3
+ * Does the cluster's part of a write: owners mark its names, and may keep its bytes. The S3
  * protocol of writes does not belong here, but in {@code serve.s3}.
  */
 @NullMarked

@@ -8,13 +8,10 @@ import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
-import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
-import io.blockring.node.cluster.membership.Eventually;
-import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -422,8 +419,12 @@ class OneTruthTest {
             Outcome.UNKNOWN,
             "team/running",
             Outcome.RUNNING);
-    writes.forEach((key, _) -> caches.mark(key, Outcome.RUNNING));
-    writes.forEach(caches::mark);
+    for (String key : writes.keySet()) {
+      caches.mark(key, Outcome.RUNNING);
+    }
+    for (Map.Entry<String, Outcome> write : writes.entrySet()) {
+      caches.mark(write.getKey(), write.getValue());
+    }
     caches.beginOutage();
 
     assertThat(caches.names(0, "team/", ""))
@@ -450,56 +451,32 @@ class OneTruthTest {
   }
 
   @Test
-  void an_owner_that_was_down_asks_the_bucket_until_it_has_heard_from_the_other_owner()
-      throws Exception {
+  void an_owner_that_was_down_confirms_its_pages_with_the_bucket() throws Exception {
     start(2, "freshness", "immutable", "writable", "true");
-    put("written", "untouched");
-    caches.load("");
-    List.of("written", "untouched")
-        .forEach(key -> assertThatCode(() -> caches.open(0, key)).doesNotThrowAnyException());
+    put("k");
+    caches.open(0, "k");
     caches.handOff();
     caches.nodes.forEach(TestedCaches.Node::stop);
-    bucket.objects.put("written", 2); // The second member has passed this write on.
+    bucket.objects.put("k", 2);
     caches.nodes.getFirst().start();
-
-    assertThat(caches.open(0, "written")).isEqualTo(2);
-
     caches.nodes.getLast().start();
+    caches.vote();
     bucket.requests();
-    Eventually.within(
-        Duration.ofMinutes(1),
-        () -> isKnownFresh("untouched"),
-        () -> "its saved pages do not count");
-    assertThat(bucket.requests()).containsOnly(0);
-  }
-
-  private boolean isKnownFresh(String key) {
-    try {
-      caches.client(0).endLeases();
-      Folders.Found known = caches.client(0).findKnown(caches.volume, key, TestedCaches.scope());
-      return known != null && known.valid().isPositive();
-    } catch (ReadException e) {
-      return false;
-    }
+    assertThat(List.of(caches.open(0, "k"), caches.open(1, "k"))).containsOnly(2);
+    assertThat(bucket.requests()).isEqualTo(List.of(0, 1, 0));
   }
 
   @Test
-  void a_mark_expires_and_fewer_long_keys_can_be_marked() throws Exception {
+  void a_mark_expires() throws Exception {
     start(1, "freshness", "immutable");
     put("k");
     caches.mark("k", Outcome.RUNNING);
+    caches.open(0, "k");
+    bucket.objects.put("k", 2);
+    bucket.requests();
     caches.pass(MarkedKeys.LIFETIME);
-    assertThat(List.of(caches.open(0, "k"), caches.open(0, "k"))).containsOnly(1);
-    assertThat(bucket.requests()).isEqualTo(List.of(1, 0, 0));
-
-    WriteMark.Builder mark = WriteMark.newBuilder();
-    IntStream.range(0, 10_000)
-        .forEach(
-            i ->
-                mark.addKeysBuilder()
-                    .setVolumeId(caches.volume.id().toString())
-                    .setKey(i + "k".repeat(1_000)));
-    assertThatThrownBy(() -> caches.nodes.getFirst().cache.marked.take(mark.build()))
-        .hasMessageContaining("the limit is 50000");
+    caches.nodes.getFirst().cache.expire();
+    assertThat(List.of(caches.open(0, "k"), caches.open(0, "k"))).containsOnly(2);
+    assertThat(bucket.requests()).isEqualTo(List.of(0, 1, 0));
   }
 }

@@ -39,19 +39,31 @@ import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WriteMark;
 import io.grpc.BindableService;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -65,20 +77,28 @@ final class TestedCaches implements AutoCloseable {
   final MemoryBucket bucket = new MemoryBucket();
   final PathFreshness freshness = new PathFreshness();
   final MetadataCounters counters = new MetadataCounters();
-  final List<Node> nodes = new ArrayList<>();
+  final List<Node> nodes = new CopyOnWriteArrayList<>();
   final VolumeInfo volume;
 
   /** What the processes that are no members have been told. */
   final Queue<PageReply> repliesToClients = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong nanos = new AtomicLong();
+  private final long startNanos = System.nanoTime();
   private final Path folder;
   private final VolumeSettings settings;
 
-  // These three count for the members that start after they are set.
+  // These count for the members that start after they are set.
   volatile long maxBytes = 1L << 30;
   volatile int maxPagesInShard = PageHandoff.MAX_PAGES_IN_SHARD;
   volatile long clockAheadMillis;
+  volatile List<ControlAddress> moreSeeds = List.of();
+
+  /** Set this before the first member starts. The members then also ask for votes by themselves. */
+  volatile boolean isClockRunning;
+
+  /** The methods of the names service that were called. */
+  final Queue<String> calls = new ConcurrentLinkedQueue<>();
 
   /** Whether every member has every block. */
   volatile boolean isResident = true;
@@ -121,7 +141,22 @@ final class TestedCaches implements AutoCloseable {
                         view.asked().size() == nodes.size()
                             && view.ring().owningMembers().size() == nodes.size()),
         () -> "the members have not met");
+    if (!isClockRunning && settings.writable()) {
+      vote();
+    }
     return this;
+  }
+
+  /** Lets the promises of the witnesses end, and has them vote again. */
+  void vote() throws InterruptedException {
+    for (int round = 0; round < 2; round++) {
+      pass(Duration.of(Witness.FENCE, ChronoUnit.MICROS));
+      for (Node node : nodes) {
+        for (Thread call : node.cache.quorum.renew()) {
+          call.join();
+        }
+      }
+    }
   }
 
   /** One member. */
@@ -133,14 +168,20 @@ final class TestedCaches implements AutoCloseable {
     private final MemberClient control = new MemberClient(PeerCredentials.none(), WAIT);
     private final VolumeTable volumes;
     private final int port;
-    MetadataCache cache;
+    volatile MetadataCache cache;
     private ControlServer server;
+
+    /** The methods of the names service that fail here, as if the network lost their calls. */
+    volatile Set<String> refused = Set.of();
 
     Node(String id) throws Exception {
       this.id = id;
       state = ClusterState.open(folder.resolve(id), id);
       List<ControlAddress> seeds =
-          nodes.stream().map(node -> new ControlAddress("127.0.0.1", node.port)).toList();
+          Stream.concat(
+                  moreSeeds.stream(),
+                  nodes.stream().map(node -> new ControlAddress("127.0.0.1", node.port)))
+              .toList();
       cluster =
           new Cluster(
               new ClusterSettings("test", List.of(), 1, Duration.ofHours(1), 10, 20_000, 0),
@@ -173,17 +214,54 @@ final class TestedCaches implements AutoCloseable {
       EvidenceClock clock =
           new EvidenceClock(
               TestedCaches.this::nanoTime,
-              () -> 1_800_000_000_000L + ahead + nanos.get() / 1_000_000);
+              () -> 1_800_000_000_000L + ahead + passedNanos() / 1_000_000);
       FirstBlocks.Blocks blocks =
           new FirstBlocks.Blocks(_ -> false, (_, body, _, _) -> body.close());
-      return new MetadataCache(
-          new MetadataCache.Limits(file(), maxBytes, maxPagesInShard),
-          new MetadataCache.Members(cluster, state, control, calls()),
-          volumes,
-          new FirstBlocks(blocks, cluster::view, clock, WAIT),
-          freshness,
-          clock,
-          counters);
+      MetadataCache made =
+          new MetadataCache(
+              new MetadataCache.Limits(file(), maxBytes, maxPagesInShard),
+              new MetadataCache.Members(cluster, state, control, calls()),
+              volumes,
+              new FirstBlocks(blocks, cluster::view, clock, WAIT),
+              freshness,
+              clock,
+              counters);
+      if (isClockRunning) {
+        made.quorum.start();
+      }
+      return made;
+    }
+
+    /** No member reaches its names, and it gets no vote. Mounts still reach it. */
+    void cutOff() {
+      refused = Set.of("MarkWrite", "GetVote", "Fence", "OfferPages", "FetchFirst");
+    }
+
+    private <Q, R> ServerCall.Listener<Q> unlessRefused(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
+      calls.add(method);
+      return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
+          next.startCall(call, headers)) {
+        private boolean isLost;
+
+        @Override
+        public void onMessage(Q message) {
+          isLost =
+              refused.contains(method)
+                  || (method.equals("GetVote") && isCutOff(((VoteRequest) message).getMember()));
+          super.onMessage(message);
+        }
+
+        @Override
+        public void onHalfClose() {
+          if (isLost) {
+            call.close(Status.INTERNAL, new Metadata());
+          } else {
+            super.onHalfClose();
+          }
+        }
+      };
     }
 
     private OwnerCalls calls() {
@@ -191,6 +269,8 @@ final class TestedCaches implements AutoCloseable {
     }
 
     private ControlServer newServer(int at) {
+      ServerServiceDefinition names =
+          ServerInterceptors.intercept(new NamesService(volumes, cache), this::unlessRefused);
       BindableService[] services = {
         new ControlService(
             "test",
@@ -198,7 +278,7 @@ final class TestedCaches implements AutoCloseable {
             volumes,
             _ -> Stats.getDefaultInstance(),
             _ -> Warmup.getDefaultInstance()),
-        new NamesService(volumes, cache),
+        () -> names,
         blocks
       };
       return new ControlServer(
@@ -243,13 +323,23 @@ final class TestedCaches implements AutoCloseable {
             repliesToClients.add(reply);
             return reply;
           },
+          control::awaitRevocations,
           TestedCaches.this::nanoTime);
     }
   }
 
   /** Each reading is a microsecond later, so that events keep their order. */
   private long nanoTime() {
-    return nanos.addAndGet(1_000);
+    nanos.addAndGet(1_000);
+    return passedNanos();
+  }
+
+  private long passedNanos() {
+    return nanos.get() + (isClockRunning ? System.nanoTime() - startNanos : 0);
+  }
+
+  private boolean isCutOff(String id) {
+    return nodes.stream().anyMatch(node -> node.id.equals(id) && node.refused.contains("GetVote"));
   }
 
   static ReadScope scope() {
@@ -338,15 +428,18 @@ final class TestedCaches implements AutoCloseable {
     }
   }
 
-  /** Tells every member of a write. */
-  void mark(String key, WriteMark.Outcome outcome) {
+  /** Tells every member of a write. Each takes what it owns. */
+  void mark(String key, WriteMark.Outcome outcome) throws InterruptedException {
     WriteMark.Builder mark = WriteMark.newBuilder().setId(key).setOutcome(outcome);
     mark.addKeysBuilder().setVolumeId(volume.id().toString()).setKey(key);
     Integer n = bucket.objects.get(key);
     if (outcome == WriteMark.Outcome.WRITTEN && n != null) {
       mark.getWrittenBuilder().setSize(n).setEtag(MemoryBucket.etag(n));
     }
-    nodes.forEach(node -> node.cache.marked.take(mark.build()));
+    mark.setMayDelete(outcome == WriteMark.Outcome.DELETED || outcome == WriteMark.Outcome.UNKNOWN);
+    for (Node node : nodes) {
+      node.cache.marked.take(mark.setNow(node.cache.clock.now()).build());
+    }
   }
 
   /** Returns the member that answers for a key. */

@@ -28,9 +28,8 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesFailed::sum, "failed");
   }
 
-  public static void bindWrites(
-      Metrics metrics, LongSupplier markedKeys, LongSupplier spooledBytes, LongSupplier uncached) {
-    metrics.gauge(NodeMeter.WRITE_MARKED_KEYS, markedKeys::getAsLong);
+  public static void bindWrites(Metrics metrics, LongSupplier spooledBytes, LongSupplier uncached) {
+
     metrics.gauge(NodeMeter.WRITE_SPOOL_BYTES, spooledBytes::getAsLong);
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }

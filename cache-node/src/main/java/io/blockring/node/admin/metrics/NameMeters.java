@@ -1,6 +1,7 @@
 package io.blockring.node.admin.metrics;
 
 import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
 
 /** Shows the waits for names, as this node counts them and as mounts report them. */
@@ -15,6 +16,14 @@ public final class NameMeters {
     metrics.counter(NodeMeter.METADATA_CHECKS, names.checks::sum);
     metrics.counter(NodeMeter.METADATA_EVICTED_PAGES, names.evictedPages::sum);
     metrics.gauge(NodeMeter.METADATA_FOLDERS_OVER_BUDGET, () -> names.overBudget().size());
+  }
+
+  /** Shows the write protocol. */
+  public static void bindWrites(Metrics metrics, MetadataCache cache, MetadataCounters names) {
+    metrics.gauge(NodeMeter.WRITE_MARKED_KEYS, cache.marked::count);
+    metrics.gauge(NodeMeter.WRITE_QUORUM, () -> cache.quorum.trouble() == null ? 1 : 0);
+    metrics.counter(NodeMeter.WRITE_FENCES, names.fences::sum);
+    metrics.counter(NodeMeter.WRITE_LEASES_WAITED_OUT, names.leasesWaitedOut::sum);
   }
 
   /** Shows the sums of the reports. The mounts' errors count as failed reads too. */

@@ -253,7 +253,14 @@ public enum NodeMeter {
       "outcome"),
   WRITE_MARKED_KEYS(
       Type.GAUGE,
-      "Keys that are being written, or whose write has an unknown outcome. At most 50,000."),
+      "Names that this node owns, and that are being written or whose write has an unknown outcome."),
+  WRITE_QUORUM(
+      Type.GAUGE,
+      "0 when a volume is writable and this node has had no majority of votes for 20 s; else 1."),
+  WRITE_FENCES(
+      Type.COUNTER, "Times that a write of this node fenced an owner that did not answer."),
+  WRITE_LEASES_WAITED_OUT(
+      Type.COUNTER, "Times that a write waited here for the end of a silent holder's lease."),
   WRITE_SPOOL_BYTES(
       Type.GAUGE,
       "Room that uploads to volumes with cacheOnWrite hold, which limits.uploadSpool bounds."),

@@ -348,7 +348,13 @@ public final class Cluster implements AutoCloseable {
     List<String> missing =
         view.members().stream().filter(member -> !member.isAlive()).map(Member::id).toList();
     missing.forEach(id -> edit(id, member -> member.setNotAwaited(true)));
+    records.lost().forEach(records::giveUp);
     return missing;
+  }
+
+  /** Whether a member was removed only because it was silent. It may still run. */
+  public boolean hasLostMember() {
+    return !records.lost().isEmpty();
   }
 
   /** Returns a copy of the slots that this node does not own but may have blocks of. */

@@ -8,6 +8,7 @@ import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.MemberRecord;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -70,6 +71,21 @@ record MemberRecords(ClusterState clusterState) {
           MemberRecord last = parse(before).toBuilder().setRemovedBecause(reason).build();
           return new ClusterState.Content(true, last.toByteString());
         });
+  }
+
+  /** Returns the tombstones of the members that were gone, and that no operator has given up. */
+  List<StateRecord> lost() {
+    return clusterState.all(MEMBER).stream()
+        .filter(StateRecord::isTombstone)
+        .filter(one -> parse(one).getRemovedBecause().equals(GONE) && !parse(one).getNotAwaited())
+        .toList();
+  }
+
+  /** Notes in a tombstone that its member does not run. */
+  void giveUp(StateRecord lost) {
+    ByteString body = parse(lost).toBuilder().setNotAwaited(true).build().toByteString();
+    clusterState.edit(
+        lost.key(), now -> lost.equals(now) ? new ClusterState.Content(true, body) : null);
   }
 
   /**

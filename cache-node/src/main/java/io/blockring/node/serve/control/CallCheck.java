@@ -49,6 +49,7 @@ final class CallCheck implements ServerInterceptor {
           MountsGrpc.getReportMethod().getFullMethodName(),
           ControlGrpc.getGetTopologyMethod().getFullMethodName(),
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
+          NamesGrpc.getAwaitRevocationsMethod().getFullMethodName(),
           NamesGrpc.getListMethod().getFullMethodName());
 
   /** Members make these calls for their own readers, who so decide how many there are. */

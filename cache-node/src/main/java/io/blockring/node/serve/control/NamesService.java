@@ -13,6 +13,7 @@ import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.FenceReply;
 import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.FirstRequest;
 import io.blockring.wire.v1.ListReply;
@@ -22,6 +23,10 @@ import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.RevocationRequest;
+import io.blockring.wire.v1.Revoked;
+import io.blockring.wire.v1.VoteReply;
+import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMarkReply;
 import io.grpc.stub.StreamObserver;
@@ -156,14 +161,32 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
 
   @Override
   public void markWrite(WriteMark request, StreamObserver<WriteMarkReply> reply) {
-    ControlService.answer(reply, () -> markWrite(request));
+    answerWithKeepAlives(
+        reply, WriteMarkReply.newBuilder().setIsWorking(true).build(), () -> markWrite(request));
+  }
+
+  @Override
+  public void getVote(VoteRequest request, StreamObserver<VoteReply> reply) {
+    ControlService.answer(reply, () -> metadata.quorum.vote(request));
+  }
+
+  @Override
+  public void fence(VoteRequest request, StreamObserver<FenceReply> reply) {
+    ControlService.answer(reply, () -> metadata.quorum.withhold(request));
+  }
+
+  @Override
+  public void awaitRevocations(RevocationRequest request, StreamObserver<Revoked> reply) {
+    ControlService.answer(reply, () -> metadata.leases.await(request));
   }
 
   /** The volume may be unknown here: a declared volume reaches the members one after the other. */
-  private WriteMarkReply markWrite(WriteMark mark) {
-    if (mark.getId().length() > MAX_ID_LENGTH || mark.getKeysCount() > MAX_KEYS) {
+  private WriteMarkReply markWrite(WriteMark mark) throws InterruptedException {
+    if (mark.getId().isEmpty()
+        || mark.getId().length() > MAX_ID_LENGTH
+        || mark.getKeysCount() > MAX_KEYS) {
       throw new IllegalArgumentException(
-          "a mark has an id of at most %d characters and at most %d keys"
+          "a mark has an id of 1 to %d characters and at most %d keys"
               .formatted(MAX_ID_LENGTH, MAX_KEYS));
     }
     mark.getKeysList().forEach(one -> checked(one.getKey()));

@@ -167,7 +167,7 @@ final class Write {
       return answer;
     } catch (IOException e) {
       if (e instanceof ConnectException || (upload != null && !upload.isReleased())) {
-        mark.end(Outcome.KEPT, null);
+        mark.cancel();
         S3Exception refusal = upload == null ? null : upload.refusal();
         throw refusal != null ? refusal : cutOff(e);
       }
@@ -176,19 +176,27 @@ final class Write {
   }
 
   /** Tells the metadata cache what the write has left, so that an outage finds that known. */
-  private void end(WriteMarks.Mark mark, WriteResult answer, long size) {
+  private void end(WriteMarks.Mark mark, WriteResult answer, long size) throws S3Exception {
+    Outcome outcome = answer.isSuccess() ? outcome(answer) : Outcome.QUESTIONED;
     boolean isPlainPut =
         operation == WriteOperation.PUT_OBJECT && !headers.containsKey(COPY_SOURCE);
-    Outcome outcome = answer.isSuccess() ? outcome(answer) : Outcome.KEPT;
-    if (outcome == Outcome.WRITTEN && isPlainPut && !answer.etag().isEmpty()) {
-      String etag = "\"" + answer.etag() + "\"";
-      mark.end(outcome, new ListPage.Entry("", false, size, etag, System.currentTimeMillis()));
-      return;
+    ListPage.Entry written =
+        outcome == Outcome.WRITTEN && isPlainPut && !answer.etag().isEmpty()
+            ? new ListPage.Entry(
+                "", false, size, "\"" + answer.etag() + "\"", System.currentTimeMillis())
+            : null;
+    try {
+      mark.end(outcome, written);
+    } catch (IOException e) {
+      if (answer.isSuccess()) {
+        throw unavailable(
+            "The write has happened, but readers may not see it yet: " + e.getMessage());
+      }
+      mark.cancel();
     }
-    mark.end(outcome, null);
     // The answer to a copy or a completion has no size, and a deletion may have uncovered a
     // version.
-    if (outcome == Outcome.WRITTEN || outcome == Outcome.UNKNOWN) {
+    if (written == null && (outcome == Outcome.WRITTEN || outcome == Outcome.UNKNOWN)) {
       writes.learn(volume, changed);
     }
   }
@@ -203,14 +211,8 @@ final class Write {
           hasErrors || namesVersions || query.containsKey("versionId")
               ? Outcome.UNKNOWN
               : Outcome.DELETED;
-      case CREATE_UPLOAD,
-          UPLOAD_PART,
-          ABORT_UPLOAD,
-          LIST_PARTS,
-          LIST_UPLOADS,
-          PUT_TAGS,
-          DELETE_TAGS ->
-          Outcome.KEPT;
+      case PUT_TAGS, DELETE_TAGS -> Outcome.QUESTIONED;
+      case CREATE_UPLOAD, UPLOAD_PART, ABORT_UPLOAD, LIST_PARTS, LIST_UPLOADS -> Outcome.KEPT;
     };
   }
 
@@ -242,7 +244,9 @@ final class Write {
       throw notDone(outage);
     }
     try {
-      return writes.marks().begin(writes.names(volume, changed));
+      boolean mayDelete =
+          operation == WriteOperation.DELETE_OBJECT || operation == WriteOperation.DELETE_OBJECTS;
+      return writes.marks().begin(writes.names(volume, changed), mayDelete);
     } catch (IOException e) {
       throw notDone(e);
     }

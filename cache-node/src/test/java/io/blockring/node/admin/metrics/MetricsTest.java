@@ -89,7 +89,7 @@ class MetricsTest {
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
-    EdgeMeters.bindWrites(metrics, () -> 0, () -> 0, () -> 0);
+    EdgeMeters.bindWrites(metrics, () -> 0, () -> 0);
     EdgeMeters.bindPool(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
         PeerClient peers =
@@ -121,6 +121,7 @@ class MetricsTest {
                 () -> {},
                 Handoff.Limits.of(1 << 20)));
         ClusterMeters.bindDrift(metrics, () -> 0);
+        NameMeters.bindWrites(metrics, metadata, new MetadataCounters());
         bindListings(metadata, clusterState, cluster);
         bindVolumes(cluster, clusterState);
         WarmupMeters.bind(

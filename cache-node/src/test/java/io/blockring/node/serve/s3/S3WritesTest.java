@@ -2,15 +2,10 @@ package io.blockring.node.serve.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
 import io.blockring.node.TestedNode;
-import io.blockring.node.cluster.MemberClient;
-import io.blockring.wire.v1.WriteMark;
-import io.blockring.wire.v1.WrittenKey;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -546,25 +541,19 @@ class S3WritesTest {
   }
 
   @Test
-  void a_write_that_a_member_does_not_mark_is_refused_before_it_is_sent() throws Exception {
-    WriteMark.Builder mark = WriteMark.newBuilder();
-    WrittenKey other = WrittenKey.newBuilder().setVolumeId("0".repeat(32)).setKey("k").build();
-    mark.addAllKeys(Collections.nCopies(9_999, other));
-    try (MemberClient control = new MemberClient(PeerCredentials.none())) {
-      for (int id = 0; id < 5; id++) { // Leaves room for 5 keys at most.
-        control.markWrite(second.control(), mark.setId("" + id).build(), TIMEOUT);
-      }
-      line.requests.clear();
-      Throwable refusal = catchThrowable(() -> delete(one, "u", "v", "w", "x", "y", "z"));
-      for (int id = 0; id < 5; id++) {
-        control.markWrite(
-            second.control(),
-            mark.clearKeys().setId("" + id).setOutcome(WriteMark.Outcome.KEPT).build(),
-            TIMEOUT);
-      }
-      assertThat(refusal).hasMessageContaining("503").hasMessageContaining("member two");
-      assertThat(line.requests).noneMatch(request -> request.startsWith("POST"));
-    }
+  void a_write_that_the_bucket_refuses_has_the_key_asked_again() {
+    put(one, "data", "taken", content(1));
+    assertEverywhere("data", "taken", content(1));
+    put(bucket, "bucket", "prod/taken", content(2));
+
+    assertThatThrownBy(
+            () ->
+                one.putObject(
+                    p -> p.bucket("data").key("taken").ifNoneMatch("*"),
+                    RequestBody.fromBytes(content(3))))
+        .hasMessageContaining("412");
+
+    assertEverywhere("data", "taken", content(2));
   }
 
   @ParameterizedTest

@@ -1,0 +1,180 @@
+package io.blockring.node.metadata;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.Validity;
+import io.blockring.wire.v1.RevocationRequest;
+import io.blockring.wire.v1.Revoked;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leases that this owner has granted on folders that show writes. A write revokes them, and
+ * waits for each holder's confirmation or for the lease's end (Gray and Cheriton, "Leases", 1989).
+ * The holder's side is {@link Revocations}. Safe for many threads.
+ */
+public final class Leases {
+  static final long MAX_MICROS = TimeUnit.MICROSECONDS.convert(Validity.REVOCABLE_LEASE);
+
+  /** Beyond this number, a reader gets its answer without a lease. */
+  static final int MAX_LEASES = 100_000;
+
+  /** A revocation that does not fit is not sent, so its write waits for the lease's end. */
+  private static final int MAX_UNSENT = 1_000;
+
+  private static final class Lease {
+    final long holder;
+    final Folder folder;
+    final CountDownLatch givenBack = new CountDownLatch(1);
+    volatile long until;
+    boolean isRevoked;
+
+    Lease(long holder, Folder folder) {
+      this.holder = holder;
+      this.folder = folder;
+    }
+  }
+
+  /** Revocations that were sent. The ticket confirms them. */
+  private record Sent(long ticket, List<Lease> leases) {}
+
+  private static final class Holder {
+    final BlockingQueue<Lease> unsent = new LinkedBlockingQueue<>(MAX_UNSENT);
+    volatile Sent sent = new Sent(0, List.of());
+
+    @Nullable Lease next() {
+      try {
+        return unsent.poll(ControlClient.REVOCATION_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return null;
+      }
+    }
+  }
+
+  private final EvidenceClock clock;
+  private final MetadataCounters counters;
+
+  @GuardedBy("this")
+  private final Map<Folder, Map<Long, Lease>> byFolder = new HashMap<>();
+
+  @GuardedBy("this")
+  private int count;
+
+  private final LoadingCache<Long, Holder> holders =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_LEASES)
+          .expireAfterAccess(ControlClient.REVOCATION_WAIT.multipliedBy(2))
+          .executor(Runnable::run)
+          .build(_ -> new Holder());
+
+  /** An earlier process of this node may have granted leases that last until then. */
+  private final long unknownUntil;
+
+  /**
+   * @param hasPredecessor whether this node has run before
+   */
+  Leases(EvidenceClock clock, MetadataCounters counters, boolean hasPredecessor) {
+    this.clock = clock;
+    this.counters = counters;
+    this.unknownUntil = hasPredecessor ? MAX_MICROS : 0;
+  }
+
+  /**
+   * Records a lease. Call it before the pages and marks are read, so that a write is either in the
+   * reply or revokes it.
+   *
+   * @return the length of the lease, which is 0 while the holder has yet to give one back
+   */
+  synchronized long grant(long holder, Folder folder, long micros) {
+    long now = clock.uptimeMicros();
+    Lease lease = byFolder.getOrDefault(folder, Map.of()).get(holder);
+    if (lease == null ? count >= MAX_LEASES : lease.isRevoked && now < lease.until) {
+      return 0;
+    }
+    if (lease == null || lease.isRevoked) {
+      count += lease == null ? 1 : 0;
+      lease = new Lease(holder, folder);
+      byFolder.computeIfAbsent(folder, _ -> new HashMap<>()).put(holder, lease);
+    }
+    lease.until = Math.max(lease.until, now + micros);
+    return micros;
+  }
+
+  /** Returns when all leases that exist on these folders now have ended. That takes 2 s at most. */
+  void revoke(Collection<Folder> folders) throws InterruptedException {
+    for (Lease lease : startRevoking(folders)) {
+      long left = lease.until - clock.uptimeMicros();
+      if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS)) {
+        counters.leasesWaitedOut.increment();
+      }
+    }
+    if (!folders.isEmpty()) {
+      TimeUnit.MICROSECONDS.sleep(unknownUntil - clock.uptimeMicros());
+    }
+  }
+
+  private synchronized List<Lease> startRevoking(Collection<Folder> folders) {
+    long now = clock.uptimeMicros();
+    List<Lease> held =
+        folders.stream()
+            .flatMap(folder -> byFolder.getOrDefault(folder, Map.of()).values().stream())
+            .filter(lease -> now < lease.until)
+            .toList();
+    for (Lease lease : held) {
+      if (!lease.isRevoked) {
+        lease.isRevoked = true;
+        boolean _ = holders.get(lease.holder).unsent.offer(lease);
+      }
+    }
+    return held;
+  }
+
+  /** Takes a holder's confirmation, and waits up to 10 s for its next revocations. */
+  public Revoked await(RevocationRequest request) {
+    Holder holder = holders.get(request.getHolder());
+    Sent sent = holder.sent;
+    if (request.getTicket() == sent.ticket()) {
+      for (Lease lease : sent.leases()) {
+        lease.until = 0;
+        lease.givenBack.countDown();
+      }
+    }
+    Lease first = holder.next();
+    if (first == null) {
+      return Revoked.getDefaultInstance();
+    }
+    List<Lease> leases = new ArrayList<>(List.of(first));
+    holder.unsent.drainTo(leases);
+    Revoked.Builder reply =
+        Revoked.newBuilder().setTicket(ThreadLocalRandom.current().nextLong() | 1);
+    holder.sent = new Sent(reply.getTicket(), leases);
+    for (Lease lease : leases) {
+      reply
+          .addFoldersBuilder()
+          .setVolumeId(lease.folder.volume().toString())
+          .setFolder(lease.folder.prefix());
+    }
+    return reply.build();
+  }
+
+  /** Forgets the leases that have ended. */
+  synchronized void expire() {
+    long now = clock.uptimeMicros();
+    byFolder.values().forEach(leases -> leases.values().removeIf(lease -> lease.until <= now));
+    byFolder.values().removeIf(Map::isEmpty);
+    count = byFolder.values().stream().mapToInt(Map::size).sum();
+  }
+}
