@@ -12,3 +12,7 @@ for members in 3 10 100 1000; do
   run ring.RingBenchmark "$members" "${1:-20}"
   SKIP_BUILD=1
 done
+echo "the default of a new cluster:"
+for members in 3 1000; do
+  run ring.RingBenchmark "$members" "${1:-20}" 21
+done

@@ -53,7 +53,8 @@ node:
 # A node hands its blocks over before it stops, but only when its server leaves: the server is being deleted,
 # has one of these taints, or no longer matches nodeSelector.
 drain:
-  # The longest handover. 0: nodes never drain by themselves.
+  # The longest handover. 0: nodes never drain by themselves. 1800 s move about 1.9 TB from each disk, if the network
+  # carries that. `cachectl node drain NODE --dry-run --timeout 1800s` and the pod's log warn when the time cannot suffice.
   timeoutSeconds: 1800
   taints: [blockring.io/leaving, ToBeDeletedByClusterAutoscaler, karpenter.sh/disrupted]
 

@@ -88,7 +88,7 @@ final class AdminParts {
             node.store,
             history,
             problems(),
-            node.handoff::progress,
+            node.handoff,
             node.warmups::runningHere,
             reads::report);
     declared =
@@ -211,7 +211,7 @@ final class AdminParts {
     DoctorHandler doctor =
         new DoctorHandler(
             gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));
-    RingHandler ring = new RingHandler(cluster, gatherer, settings.handoff().rate().bytes());
+    RingHandler ring = new RingHandler(cluster, gatherer, node.handoff.usualRate());
     List<Supplier<List<Problem>>> problems =
         List.of(node.mirrors::problems, node.warmups::problems);
     String name = settings.cluster().name();

@@ -22,6 +22,7 @@ import io.blockring.node.cluster.membership.HazelcastMembership;
 import io.blockring.node.cluster.membership.JoinList;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.config.HandoffRate;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
@@ -278,7 +279,7 @@ final class NodeParts {
         volumes::volumes,
         (member, offer) -> control.offer(member.address().control(), nodeId, offer, OFFER_DEADLINE),
         metadata::handOff,
-        Handoff.Limits.of(settings.handoff().rate().bytes()));
+        Handoff.Limits.of(HandoffRate.of(settings)));
   }
 
   /** Makes the receiving end of other members' handoffs. */

@@ -295,6 +295,24 @@ class CommandsTest {
   }
 
   @Test
+  void a_drain_warns_at_once_when_its_timeout_cannot_suffice() {
+    String plan =
+        node.example("GET /api/v1/ring/plan")
+            .replaceAll("\"bytesToMove\": \\d+", "\"bytesToMove\": 49000000000000")
+            .replaceAll("\"rateBytesPerSecond\": \\d+", "\"rateBytesPerSecond\": 6250000000");
+    node.script("GET /api/v1/ring/plan", Reply.json(plan));
+    String done = handoff("safe_to_stop", 0);
+
+    assertThat(drain(done, "--timeout", "1800s").err())
+        .startsWith("warning: gpu-01 has ")
+        .contains("about 22 %");
+    assertThat(cli.run("node", "drain", "gpu-01", "--dry-run", "--timeout", "30m").err())
+        .contains("about 22 %");
+    assertThat(drain(done, "--timeout", "3h").err()).doesNotContain("warning");
+    assertThat(drain(done, "--timeout", "3h", "--rate", "1GB/s").err()).contains("about 22 %");
+  }
+
+  @Test
   void a_drain_on_a_terminal_is_a_bar_and_as_json_a_document_for_each_state() {
     Cli.Run json = drain(handoff("safe_to_stop", 0), "-o", "json");
     assertThat(json.out().split("\"node\"", -1)).hasSize(4);

@@ -18,6 +18,7 @@ final class NodeConfigFile {
     put(root, "cluster.name", "local");
     put(root, "cluster.join", join(plan, all));
     put(root, "cluster.port", ports.cluster());
+    put(root, "cluster.slotBits", 18); // A local cluster is small, and its nodes start sooner.
     put(root, "node.id", "node-" + (index + 1));
     put(root, "node.stateDir", directory.resolve("state").toString());
     put(root, "node.weight", plan.weights().get(index));

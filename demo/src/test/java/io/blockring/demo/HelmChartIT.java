@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.command.Cachectl;
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.node.config.HandoffRate;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
 import java.io.OutputStream;
@@ -58,7 +59,7 @@ class HelmChartIT {
     NodeSettings node = settings("-f <(echo 'settings: {handoff: {rate: 2000000000}}')");
     assertThat(node.security().mtls().isOn()).isTrue();
     assertThat(node.store().budgetBytes(node.node())).isEqualTo(3L << 30);
-    assertThat(node.handoff().rate().bytes()).isEqualTo(2_000_000_000L);
+    assertThat(HandoffRate.of(node)).isEqualTo(2_000_000_000L);
     assertThat(node.volumes()).containsOnlyKeys("models");
     assertThat(work.resolve(FOLDER, "reader").toFile().list())
         .containsOnly("ca.pem", "token", "secretAccessKey");

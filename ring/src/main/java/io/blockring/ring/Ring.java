@@ -65,6 +65,26 @@ public final class Ring {
     this.fingerprint = fingerprintOf(parameters, members);
   }
 
+  private Ring(Ring other) {
+    this.parameters = other.parameters;
+    this.members = other.members;
+    this.slotShift = other.slotShift;
+    this.racers = other.racers;
+    this.race = other.race;
+    this.choices = null;
+    this.assignment = other.assignment;
+    this.answers = other.answers;
+    this.owners = other.owners;
+    this.zones = other.zones;
+    this.zoneCount = other.zoneCount;
+    this.fingerprint = other.fingerprint;
+  }
+
+  /** Returns this ring in 2 bytes per slot. Its {@link #with} costs as much as {@link #of}. */
+  public Ring compact() {
+    return new Ring(this);
+  }
+
   /**
    * The ring of these members. Without any weight the ring is empty: its slots have no owner.
    *

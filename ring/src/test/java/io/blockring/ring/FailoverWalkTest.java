@@ -63,8 +63,8 @@ final class FailoverWalkTest {
   @Test
   void a_departed_members_slots_spread_over_all_others() {
     List<RingMember> members = MemberSets.equal(20);
-    Ring ring = Ring.of(RingParameters.DEFAULT, members);
-    Ring after = Ring.of(RingParameters.DEFAULT, members.subList(1, 20));
+    Ring ring = Ring.of(MemberSets.SMALL_CLUSTER, members);
+    Ring after = Ring.of(MemberSets.SMALL_CLUSTER, members.subList(1, 20));
     RingDiff diff = RingDiff.between(ring, after);
     int fair = ring.slotsOf("node-0").getCardinality() / 19;
     for (RingMember member : members.subList(1, 20)) {

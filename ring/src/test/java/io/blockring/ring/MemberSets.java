@@ -9,6 +9,9 @@ import java.util.stream.IntStream;
 /** Member sets for tests: the same on every machine. */
 final class MemberSets {
 
+  /** These parameters serve about 128 members. */
+  static final RingParameters SMALL_CLUSTER = new RingParameters(18, 20_000, 0);
+
   private MemberSets() {}
 
   static List<RingMember> equal(int count) {

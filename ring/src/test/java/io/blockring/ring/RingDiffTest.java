@@ -97,11 +97,11 @@ final class RingDiffTest {
   void with_a_cap_a_change_moves_little_more_than_the_minimum() {
     // 64 members in 2^18 slots: 4096 slots each.
     List<RingMember> members = MemberSets.logNormal(64, 4);
-    Ring ring = Ring.of(RingParameters.DEFAULT, members);
+    Ring ring = Ring.of(MemberSets.SMALL_CLUSTER, members);
     double moved = 0;
     double minimum = 0;
     for (RingMember gone : members.subList(0, 12)) {
-      Ring after = Ring.of(RingParameters.DEFAULT, MemberSets.without(members, gone));
+      Ring after = Ring.of(MemberSets.SMALL_CLUSTER, MemberSets.without(members, gone));
       moved += RingDiff.between(ring, after).moved().getCardinality();
       minimum += ring.slotsOf(gone.id()).getCardinality();
     }

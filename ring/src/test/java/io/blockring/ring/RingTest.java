@@ -40,7 +40,7 @@ final class RingTest {
     for (int count : new int[] {2, 3, 10, 50, 100}) {
       for (List<RingMember> members :
           List.of(MemberSets.equal(count), MemberSets.logNormal(count, count))) {
-        Ring ring = Ring.of(RingParameters.DEFAULT, members);
+        Ring ring = Ring.of(MemberSets.SMALL_CLUSTER, members);
         for (MemberLoad load : ring.loads()) {
           assertThat(ratio(load)).as("%s of %d", load, count).isLessThanOrEqualTo(1.02);
           assertThat(load.slots())

@@ -8,6 +8,7 @@ import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -59,7 +60,7 @@ public final class GateChecks implements AutoCloseable {
   private int running;
 
   /**
-   * @param owners supplies {@link WarmSetRecords#owners}
+   * @param owners supplies a text that changes when owners change so much that results are void
    */
   public GateChecks(WarmupCluster cluster, Supplier<String> owners) {
     this(cluster, owners, WarmupClock.SYSTEM, task -> Thread.ofVirtual().name("gate").start(task));
@@ -134,19 +135,27 @@ public final class GateChecks implements AutoCloseable {
           .forEach(Gate::cancel);
       return;
     }
-    WarmupRun run = WarmupRun.ofGate(cluster, set, clock);
+    WarmupCluster view = cluster.forGate();
+    WarmupRun run = WarmupRun.ofGate(view, set, clock);
     String ownersNow = owners.get();
     gate.running = run;
     running++;
     remember(set, gate);
     threads.execute(
-        () -> end(gate, new Result(verdict(run.run()), now, ownersNow), run.requests()));
+        () ->
+            end(
+                gate,
+                new Result(verdict(run.run(), view.excused()), now, ownersNow),
+                run.requests()));
   }
 
   /** A folder with only empty files, such as {@code .keep}, has no model yet. */
-  private static Warmup verdict(Warmup end) {
+  private static Warmup verdict(Warmup end, List<String> excused) {
     boolean isEmpty = end.getState() == State.COMPLETE && end.getBytes().getTotal() == 0;
-    return isEmpty ? end.toBuilder().setState(State.NOT_FOUND).build() : end;
+    return end.toBuilder()
+        .setState(isEmpty ? State.NOT_FOUND : end.getState())
+        .addAllExcusedNodes(excused)
+        .build();
   }
 
   private synchronized void end(Gate gate, Result result, long requests) {

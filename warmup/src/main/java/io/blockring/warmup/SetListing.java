@@ -110,6 +110,7 @@ final class SetListing {
     if (!isGate || !isOutage(failure)) {
       throw failure;
     }
+    cluster.originIsAway();
     try {
       if (!root.path.equals(root.folder)) {
         root.findItselfIn(calls.askBriefly(0, scope -> cluster.listKnown(path, "", scope)));

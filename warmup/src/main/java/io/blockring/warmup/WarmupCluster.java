@@ -25,6 +25,22 @@ public interface WarmupCluster {
   WarmupCluster withReplicas(int replicas);
 
   /**
+   * Returns a view for one check of a gate. In it, {@link #residency} and {@link #held} may leave
+   * the blocks of a few absent owners to the origin, until {@link #originIsAway} is called.
+   */
+  default WarmupCluster forGate() {
+    return this;
+  }
+
+  /** Tells a {@link #forGate} view that the origin did not list the path. */
+  default void originIsAway() {}
+
+  /** Returns the owners whose blocks a {@link #forGate} view has left to the origin so far. */
+  default List<String> excused() {
+    return List.of();
+  }
+
+  /**
    * Asks the bucket for one page of the paths that begin with a prefix, in UTF-8 byte order. The
    * metadata cache keeps the page. It may be empty and yet not the last, because objects whose
    * names end with a slash are left out.

@@ -53,6 +53,7 @@ class FakeCluster implements WarmupCluster {
   int members = 3; // guarded by this once a job runs, as all below
   int pageSize = 4;
   Faults faults = new Faults();
+  volatile boolean wasToldOfOutage;
 
   /** Whether listings name versions, so that small objects are brought in many at a time. */
   boolean isListingVersions;
@@ -163,6 +164,11 @@ class FakeCluster implements WarmupCluster {
   }
 
   /** This metadata cache hears of every change at once. */
+  @Override
+  public void originIsAway() {
+    wasToldOfOutage = true;
+  }
+
   @Override
   public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
       throws ReadException {

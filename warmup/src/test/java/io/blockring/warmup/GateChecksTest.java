@@ -71,8 +71,10 @@ class GateChecksTest {
 
   @Test
   void in_an_outage_the_known_names_soon_open_the_gate() {
+    assertThat(cluster.wasToldOfOutage).isFalse();
     AtomicInteger requests = failListings(ReadException.Kind.UNAVAILABLE, SD + "/");
     assertThat(check(SD)).isEqualTo(State.COMPLETE);
+    assertThat(cluster.wasToldOfOutage).as("so no absent owner is excused").isTrue();
     assertThat(requests).hasValue(2);
 
     clock.advanceMillis(MINUTE.toMillis());

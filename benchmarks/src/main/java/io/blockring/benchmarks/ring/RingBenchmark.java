@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * Balance, movement and cost of the ring for one number of members: {@code RingBenchmark MEMBERS
- * EVENTS}. Prints a row, and for 1,000 members the goals.
+ * EVENTS [SLOT_BITS]}. Prints a row, and for 1,000 members with 2^22 slots the goals.
  */
 public final class RingBenchmark {
   private static final int LARGE = 1000;
@@ -23,7 +23,8 @@ public final class RingBenchmark {
   public static void main(String[] arguments) {
     int members = Integer.parseInt(arguments[0]);
     int events = Integer.parseInt(arguments[1]);
-    int slotBits = members >= LARGE ? LARGE_SLOT_BITS : SMALL_SLOT_BITS;
+    int usual = members >= LARGE ? LARGE_SLOT_BITS : SMALL_SLOT_BITS;
+    int slotBits = arguments.length > 2 ? Integer.parseInt(arguments[2]) : usual;
     RingParameters parameters = new RingParameters(slotBits, EPSILON_PPM, 0);
     MemberSet set = MemberSet.logNormal(members);
 
@@ -61,7 +62,7 @@ public final class RingBenchmark {
         dependent,
         build,
         incremental);
-    if (members == LARGE) {
+    if (members == LARGE && slotBits == LARGE_SLOT_BITS) {
       Goal.atMost("max/mean load", most, 1.02);
       Goal.atMost("moved/minimum, leave", leave, 1.05);
       Goal.atMost("moved/minimum, join", join, 1.05);

@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -26,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster as a process outside of it sees it. It asks a node for the topology every two
- * seconds, and at once when a reply names another ring. If that node does not answer, it asks the
- * next.
+ * seconds, and at once when a reply names another ring. It picks that node by chance, so that the
+ * watches of a fleet spread over all nodes, and keeps it until it does not answer.
  */
 public final class ClusterWatch implements Routes, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(2);
@@ -36,11 +38,16 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   /** A ring that changes makes many replies differ. One answer serves them all. */
   private static final Duration BURST = Duration.ofMillis(50);
 
+  /** The seeds are asked when this many members have not answered. */
+  private static final int MAX_MEMBERS_ASKED = 8;
+
   private record View(
       Topology topology,
       Ring ring,
       Map<String, io.blockring.wire.v1.Member> byId,
       List<VolumeInfo> volumes) {}
+
+  private record Answer(ControlAddress node, Topology topology) {}
 
   private final ControlClient control;
   private final List<ControlAddress> seeds;
@@ -49,6 +56,9 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private final PeriodicTask watcher =
       PeriodicTask.onVirtualThread("cluster-watch", EVERY, this::refresh).gatheringWakeUps(BURST);
   private volatile View view;
+
+  /** The node that answered the last refresh. Only the watcher uses it. */
+  private @Nullable ControlAddress source;
 
   /**
    * Asks the seeds in order until one answers.
@@ -145,11 +155,12 @@ public final class ClusterWatch implements Routes, AutoCloseable {
 
   private void refresh() {
     try {
-      Topology topology = ask(known());
-      if (!topology.equals(view.topology())) {
-        save(topology);
+      Answer answer = ask(known(), view.topology());
+      source = answer.node();
+      if (!answer.topology().equals(view.topology())) {
+        save(answer.topology());
+        view = view(answer.topology(), view);
       }
-      view = view(topology, view);
     } catch (ControlException e) {
       // Nobody answers. The known topology stays, and each read reports its own failure.
     }
@@ -176,14 +187,21 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /**
-   * Returns the living members and then the seeds, which help when every known member has moved.
+   * Returns some living members, the last source first. Then come the seeds, which help when every
+   * known member has moved.
    */
   private List<ControlAddress> known() {
-    Set<ControlAddress> addresses = new LinkedHashSet<>();
+    List<ControlAddress> living = new ArrayList<>();
     view.topology().getMembersList().stream()
         .filter(io.blockring.wire.v1.Member::getAlive)
         .forEach(
-            member -> addresses.add(new ControlAddress(member.getHost(), member.getControlPort())));
+            member -> living.add(new ControlAddress(member.getHost(), member.getControlPort())));
+    Collections.shuffle(living);
+    if (source != null && living.remove(source)) {
+      living.addFirst(source);
+    }
+    Set<ControlAddress> addresses =
+        new LinkedHashSet<>(living.subList(0, Math.min(MAX_MEMBERS_ASKED, living.size())));
     addresses.addAll(seeds);
     return List.copyOf(addresses);
   }
@@ -195,20 +213,20 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private Topology firstAnswer(List<ControlAddress> nodes) throws ControlException {
     long begun = System.nanoTime();
     try {
-      return ask(nodes);
+      return ask(nodes, Topology.getDefaultInstance()).topology();
     } catch (ControlException e) {
       if (System.nanoTime() - begun < CALL_DEADLINE.toNanos()) {
         throw e;
       }
-      return ask(nodes);
+      return ask(nodes, Topology.getDefaultInstance()).topology();
     }
   }
 
-  private Topology ask(List<ControlAddress> nodes) throws ControlException {
+  private Answer ask(List<ControlAddress> nodes, Topology known) throws ControlException {
     ControlException last = null;
     for (ControlAddress node : nodes) {
       try {
-        return control.topology(node, CALL_DEADLINE);
+        return new Answer(node, control.topology(node, known, CALL_DEADLINE));
       } catch (ControlException e) {
         if (last != null) {
           e.addSuppressed(last);
@@ -248,16 +266,17 @@ public final class ClusterWatch implements Routes, AutoCloseable {
         Duration.ofMillis(topology.getFreshnessMillisOrDefault(volume.getName(), 0)));
   }
 
-  /** Builds the ring, which takes tens of milliseconds. */
+  /** Builds the ring, which takes some tenths of a second by default. */
   private static Ring ring(Topology topology) {
     return Ring.of(
-        new RingParameters(
-            topology.getRing().getSlotBits(),
-            topology.getRing().getEpsilonPpm(),
-            topology.getRing().getSeed()),
-        topology.getMembersList().stream()
-            .map(member -> new RingMember(member.getId(), member.getWeight(), member.getZone()))
-            .toList());
+            new RingParameters(
+                topology.getRing().getSlotBits(),
+                topology.getRing().getEpsilonPpm(),
+                topology.getRing().getSeed()),
+            topology.getMembersList().stream()
+                .map(member -> new RingMember(member.getId(), member.getWeight(), member.getZone()))
+                .toList())
+        .compact();
   }
 
   private Member routed(io.blockring.wire.v1.Member member) {

@@ -84,7 +84,16 @@ public class ControlClient implements AutoCloseable {
 
   /** Returns the members of the cluster, their addresses and the volumes. */
   public Topology topology(ControlAddress node, Duration deadline) throws ControlException {
-    return call(node, deadline, stub -> stub.getTopology(TopologyRequest.getDefaultInstance()));
+    return topology(node, Topology.getDefaultInstance(), deadline);
+  }
+
+  /** Returns the current topology. If that is the known one, it does not cross the network. */
+  public Topology topology(ControlAddress node, Topology known, Duration deadline)
+      throws ControlException {
+    String fingerprint = known.getFingerprint();
+    TopologyRequest request = TopologyRequest.newBuilder().setKnownFingerprint(fingerprint).build();
+    Topology answer = call(node, deadline, stub -> stub.getTopology(request));
+    return !fingerprint.isEmpty() && answer.getFingerprint().equals(fingerprint) ? known : answer;
   }
 
   /** Asks an owner about a name, or about a part of a folder. */

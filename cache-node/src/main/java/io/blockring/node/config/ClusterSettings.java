@@ -21,7 +21,8 @@ public record ClusterSettings(
     check(isName, "name", "'" + name + "'", "1 to 63 of letters, digits, dot, dash, underscore");
     PortSettings.checkPort("port", port);
     check(grace.isPositive(), "grace", Durations.format(grace), "above 0");
-    check(slotBits >= 10 && slotBits <= 24, "slotBits", slotBits, "between 10 and 24");
+    boolean isBits = slotBits == 0 || (slotBits >= 10 && slotBits <= 24);
+    check(isBits, "slotBits", slotBits, "between 10 and 24, or 0");
     boolean isShare = epsilonPpm >= 0 && epsilonPpm <= 1_000_000;
     check(isShare, "epsilonPpm", epsilonPpm, "between 0 and 1000000");
   }

@@ -80,10 +80,10 @@ public record NodeSettings(
       Duration peer, Duration control, Duration read, Duration shutdownDelay, Duration shutdown) {}
 
   /** Section {@code handoff}: how a node gives blocks to their new owners. */
-  public record Handoff(ByteSize rate) {
-
+  public record Handoff(Amount rate) {
     public Handoff {
-      check(rate.bytes() >= 1 << 20, "rate", rate, "at least 1MiB a second");
+      check(
+          rate.bytes(100L << 20, 1 << 20) >= 1 << 20, "rate", rate, "at least 1MiB a second or 1%");
     }
   }
 

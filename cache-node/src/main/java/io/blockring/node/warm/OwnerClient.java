@@ -29,11 +29,14 @@ import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.WarmSet;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
@@ -42,6 +45,7 @@ import org.roaringbitmap.RoaringBitmap;
  * The cluster, as a warm-up uses it. Owners are asked over their control ports, this node too.
  *
  * @param replicas the least number of owners of each block; its volume may want more
+ * @param absences the owners that a gate does without; null for a warm-up
  */
 public record OwnerClient(
     Cluster cluster,
@@ -49,9 +53,13 @@ public record OwnerClient(
     Namespace namespace,
     Listings listings,
     ChecksumComparison comparison,
-    int replicas)
+    int replicas,
+    @Nullable Absences absences)
     implements WarmupCluster {
   private static final int PAGE = 1_000;
+
+  /** A gate takes an owner for absent that has not answered for this long. */
+  private static final Duration GATE_TIMEOUT = Duration.ofSeconds(5);
 
   /** The owner of a block that has none. Asking it fails, so a warm-up retries and then reports. */
   private static final String NOBODY = "nobody";
@@ -62,19 +70,38 @@ public record OwnerClient(
       Namespace namespace,
       Listings listings,
       ChecksumComparison comparison) {
-    this(cluster, control, namespace, listings, comparison, 1);
+    this(cluster, control, namespace, listings, comparison, 1, null);
   }
 
   @Override
   public OwnerClient withReplicas(int wanted) {
-    return new OwnerClient(cluster, control, namespace, listings, comparison, wanted);
+    return new OwnerClient(cluster, control, namespace, listings, comparison, wanted, absences);
+  }
+
+  @Override
+  public OwnerClient forGate() {
+    return new OwnerClient(
+        cluster, control, namespace, listings, comparison, replicas, new Absences(cluster.view()));
+  }
+
+  @Override
+  public void originIsAway() {
+    if (absences != null) {
+      absences.originIsAway();
+    }
+  }
+
+  @Override
+  public List<String> excused() {
+    return absences == null ? List.of() : absences.excused();
   }
 
   @Override
   public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
       throws ReadException {
+
     VolumePath path = VolumePath.of(namespace, prefix);
-    // Of a path without a slash, only the first name was listed: it tells whether the path is an
+    // For a path without a slash, only the first name was listed. It tells whether the path is an
     // object.
     Listings.Query query =
         prefix.endsWith("/")
@@ -216,13 +243,54 @@ public record OwnerClient(
 
   @Override
   public BitSet residency(Version version, ReadScope scope) throws ReadException {
+    return atAllOwners(
+        version.blockCount(),
+        block -> required(version, block),
+        scope,
+        (node, _, timeout) -> control.residency(node, version, timeout));
+  }
+
+  /** Asks a member which of some numbered things it has. It may name others too. */
+  private interface Holdings {
+    RoaringBitmap at(ControlAddress node, RoaringBitmap asked, Duration timeout)
+        throws ControlException;
+  }
+
+  /** Returns those of the numbers below {@code count} that all of their owners have. */
+  private BitSet atAllOwners(
+      int count, IntFunction<List<String>> owners, ReadScope scope, Holdings holdings)
+      throws ReadException {
     BitSet resident = new BitSet();
-    resident.set(0, version.blockCount());
-    for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
-      RoaringBitmap held = ask(one.getKey(), node -> control.residency(node, version, left(scope)));
-      RoaringBitmap.andNot(one.getValue(), held).stream().forEach(resident::clear);
+    resident.set(0, count);
+    for (Map.Entry<String, RoaringBitmap> one : byOwner(count, owners).entrySet()) {
+      String member = one.getKey();
+      Duration left = left(scope);
+      Duration timeout = absences != null && left.compareTo(GATE_TIMEOUT) > 0 ? GATE_TIMEOUT : left;
+      try {
+        RoaringBitmap held = holdings.at(address(member), one.getValue(), timeout);
+        RoaringBitmap.andNot(one.getValue(), held).stream().forEach(resident::clear);
+      } catch (ControlException e) {
+        boolean isSilent =
+            e.kind() != ControlException.Kind.BUSY && e.kind() != ControlException.Kind.REFUSED;
+        if (absences != null
+            && isSilent
+            && absences.excuse(member)
+            && !byOwner(count, owners).containsKey(member)) {
+          return atAllOwners(count, owners, scope, holdings);
+        }
+        throw unavailable(member, e);
+      }
     }
     return resident;
+  }
+
+  /** Returns the members that must have a block for it to count as resident. */
+  private List<String> required(Version version, int block) {
+    List<String> present =
+        absences == null
+            ? null
+            : absences.required(version.placement().hash(block), replicasOfVolume(version));
+    return present == null ? owners(version, block) : present;
   }
 
   @Override
@@ -262,10 +330,14 @@ public record OwnerClient(
   }
 
   private Map<String, RoaringBitmap> blocksByOwner(Version version) {
+    return byOwner(version.blockCount(), block -> owners(version, block));
+  }
+
+  private static Map<String, RoaringBitmap> byOwner(int count, IntFunction<List<String>> owners) {
     Map<String, RoaringBitmap> byOwner = new TreeMap<>();
-    for (int block = 0; block < version.blockCount(); block++) {
-      for (String owner : owners(version, block)) {
-        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
+    for (int number = 0; number < count; number++) {
+      for (String owner : owners.apply(number)) {
+        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(number);
       }
     }
     return byOwner;
@@ -344,28 +416,23 @@ public record OwnerClient(
 
   @Override
   public BitSet held(String member, List<Version> versions, ReadScope scope) throws ReadException {
-    BitSet held = heldBy(member, versions, scope);
-    Map<String, List<Integer>> copies = new TreeMap<>();
-    held.stream().forEach(index -> addOthers(member, versions.get(index), 0, index, copies));
-    for (Map.Entry<String, List<Integer>> other : copies.entrySet()) {
-      List<Integer> indexes = other.getValue();
-      BitSet copied = heldBy(other.getKey(), indexes.stream().map(versions::get).toList(), scope);
-      for (int i = 0; i < indexes.size(); i++) {
-        if (!copied.get(i)) {
-          held.clear(indexes.get(i));
-        }
-      }
-    }
-    return held;
-  }
-
-  private BitSet heldBy(String member, List<Version> versions, ReadScope scope)
-      throws ReadException {
-    BitSet held = new BitSet();
-    for (int index : ask(member, address -> control.heldObjects(address, versions, scope))) {
-      held.set(index);
-    }
-    return held.get(0, versions.size()); // A member may name too many.
+    return atAllOwners(
+        versions.size(),
+        index -> required(versions.get(index), 0),
+        scope,
+        (node, asked, timeout) -> {
+          int[] indexes = asked.toArray();
+          List<Version> its = Arrays.stream(indexes).mapToObj(versions::get).toList();
+          ReadScope brief =
+              new ReadScope(
+                  scope.traceId(), scope.trafficClass(), System.nanoTime() + timeout.toNanos());
+          RoaringBitmap places = control.heldObjects(node, its, brief);
+          return RoaringBitmap.bitmapOf(
+              IntStream.range(0, indexes.length)
+                  .filter(places::contains)
+                  .map(place -> indexes[place])
+                  .toArray());
+        });
   }
 
   /** A call to a member's control port. */

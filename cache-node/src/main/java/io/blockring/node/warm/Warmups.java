@@ -5,6 +5,7 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.volumes.OperationException;
@@ -60,7 +61,7 @@ public final class Warmups implements AutoCloseable {
     this.sets = sets;
     this.runner =
         new WarmSetRunner(sets, owners, run -> ended.merge(run.getState(), 1L, Long::sum));
-    this.gates = new GateChecks(owners, sets::owners);
+    this.gates = new GateChecks(owners, this::ownersForGates);
     sets.onChange(runner::wake);
     sets.onChange(lastHeard::clear);
   }
@@ -83,6 +84,12 @@ public final class Warmups implements AutoCloseable {
       }
     }
     return gates.ask(set, Duration.ofMillis(maxAgeMillis));
+  }
+
+  /** A few owners that go or come void no result, so that a reboot does not hold up any gate. */
+  private String ownersForGates() {
+    ClusterView view = cluster.view();
+    return new Absences(view).isFew() ? view.ring().fingerprint() : sets.owners();
   }
 
   /** Answers another member's {@link #askGate}. Never blocks. */

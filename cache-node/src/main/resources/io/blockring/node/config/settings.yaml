@@ -34,9 +34,9 @@ cluster:
   # How long a member may be away before it counts as gone. A shorter reboot moves no block.
   grace: 10m                    # at least 1ms
 
-  # The ring has 2^slotBits slots. 18 serves up to about 100 nodes, 22 up to about 1000.
-  # Equal on all nodes. Changing it moves every block.
-  slotBits: 18                  # 10 to 24
+  # The ring of a new cluster has 2^slotBits slots. 0 means 21, which serves about 1000 nodes; 18 serves about 128.
+  # A cluster that has blocks keeps its value, and a node that joins adopts it.
+  slotBits: 0                   # 0, or 10 to 24
 
   # How far a member's slots may exceed its share, in millionths. Equal on all nodes.
   epsilonPpm: 20000             # 0 to 1000000
@@ -204,8 +204,9 @@ timeouts:
 # Blocks that move to other members.
 handoff:
   # Bytes a second that this node gives to others on average, when the members change or the node is drained.
-  # cachectl node drain --rate overrides it.
-  rate: 512MiB                  # at least 1MiB
+  # A percentage is of the host's limit: 2GiB for each disk, or the speed of the network link if Linux knows it and it
+  # is less. auto: 50%. cachectl node drain --rate overrides it.
+  rate: auto                    # at least 1MiB or 1%
 
 # Ways to sign requests to buckets, by names that volumes refer to with credentials.entry. Volumes that are declared for
 # the whole cluster carry no credentials: each node has its own here. Without any key: the AWS SDK's default chain.

@@ -6,6 +6,7 @@ import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,7 +23,8 @@ import picocli.CommandLine.Parameters;
       "With --wait it exits with status 0 when everything is handed over and the node may be"
           + " stopped; 4 when the node may be stopped and the others have no room for the rest; 3"
           + " when --timeout was over. Ctrl-C and the timeout leave the node draining; cachectl"
-          + " node undrain ends that."
+          + " node undrain ends that.",
+      "With --wait or --dry-run it warns at once if the drain cannot end within --timeout."
     },
     footer = {
       "  cachectl node drain gpu-07 --dry-run",
@@ -54,10 +56,24 @@ final class DrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
+    // In a dry run, --timeout is the time that the drain would have.
+    AdminClient client = change.isDryRun ? invocation.pollingClient() : waiting.client();
+    Duration timeout = invocation.timeout();
+    Request forecast = Request.get("ring", "plan").with("drain", node);
     if (change.isDryRun) {
-      return RingCommand.dryRun(invocation, "drain", node);
+      Json plan = client.ask(forecast);
+      if (timeout != null) {
+        warnIfTooShort(plan, timeout);
+      }
+      return RingCommand.show(invocation, plan);
     }
-    AdminClient client = waiting.client();
+    if (timeout != null && waiting.isWanted()) {
+      try {
+        warnIfTooShort(client.ask(forecast), timeout);
+      } catch (CommandFailure e) {
+        // A drain needs no forecast, and its own request reports what is wrong.
+      }
+    }
     String body =
         Json.object("bytesPerSecond", WarmupCommand.bytesPerSecond(rate), "force", change.isForced);
     Json answer = client.ask(Request.post(body, "nodes", node, "drain"));
@@ -91,6 +107,26 @@ final class DrainCommand implements Callable<Integer> {
                 Human.bytes(answer.number("movedBytes")),
                 Human.millis(answer.number("elapsedMillis")),
                 left(answer)));
+  }
+
+  /** Compares the forecast with the time that the caller will wait. */
+  private void warnIfTooShort(Json plan, Duration timeout) throws CommandFailure {
+    long given = WarmupCommand.bytesPerSecond(rate);
+    long bytes = plan.number("bytesToMove");
+    long perSecond = given > 0 ? given : plan.number("rateBytesPerSecond");
+    long millis = Math.round(1000.0 * bytes / Math.max(1, perSecond));
+    if (millis > timeout.toMillis()) {
+      invocation
+          .err()
+          .printf(
+              "warning: %s has %s to hand over, which takes %s at %s/s. Within --timeout %s it hands over about %d %%, pinned and most used blocks first%n",
+              node,
+              Human.bytes(bytes),
+              Human.millis(millis),
+              Human.bytes(perSecond),
+              Human.millis(timeout.toMillis()),
+              100 * timeout.toMillis() / millis);
+    }
   }
 
   private int end(Json answer, ExitCode code, String text) {

@@ -186,13 +186,20 @@ final class GateCommand implements Callable<Integer> {
     List<Json> failures = answer.objects("firstFailures");
     String why = failures.isEmpty() ? "" : ": " + failures.getFirst().text("reason");
     return switch (answer.text("state")) {
-      case "complete" -> "open: " + amounts;
+      case "complete" -> "open: " + amounts + excused(answer);
       case "fits" -> "closed: " + amounts + "; a warm-up has to fetch the rest";
       case "does_not_fit" -> "closed: " + amounts + "; the rest does not fit" + why;
       case "not_found" -> "closed: no bytes are at or below " + path;
       case "checking" -> "closed: no check of " + path + " has ended within --timeout";
       default -> "closed: " + path + " could not be checked" + why;
     };
+  }
+
+  private static String excused(Json answer) throws CommandFailure {
+    List<String> nodes = answer.has("excusedNodes") ? answer.texts("excusedNodes") : List.of();
+    return nodes.isEmpty()
+        ? ""
+        : "; the origin sends the blocks of absent nodes: " + String.join(", ", nodes);
   }
 
   private long deadline(Duration otherwise) {

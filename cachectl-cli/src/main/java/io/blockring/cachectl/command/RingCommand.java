@@ -103,7 +103,11 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
   }
 
   private static int show(Invocation invocation, Request request) throws CommandFailure {
-    Json plan = invocation.client().ask(request);
+    return show(invocation, invocation.client().ask(request));
+  }
+
+  /** Shows a forecast, and returns the exit status. */
+  static int show(Invocation invocation, Json plan) throws CommandFailure {
     String refusal = plan.text("refusal");
     PrintStream out = invocation.out();
     if (!invocation.isJson()) {

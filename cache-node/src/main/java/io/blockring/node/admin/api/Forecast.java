@@ -9,10 +9,13 @@ import io.blockring.wire.v1.PlannedShare;
 import io.blockring.wire.v1.RingPlan;
 import io.blockring.wire.v1.StatsSample;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -39,6 +42,8 @@ final class Forecast {
   private final Map<String, StatsSample> stores;
   private final Map<String, Integer> slotsBefore;
   private final Map<String, Integer> slotsAfter;
+  private final Map<String, Integer> weightsBefore;
+  private final Map<String, Integer> weightsAfter;
 
   /** These three hold bytes by member. A member that is missing has none. */
   private final Map<String, Double> out = new HashMap<>();
@@ -56,21 +61,23 @@ final class Forecast {
     this.stores = stores;
     this.slotsBefore = slots(before);
     this.slotsAfter = slots(after);
+    this.weightsBefore = weights(before);
+    this.weightsAfter = weights(after);
     move(densities(held));
   }
 
   /**
    * @param stores the stats of the members that answer, and of new members
    * @param held slots that members have blocks of without owning them, by member
-   * @param rateBytes the bytes per second that each member hands off
+   * @param rates gives the bytes per second that a member hands off, for any id
    */
   static RingPlan of(
       Ring before,
       Ring after,
       Map<String, StatsSample> stores,
       Map<String, RoaringBitmap> held,
-      long rateBytes) {
-    return new Forecast(before, after, stores, held).plan(rateBytes);
+      ToLongFunction<String> rates) {
+    return new Forecast(before, after, stores, held).plan(rates);
   }
 
   private static Map<String, Integer> slots(Ring ring) {
@@ -130,18 +137,22 @@ final class Forecast {
     }
   }
 
-  private RingPlan plan(long rateBytes) {
+  private RingPlan plan(ToLongFunction<String> rates) {
     TreeSet<String> ids = new TreeSet<>(slotsBefore.keySet());
     ids.addAll(slotsAfter.keySet());
     List<PlannedShare> members = ids.stream().map(this::share).toList();
-    double most = out.values().stream().mapToDouble(Double::doubleValue).max().orElse(0);
+    String slowest =
+        ids.stream()
+            .max(Comparator.comparingDouble(id -> (double) bytes(out, id) / rates.applyAsLong(id)))
+            .orElse("");
+    long rateBytes = rates.applyAsLong(slowest);
     return RingPlan.newBuilder()
         .setSlots(before.parameters().slotCount())
         .setMovedSlots(movedSlots)
         .setBytesToMove(Math.round(toMove))
         .setBytesToFetch(Math.round(toFetch))
         .setRateBytesPerSecond(rateBytes)
-        .setMillis(Math.round(most / rateBytes * 1000))
+        .setMillis(Math.round(1000.0 * bytes(out, slowest) / rateBytes))
         .setBytesToEvict(members.stream().mapToLong(this::evictedBytes).sum())
         .setRefusal(refusal(members))
         .addAllMembers(members)
@@ -154,8 +165,8 @@ final class Forecast {
     PlannedShare.Builder share =
         PlannedShare.newBuilder()
             .setId(id)
-            .setWeight(weight(before, id))
-            .setWeightAfter(weight(after, id))
+            .setWeight(weightsBefore.getOrDefault(id, 0))
+            .setWeightAfter(weightsAfter.getOrDefault(id, 0))
             .setOwnedPercent(Percent.of(slotsBefore.getOrDefault(id, 0), slots))
             .setOwnedPercentAfter(Percent.of(slotsAfter.getOrDefault(id, 0), slots))
             .setBytesIn(bytes(in, id))
@@ -169,12 +180,8 @@ final class Forecast {
     return share.build();
   }
 
-  private static int weight(Ring ring, String id) {
-    return ring.members().stream()
-        .filter(member -> member.id().equals(id))
-        .mapToInt(RingMember::weight)
-        .findFirst()
-        .orElse(0);
+  private static Map<String, Integer> weights(Ring ring) {
+    return ring.members().stream().collect(Collectors.toMap(RingMember::id, RingMember::weight));
   }
 
   private long bytesAfter(String id, StatsSample store) {

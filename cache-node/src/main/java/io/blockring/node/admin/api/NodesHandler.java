@@ -14,9 +14,9 @@ import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DiskStatus;
 import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.NodeStatus;
+import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Stats;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -236,12 +236,14 @@ public final class NodesHandler {
     ClusterView view = cluster.view();
     Map<String, Integer> slots = new HashMap<>();
     view.ring().loads().forEach(load -> slots.put(load.member().id(), load.slots()));
+    Map<String, String> askedLast = askedLast(gathered);
     return view.members().stream()
-        .map(member -> node(member, slots.getOrDefault(member.id(), 0), gathered))
+        .map(member -> node(member, slots.getOrDefault(member.id(), 0), askedLast, gathered))
         .toList();
   }
 
-  private NodeStatus node(Member member, int slots, Gatherer.Gathered gathered) {
+  private NodeStatus node(
+      Member member, int slots, Map<String, String> askedLast, Gatherer.Gathered gathered) {
     MemberAddress address = member.address();
     NodeStatus.Builder node =
         NodeStatus.newBuilder()
@@ -256,7 +258,7 @@ public final class NodesHandler {
             .setDraining(member.isDraining())
             .setIsolated(member.isIsolated())
             .setIsolatedBecause(member.isolatedBecause())
-            .setAskedLast(askedLast(member, gathered))
+            .setAskedLast(askedLast.getOrDefault(member.id(), ""))
             .setAdminAddress(address.host() + ":" + address.adminPort())
             .setS3Address(address.host() + ":" + address.s3Port())
             .setBlockAddress(address.host() + ":" + address.blockPort());
@@ -267,21 +269,18 @@ public final class NodesHandler {
     return node.build();
   }
 
-  /** Says why members ask this one last. */
-  private static String askedLast(Member member, Gatherer.Gathered gathered) {
-
-    List<String> reasons = new ArrayList<>();
-    gathered
-        .byNode()
-        .forEach(
-            (node, stats) ->
-                stats.getProblemsList().stream()
-                    .filter(problem -> problem.getCode().equals(Problems.NODE_SLOW))
-                    .filter(problem -> problem.getSubject().equals(member.id()))
-                    .forEach(problem -> reasons.add(node + ": " + problem.getMessage())));
-    return reasons.size() < 2
-        ? String.join("", reasons)
-        : reasons.getFirst() + " (" + reasons.size() + " nodes)";
+  /** Says why members ask another one last, by the id of that one. */
+  private static Map<String, String> askedLast(Gatherer.Gathered gathered) {
+    Map<String, String> reasons = new HashMap<>();
+    for (Problem problem : StatusHandler.merged(gathered.byNode())) {
+      if (problem.getCode().equals(Problems.NODE_SLOW)) {
+        String count =
+            problem.getNodesCount() > 1 ? " (" + problem.getNodesCount() + " nodes)" : "";
+        reasons.put(
+            problem.getSubject(), problem.getNodes(0) + ": " + problem.getMessage() + count);
+      }
+    }
+    return reasons;
   }
 
   private static NodeStatus.State state(Member member) {

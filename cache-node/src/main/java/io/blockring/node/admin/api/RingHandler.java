@@ -23,12 +23,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
  * Shows the ring as it is, and as it would be after a change of its members.
  *
- * @param rateBytes the bytes per second that a forecast assumes for each member's handoff
+ * @param rateBytes the bytes per second that a forecast assumes for a member that names no rate
  */
 public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
 
@@ -151,7 +152,8 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
   private RingPlan plan(ClusterView view, Map<String, RingMember> members)
       throws OperationException, InterruptedException {
     Map<String, StatsSample> stores = new HashMap<>();
-    gatherer.recent().byNode().forEach((id, all) -> stores.put(id, ClusterSeries.latest(all)));
+    Map<String, Stats> stats = gatherer.recent().byNode();
+    stats.forEach((id, all) -> stores.put(id, ClusterSeries.latest(all)));
     Map<String, RingMember> before = members(view);
     for (RingMember member : members.values()) {
       if (!before.containsKey(member.id())) {
@@ -162,11 +164,17 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
     }
     try {
       Ring after = view.ring().with(members.values());
-      return Forecast.of(view.ring(), after, stores, view.heldSlots(), rateBytes);
+      return Forecast.of(view.ring(), after, stores, view.heldSlots(), id -> rate(stats.get(id)));
     } catch (IllegalArgumentException e) {
       throw new OperationException(
           OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
     }
+  }
+
+  private long rate(@Nullable Stats stats) {
+    return stats == null || stats.getHandoffBytesPerSecond() <= 0
+        ? rateBytes
+        : stats.getHandoffBytesPerSecond();
   }
 
   private static RingMember added(String item) throws OperationException {

@@ -148,27 +148,29 @@ public final class StatusHandler {
 
   /** One problem for each code and subject, in the words of the first node that reports it. */
   static List<Problem> merged(Map<String, Stats> byNode) {
-    Map<List<String>, Problem> merged = new LinkedHashMap<>();
+    Map<List<String>, Problem.Builder> merged = new LinkedHashMap<>();
     byNode.forEach(
         (node, stats) -> {
           for (Problem one : stats.getProblemsList()) {
-            merged.merge(
-                List.of(one.getCode(), one.getSubject()),
-                one.toBuilder().addNodes(node).build(),
-                StatusHandler::merged);
+            List<String> key = List.of(one.getCode(), one.getSubject());
+            Problem.Builder first = merged.get(key);
+            if (first == null) {
+              merged.put(key, one.toBuilder().addNodes(node));
+            } else {
+              add(first, one, node);
+            }
           }
         });
-    return new ArrayList<>(merged.values());
+    return new ArrayList<>(merged.values().stream().map(Problem.Builder::build).toList());
   }
 
-  private static Problem merged(Problem first, Problem next) {
-    Problem.Builder both =
-        first.toBuilder()
-            .setSeverityValue(Math.max(first.getSeverityValue(), next.getSeverityValue()));
-    if (first.getNodesList().contains(next.getNodes(0))) { // Two disks of one node, for example.
-      return both.setMessage(first.getMessage() + "; " + next.getMessage()).build();
+  private static void add(Problem.Builder first, Problem next, String node) {
+    first.setSeverityValue(Math.max(first.getSeverityValue(), next.getSeverityValue()));
+    if (first.getNodes(first.getNodesCount() - 1).equals(node)) {
+      first.setMessage(first.getMessage() + "; " + next.getMessage()); // Two disks, for example.
+    } else {
+      first.addNodes(node);
     }
-    return both.addNodes(next.getNodes(0)).build();
   }
 
   /** Leaves out what follows from another problem. A cause is as severe as its worst effect. */

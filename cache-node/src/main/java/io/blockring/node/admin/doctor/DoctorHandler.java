@@ -22,8 +22,6 @@ public final class DoctorHandler {
   private static final int MAX_FINDINGS = 200;
 
   /** 1,000 nodes take four turns, so at most 80 s. */
-  private static final int CONCURRENT_NODES = 256;
-
   private static final Duration NODE_DEADLINE = LocalChecks.DEADLINE.plusSeconds(5);
 
   private final Gatherer gatherer;
@@ -58,8 +56,7 @@ public final class DoctorHandler {
     MergedFindings merged = new MergedFindings();
     Set<String> olderNodes = ConcurrentHashMap.newKeySet();
     Gatherer.Answers<ClockOffset> answers =
-        gatherer.ask(
-            timeout, CONCURRENT_NODES, (node, left) -> examine(node, left, merged, olderNodes));
+        gatherer.ask(timeout, (node, left) -> examine(node, left, merged, olderNodes));
     for (Unanswered node : answers.unanswered()) {
       merged.add(
           node.getNode(),

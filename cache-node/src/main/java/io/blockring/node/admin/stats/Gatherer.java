@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * than {@link #TIMEOUT}. Concurrent callers share the answers. Safe for many threads.
  */
 public final class Gatherer {
-  /** The timeout for all answers together. */
+  /** The timeout of each answer. It counts from the moment at which that node is asked. */
   public static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   /** The span of time that {@link #recent} covers. */
@@ -32,7 +32,8 @@ public final class Gatherer {
   /** Callers share answers that are at most this old. */
   static final Duration SHARED_FOR = Duration.ofMillis(500);
 
-  private static final int MAX_CONCURRENT = 32;
+  /** So 1,000 nodes that all hang cost four timeouts. */
+  static final int MAX_CONCURRENT = 256;
 
   /**
    * A member of the cluster.
@@ -114,14 +115,11 @@ public final class Gatherer {
         StatsRequest.newBuilder().setWindowMillis((int) window.toMillis()).build(), TIMEOUT);
   }
 
-  /** Returns the stats that a request asks for. */
+  /** Returns the stats that a request asks for. Each node has the whole timeout. */
   public Gathered gather(StatsRequest request, Duration timeout) throws InterruptedException {
     long epochMillis = System.currentTimeMillis();
     Answers<Stats> answers =
-        ask(
-            timeout,
-            MAX_CONCURRENT,
-            (node, deadline) -> question.ask(node.address(), request, deadline));
+        ask(() -> timeout, (node, deadline) -> question.ask(node.address(), request, deadline));
     return new Gathered(epochMillis, answers.byNode(), answers.unanswered());
   }
 
@@ -129,14 +127,17 @@ public final class Gatherer {
    * Asks every node that is alive.
    *
    * @param timeout for all answers together
-   * @param maxConcurrent the most nodes that are asked at the same time
    */
-  public <T> Answers<T> ask(Duration timeout, int maxConcurrent, Query<T> query)
-      throws InterruptedException {
+  public <T> Answers<T> ask(Duration timeout, Query<T> query) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    return ask(() -> Duration.ofNanos(deadlineNanos - System.nanoTime()), query);
+  }
+
+  private <T> Answers<T> ask(Supplier<Duration> timeouts, Query<T> query)
+      throws InterruptedException {
     List<Answer<T>> answers =
         BoundedThreads.map(
-            maxConcurrent, nodes.get(), node -> answer(node, query, timeout, deadlineNanos));
+            MAX_CONCURRENT, nodes.get(), node -> answer(node, query, timeouts.get()));
     Map<String, T> byNode = new TreeMap<>();
     List<Unanswered> unanswered = new ArrayList<>();
     for (Answer<T> answer : answers) {
@@ -150,15 +151,13 @@ public final class Gatherer {
     return new Answers<>(byNode, unanswered);
   }
 
-  private static <T> Answer<T> answer(
-      Node node, Query<T> query, Duration timeout, long deadlineNanos) {
+  private static <T> Answer<T> answer(Node node, Query<T> query, Duration left) {
     if (!node.absence().isEmpty()) {
       return new Answer<>(node.id(), null, node.absence());
     }
-    Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+
     if (!left.isPositive()) {
-      return new Answer<>(
-          node.id(), null, "not asked: others took all " + timeout.toMillis() + " ms");
+      return new Answer<>(node.id(), null, "not asked: others took all the time");
     }
     try {
       return new Answer<>(node.id(), query.ask(node, left), "");

@@ -2,6 +2,7 @@ package io.blockring.node.admin.stats;
 
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.TierName;
+import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
@@ -9,7 +10,6 @@ import io.blockring.node.read.fill.TierCounts;
 import io.blockring.store.BlockStore;
 import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.DiskStatus;
-import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.Stats;
@@ -31,7 +31,7 @@ public record LocalStats(
     BlockStore store,
     SampleHistory history,
     LocalProblems problems,
-    Supplier<HandoffProgress> handoff,
+    Handoff handoff,
     Supplier<List<Warmup>> warmups,
     Function<ReadsQuery, SampledReads> reads) {
 
@@ -47,7 +47,8 @@ public record LocalStats(
         .addAllSamples(history.last(window))
         .addAllProblems(problems.at(System.nanoTime()))
         .addAllWarmups(warmups.get())
-        .setHandoff(handoff.get())
+        .setHandoff(handoff.progress())
+        .setHandoffBytesPerSecond(handoff.usualRate())
         .addAllDisks(store.statistics().disks().stream().map(LocalStats::status).toList())
         .setVersion(version())
         .build();

@@ -111,10 +111,10 @@ public final class Handoff implements AutoCloseable {
   private @Nullable Long retryAtNanos;
 
   /**
-   * The last view in which all owners had their blocks from this node. The view at the start counts
+   * The last ring in which all owners had their blocks from this node. The ring at the start counts
    * as settled: others may have evicted replicas since, but a restart must move nothing.
    */
-  private volatile ClusterView settled;
+  private volatile Ring settled;
 
   private volatile boolean isClosed;
   private volatile Account account = new Account(0);
@@ -133,7 +133,7 @@ public final class Handoff implements AutoCloseable {
     this.cluster = cluster;
     this.store = store;
     this.volumes = new Volumes(volumes);
-    this.settled = cluster.view();
+    this.settled = cluster.view().ring();
     this.offers = offers;
     this.names = names;
     this.limits = limits;
@@ -154,6 +154,11 @@ public final class Handoff implements AutoCloseable {
     return account.progress();
   }
 
+  /** Returns the bytes a second at which blocks move, unless a drain names another rate. */
+  public long usualRate() {
+    return limits.bytesPerSecond();
+  }
+
   ClusterView view() {
     return cluster.view();
   }
@@ -169,14 +174,16 @@ public final class Handoff implements AutoCloseable {
     rate.take(bytes);
   }
 
-  /** Whether the slot has an owner that it did not have in the last settled view. */
+  /** Whether the slot has an owner that it did not have in the last settled ring. */
   boolean hasNewOwner(Ring now, int slot, int replicas) {
-    Ring before = settled.ring();
+    Ring before = settled;
     return before != now
-        && !Targets.owners(before, slot, replicas).containsAll(Targets.owners(now, slot, replicas));
+        && (!before.parameters().equals(now.parameters())
+            || !Targets.owners(before, slot, replicas)
+                .containsAll(Targets.owners(now, slot, replicas)));
   }
 
-  private double bytesPerSecond() {
+  double bytesPerSecond() {
     long drainRate = view().self().map(Member::drainRateBytes).orElse(0L);
     return drainRate > 0 ? drainRate : limits.bytesPerSecond();
   }
@@ -247,7 +254,7 @@ public final class Handoff implements AutoCloseable {
   }
 
   private boolean mayLackCopies() {
-    return settled.ring() != view().ring() && !volumes.replicated().isEmpty();
+    return settled != view().ring() && !volumes.replicated().isEmpty();
   }
 
   /** An isolated member offers nothing, because nobody may read from it. */
@@ -261,7 +268,7 @@ public final class Handoff implements AutoCloseable {
       TimeUnit.NANOSECONDS.sleep(limits.settling().toNanos());
       names.run();
     }
-    ClusterView begun = view();
+    Ring begun = view().ring();
     HandoffWalk walk;
     boolean isLast;
     int walks = 0;

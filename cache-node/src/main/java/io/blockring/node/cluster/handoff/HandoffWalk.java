@@ -37,14 +37,21 @@ final class HandoffWalk {
   private static final int BATCH_BLOCKS = Takeover.MAX_BLOCKS;
   private static final long BATCH_BYTES = 16L << 20;
 
-  /** This limit holds for all members together. */
-  private static final int CONCURRENT_OFFERS = 4;
+  /** An offer moves its blocks one after the other, and is counted on for this rate. */
+  private static final long OFFER_BYTES_PER_SECOND = 384L << 20;
+
+  private static final int MIN_CONCURRENT_OFFERS = 4;
+  private static final int MAX_CONCURRENT_OFFERS = 32;
 
   private final Handoff handoff;
   private final RoaringBitmap held;
   private final long epoch;
   private final Map<String, Batch> batches = new HashMap<>();
-  private final Semaphore permits = new Semaphore(CONCURRENT_OFFERS);
+
+  /** This limit holds for all members together. */
+  private final int concurrentOffers;
+
+  private final Semaphore permits;
 
   /** Members whose offer failed. This walk does not ask them again. */
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -84,6 +91,14 @@ final class HandoffWalk {
     this.handoff = handoff;
     this.held = held;
     this.epoch = handoff.view().epoch();
+    this.concurrentOffers = concurrentOffers((long) handoff.bytesPerSecond());
+    this.permits = new Semaphore(concurrentOffers);
+  }
+
+  /** Returns how many offers must be under way to reach a rate. */
+  static int concurrentOffers(long bytesPerSecond) {
+    long needed = Math.ceilDiv(bytesPerSecond, OFFER_BYTES_PER_SECOND);
+    return Math.clamp(needed, MIN_CONCURRENT_OFFERS, MAX_CONCURRENT_OFFERS);
   }
 
   /** Offers the blocks. Returns early when the walk is stopped. */
@@ -99,7 +114,7 @@ final class HandoffWalk {
     for (Batch batch : batches.values()) {
       send(batch);
     }
-    permits.acquire(CONCURRENT_OFFERS);
+    permits.acquire(concurrentOffers);
     isWhole = blocks.hasReadAll();
     if (!isWhole) {
       explain("a disk cannot be read");

@@ -9,7 +9,6 @@ import io.blockring.node.cluster.state.StateExchanger;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
-import io.blockring.ring.RingParameters;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.StateExchange;
 import java.time.Duration;
@@ -64,6 +63,7 @@ public final class Cluster implements AutoCloseable {
   private final Presence presence;
   private final RingHistory rings;
   private final HeldRecords held;
+  private final SlotBitsRecord slotBits;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
   private final Object updateLock = new Object();
   private final AtomicLong mergedNanos;
@@ -111,8 +111,7 @@ public final class Cluster implements AutoCloseable {
     this.membership = membership;
     this.seeds = seeds;
     this.presence = new Presence(settings.grace());
-    RingParameters parameters =
-        new RingParameters(settings.slotBits(), settings.epsilonPpm(), settings.seed());
+    this.slotBits = new SlotBitsRecord(clusterState, settings);
     this.exchanger =
         new StateExchanger(
             clusterState,
@@ -125,7 +124,8 @@ public final class Cluster implements AutoCloseable {
     this.probes = new Probes(exchanger::heardNanos, nanoTime);
     List<Member> members = observeMembers(nanoTime.getAsLong());
     this.held = new HeldRecords(clusterState, nodeId);
-    this.rings = new RingHistory(nodeId, parameters, ringMembers(members), nanoTime.getAsLong());
+    this.rings =
+        new RingHistory(nodeId, slotBits.parameters(), ringMembers(members), nanoTime.getAsLong());
     this.heldUnder = held.ringBefore(rings.ring());
     this.view = snapshot(members);
   }
@@ -419,7 +419,8 @@ public final class Cluster implements AutoCloseable {
         clearState(members);
       }
       // When it is too early for the next ring, the next tick makes it.
-      rings.follow(ringMembers(members), now);
+      rings.follow(slotBits.parameters(), ringMembers(members), now);
+      slotBits.keepIfUsed(hasBlocks, wallMillis.getAsLong());
       publishHeldSlots();
       ClusterView next = snapshot(members);
       if (!next.saysTheSameAs(view)) {
@@ -538,7 +539,7 @@ public final class Cluster implements AutoCloseable {
         nodeId,
         rings.ring(),
         rings.epoch(),
-        rings.previous(nanoTime.getAsLong()),
+        rings.previous(),
         held.all(),
         members,
         records.bypasses(wallMillis.getAsLong()));

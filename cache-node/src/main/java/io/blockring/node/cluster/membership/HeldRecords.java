@@ -30,8 +30,11 @@ import org.slf4j.LoggerFactory;
 final class HeldRecords {
   static final String HELD = "held";
 
-  /** One record covers this many slots. They take at most 32 KiB, half of a body's limit. */
+  /** This many slots take about 32 KiB at most, half of a body's limit. */
   private static final int PART_SLOTS = 1 << 18;
+
+  /** This many slots take as much wherever they are. */
+  private static final int FEW_SLOTS = 1 << 14;
 
   /** The largest ring needs this many records. */
   private static final int MAX_PARTS = 64;
@@ -75,8 +78,11 @@ final class HeldRecords {
   void ringChanged(Ring before, Ring after) {
     all();
     RoaringBitmap own = after.slotsOf(nodeId);
-    RoaringBitmap slots = of(nodeId);
-    slots.or(before.slotsOf(nodeId));
+    // Blocks that were stored under another number of slots may be in any slot.
+    RoaringBitmap slots =
+        before.parameters().equals(after.parameters())
+            ? RoaringBitmap.or(of(nodeId), before.slotsOf(nodeId))
+            : RoaringBitmap.bitmapOfRange(0, after.parameters().slotCount());
     slots.andNot(own);
     write(slots);
   }
@@ -88,11 +94,15 @@ final class HeldRecords {
     write(slots);
   }
 
-  /** Writes only the parts that differ; a part without slots becomes a tombstone. */
+  /**
+   * Writes only the parts that differ; a part without slots becomes a tombstone. A few slots make
+   * one record, because in a large cluster every member loses a few to a new one.
+   */
   private void write(RoaringBitmap slots) {
+    long partSlots = slots.getCardinality() <= FEW_SLOTS ? MAX_PARTS * PART_SLOTS : PART_SLOTS;
     for (int part = 0; part < MAX_PARTS; part++) {
-      long first = (long) part * PART_SLOTS;
-      ByteString body = body(slots.selectRange(first, first + PART_SLOTS));
+      long first = part * partSlots;
+      ByteString body = body(slots.selectRange(first, first + partSlots));
       clusterState.edit(
           new RecordKey(HELD, nodeId + "/" + part),
           before ->

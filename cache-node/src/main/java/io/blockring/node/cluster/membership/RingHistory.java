@@ -50,15 +50,20 @@ final class RingHistory {
   }
 
   /** Makes the ring of these members, unless it is the same or the last change was just now. */
-  void follow(List<RingMember> wanted, long nowNanos) {
-    if (wanted.equals(ring.members())
+  void follow(RingParameters parameters, List<RingMember> wanted, long nowNanos) {
+    previous.removeIf(replaced -> nowNanos - replaced.atNanos >= KEPT_FOR.toNanos());
+    boolean hasSameSlots = parameters.equals(ring.parameters());
+    if ((hasSameSlots && wanted.equals(ring.members()))
         || wanted.equals(refused)
         || nowNanos - builtNanos < APART.toNanos()) {
       return;
     }
     try {
-      Ring next = ring.with(wanted);
-      remember(isAlone() ? withoutSelf(next) : ring, nowNanos);
+      Ring next = hasSameSlots ? ring.with(wanted) : Ring.of(parameters, wanted);
+      if (!hasSameSlots) {
+        previous.clear(); // This node is new, and has adopted the cluster's number of slots.
+      }
+      remember(isAlone() || !hasSameSlots ? withoutSelf(next) : ring, nowNanos);
       ring = next;
       epoch++;
       builtNanos = nowNanos;
@@ -83,7 +88,7 @@ final class RingHistory {
   }
 
   private void remember(Ring replaced, long nowNanos) {
-    previous.addFirst(new Replaced(replaced, nowNanos));
+    previous.addFirst(new Replaced(replaced.compact(), nowNanos));
     if (previous.size() > KEPT) {
       previous.removeLast();
     }
@@ -98,10 +103,7 @@ final class RingHistory {
   }
 
   /** Returns the rings that were replaced seconds ago, latest first. */
-  List<Ring> previous(long nowNanos) {
-    return previous.stream()
-        .filter(replaced -> nowNanos - replaced.atNanos < KEPT_FOR.toNanos())
-        .map(Replaced::ring)
-        .toList();
+  List<Ring> previous() {
+    return previous.stream().map(Replaced::ring).toList();
   }
 }

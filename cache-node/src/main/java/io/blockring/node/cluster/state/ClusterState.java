@@ -245,6 +245,21 @@ public final class ClusterState implements AutoCloseable {
     return true;
   }
 
+  /**
+   * Writes a record with a version of the caller's choice, unless the present one is higher.
+   *
+   * @throws IllegalArgumentException when the record is not valid for its kind
+   */
+  public void propose(RecordKey key, long version, ByteString body) {
+    StateRecord record = new StateRecord(key, version, author, false, body);
+    RecordRules.check(record);
+    Set<RecordKey> changed;
+    synchronized (writeLock) {
+      changed = apply(List.of(record));
+    }
+    notifyListeners(changed);
+  }
+
   /** Replaces a record with a tombstone. Does nothing if there is no such record. */
   public void remove(RecordKey key) {
     edit(

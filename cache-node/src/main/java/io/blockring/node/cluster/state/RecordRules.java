@@ -13,6 +13,7 @@ import io.blockring.wire.v1.DeclaredRecord;
 import io.blockring.wire.v1.ImportRecord;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.RingParameters;
 import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
@@ -51,6 +52,7 @@ final class RecordRules {
     switch (kind) {
       case "member" -> checkMember(MemberRecord.parseFrom(body));
       case "held" -> checkSlots(ControlWire.blocks(body));
+      case "ring" -> between("slotBits", RingParameters.parseFrom(body).getSlotBits(), 10, 24);
       case "listing-index" -> ImportRecord.parseFrom(body);
       case "split" -> checkSplit(SplitRecord.parseFrom(body));
       case "warm-up" -> WarmSets.checked(WarmSetRecord.parseFrom(body).getSet());

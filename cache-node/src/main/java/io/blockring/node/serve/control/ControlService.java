@@ -1,6 +1,7 @@
 package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.ReadScope;
@@ -27,6 +28,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -70,7 +72,16 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
   @Override
   public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
-    answer(reply, this::topology);
+    answer(reply, () -> topologyUnless(request.getKnownFingerprint()));
+  }
+
+  private Topology topologyUnless(String known) {
+    Topology topology = topology();
+    byte[] hash = Digest.algorithm("SHA-256").digest(topology.toByteArray());
+    String fingerprint = HexFormat.of().formatHex(hash, 0, 16);
+    return (fingerprint.equals(known) ? Topology.newBuilder() : topology.toBuilder())
+        .setFingerprint(fingerprint)
+        .build();
   }
 
   private Topology topology() {
@@ -94,7 +105,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     return topology.build();
   }
 
-  private io.blockring.wire.v1.Member member(Member member) {
+  private static io.blockring.wire.v1.Member member(Member member) {
     MemberAddress address = member.address();
     return io.blockring.wire.v1.Member.newBuilder()
         .setId(member.id())
@@ -106,7 +117,6 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         .setS3Port(address.s3Port())
         .setAdminPort(address.adminPort())
         .setAlive(member.isAlive())
-        .setUnseenMillis(cluster.unseenMillis(member.id()))
         .setMaintenanceUntilEpochMillis(member.maintenanceUntilEpochMillis())
         .setIsolated(member.isIsolated())
         .build();

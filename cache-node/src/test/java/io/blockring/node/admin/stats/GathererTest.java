@@ -9,7 +9,6 @@ import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -80,16 +79,17 @@ class GathererTest {
   }
 
   @Test
-  void two_hundred_silent_nodes_cost_one_timeout_and_not_two_hundred() throws Exception {
-    List<Gatherer.Node> nodes = new ArrayList<>();
-    IntStream.range(0, 200).forEach(i -> nodes.add(node("silent-" + i, "")));
-    long begin = System.nanoTime();
+  void a_thousand_nodes_are_all_asked_although_the_first_third_hangs() throws Exception {
+    List<Gatherer.Node> nodes =
+        IntStream.range(0, 1_000).mapToObj(i -> node((i < 333 ? "silent-" : "n") + i, "")).toList();
+
     Gatherer.Gathered gathered = new Gatherer(() -> nodes, this::ask).recent();
-    assertThat(gathered.unanswered()).hasSize(200);
-    assertThat(maxRunning.get()).isLessThanOrEqualTo(32);
-    assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(60));
+
+    assertThat(gathered.byNode()).hasSize(667);
     assertThat(gathered.unanswered())
-        .anySatisfy(last -> assertThat(last.getReason()).startsWith("not asked"));
+        .hasSize(333)
+        .allMatch(one -> one.getReason().equals("no answer within 1000 ms"));
+    assertThat(maxRunning.get()).isLessThanOrEqualTo(Gatherer.MAX_CONCURRENT);
   }
 
   @Test

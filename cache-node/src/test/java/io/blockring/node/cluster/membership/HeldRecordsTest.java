@@ -76,6 +76,16 @@ class HeldRecordsTest {
   }
 
   @Test
+  void a_few_slots_from_all_over_a_large_ring_are_one_record() {
+    Ring before = Ring.of(new RingParameters(20, 20_000, 0), List.of(member("a", 1000)));
+
+    held.ringChanged(before, before.with(List.of(member("a", 1000), member("b", 1))));
+
+    assertThat(own().last() - own().first()).isGreaterThan(1 << 19);
+    assertThat(clusterState.size()).isOne();
+  }
+
+  @Test
   void survives_a_restart_and_is_read_by_others() {
     Ring alone = Ring.of(SMALL, List.of(member("a", 1)));
     held.ringChanged(alone, Ring.of(SMALL, List.of(member("b", 1))));

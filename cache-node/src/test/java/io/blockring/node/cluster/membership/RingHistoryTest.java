@@ -16,9 +16,9 @@ class RingHistoryTest {
   @Test
   void a_newcomer_takes_the_ring_without_it_for_the_one_before() {
     RingHistory history = new RingHistory("d", PARAMETERS, members("d"), 0);
-    history.follow(members("a", "b", "c", "d"), LATER);
+    history.follow(PARAMETERS, members("a", "b", "c", "d"), LATER);
     assertThat(history.ring().members()).isEqualTo(members("a", "b", "c", "d"));
-    assertThat(history.previous(LATER))
+    assertThat(history.previous())
         .extracting(Ring::fingerprint)
         .containsExactly(Ring.of(PARAMETERS, members("a", "b", "c")).fingerprint());
   }
@@ -26,10 +26,16 @@ class RingHistoryTest {
   @Test
   void from_then_on_it_is_the_ring_that_was_replaced() {
     RingHistory history = new RingHistory("d", PARAMETERS, members("d"), 0);
-    history.follow(members("a", "b", "d"), LATER);
+    history.follow(PARAMETERS, members("a", "b", "d"), LATER);
     Ring first = history.ring();
-    history.follow(members("a", "b", "c", "d"), 2 * LATER);
-    assertThat(history.previous(2 * LATER)).hasSize(2).first().isSameAs(first);
+    history.follow(PARAMETERS, members("a", "b", "c", "d"), 2 * LATER);
+    assertThat(history.previous())
+        .extracting(Ring::fingerprint)
+        .hasSize(2)
+        .startsWith(first.fingerprint());
+
+    history.follow(PARAMETERS, members("a", "b", "c", "d"), 100 * LATER);
+    assertThat(history.previous()).isEmpty();
   }
 
   private static List<RingMember> members(String... ids) {

@@ -63,7 +63,7 @@ final class SimulatedCluster {
           ClusterState.open(directory.resolve(number + ".cluster-state"), id, () -> nanos);
       cluster =
           new Cluster(
-              new ClusterSettings("test", List.of(), 0, GRACE, 10, 20_000, 0),
+              new ClusterSettings("test", List.of(), 0, GRACE, slotBits, 20_000, 0),
               clusterState,
               new StateAlone(),
               (peer, message, deadline) -> carry(number, peer, message),
@@ -124,6 +124,10 @@ final class SimulatedCluster {
 
   final Random random;
   final List<Node> nodes = new ArrayList<>();
+
+  /** The setting of the processes that start from now on. */
+  int slotBits = 10;
+
   private final Path directory;
   private final Set<Link> cut = new HashSet<>();
 

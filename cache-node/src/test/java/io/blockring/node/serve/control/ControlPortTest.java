@@ -349,6 +349,18 @@ class ControlPortTest {
     }
   }
 
+  @Test
+  void a_topology_that_the_caller_knows_is_not_sent_again() throws Exception {
+    Topology known =
+        Topology.newBuilder()
+            .setFingerprint(client.topology(address, DEADLINE).getFingerprint())
+            .build();
+    assertThat(client.topology(address, known, DEADLINE)).isSameAs(known);
+
+    cluster.setIsolated("gpu-01", true, "");
+    assertThat(client.topology(address, known, DEADLINE).getMembers(0).getIsolated()).isTrue();
+  }
+
   private static VolumeInfo immutable(VolumeInfo volume) {
     return new VolumeInfo(
         volume.name(), volume.id(), volume.blockBytes(), volume.replicas(), Freshness.FOREVER);
