@@ -99,9 +99,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
             (member, request, scope) -> control.pages(ControlAddress.of(member), request, scope),
             control::awaitRevocations,
             System::nanoTime);
-    this.renewals =
-        PeriodicTask.onVirtualThread(
-            "lease-renewals", MetadataClient.RENEWAL_PAUSE, names::renewLeases);
+    this.renewals = names.newRenewalTask();
     renewals.start();
   }
 

@@ -77,7 +77,7 @@ final class LeaseRenewals {
     }
     List<Batch> batches = new ArrayList<>();
     byOwner.forEach((owner, renewals) -> cut(owner, renewals, batches));
-    BoundedThreads.map(MAX_CONCURRENT, batches, this::renew);
+    BoundedThreads.forEach(MAX_CONCURRENT, batches, this::renew);
   }
 
   private static void cut(Routes.Member owner, List<Renewal> renewals, List<Batch> batches) {
@@ -95,10 +95,9 @@ final class LeaseRenewals {
     batches.add(new Batch(owner, some));
   }
 
-  /** Returns whether the owner has answered. */
-  private boolean renew(Batch batch) {
+  private void renew(Batch batch) {
     if (!calls.mayAsk(batch.owner())) {
-      return false;
+      return;
     }
     PageRequest.Builder all = PageRequest.newBuilder();
     batch.renewals().forEach(renewal -> all.addRenewals(renewal.request()));
@@ -109,13 +108,12 @@ final class LeaseRenewals {
       replies =
           calls.to(batch.owner(), owner -> owners.ask(owner, all.build(), scope)).getRenewalsList();
     } catch (ControlException e) {
-      return false;
+      return;
     }
     for (int i = 0; i < replies.size(); i++) {
       PageReply reply = whole(replies.get(i), batch.renewals().get(i).copy());
       copies.keep(reply, askedNanos, batch.owner().id());
     }
-    return true;
   }
 
   /** Puts back the facts that the owner has left out. */

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.PageCopies.Copy;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
@@ -54,7 +55,7 @@ public final class MetadataClient implements Folders {
   public static final int MAX_RENEWALS = 64;
 
   /** This is well below the last third of the usual lease. */
-  public static final Duration RENEWAL_PAUSE = Duration.ofMillis(500);
+  private static final Duration RENEWAL_PAUSE = Duration.ofMillis(500);
 
   private static final int MAX_SPLITS = 100_000;
 
@@ -94,7 +95,12 @@ public final class MetadataClient implements Folders {
     this.renewals = new LeaseRenewals(copies, calls, this::askAsHolder, this::splitsOf, nanoTime);
   }
 
-  /** Renews the leases in use that end soon. Call it again after each {@link #RENEWAL_PAUSE}. */
+  /** Returns a task that keeps renewing the leases in use. The caller starts and closes it. */
+  public PeriodicTask newRenewalTask() {
+    return PeriodicTask.onVirtualThread("lease-renewals", RENEWAL_PAUSE, this::renewLeases);
+  }
+
+  /** Renews the leases in use that end soon. */
   public void renewLeases() throws InterruptedException {
     renewals.renewDue();
   }

@@ -94,9 +94,7 @@ public final class MetadataCache implements AutoCloseable {
             store, pages, members.state(), quorum::maySplit, counters, limits.maxPagesInShard());
     client =
         new MetadataClient(members.calls(), this::ask, this::awaitRevocations, clock::nanoTime);
-    renewals =
-        PeriodicTask.onVirtualThread(
-            "lease-renewals", MetadataClient.RENEWAL_PAUSE, client::renewLeases);
+    renewals = client.newRenewalTask();
     marked = new MarkedKeys(store, pages, leases, quorum, clock);
     OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
     refresher = new Refresher(pages, lookups, clock, counters);

@@ -331,7 +331,9 @@ public final class Resolver {
     }
 
     private void noteUse(Known known) {
-      if (!scope.trafficClass().isForReader() || request.getAnew()) {
+      // While nothing that is known counts, a check ahead would spare no reader its wait.
+      boolean isInVain = known.validity().terms().getNotBefore() == Long.MAX_VALUE;
+      if (!scope.trafficClass().isForReader() || request.getAnew() || isInVain) {
         return;
       }
       Validity validity = known.validity();
