@@ -10,6 +10,8 @@
   <logger name="com.hazelcast" level="WARN"/>
   <!-- It warns of each broken connection, so strangers could fill the log. -->
   <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
+  <!-- It warns at each start that we have switched it off. -->
+  <logger name="com.hazelcast.spi.impl.operationexecutor.slowoperationdetector" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
   <logger name="org.apache.hc" level="WARN"/>

@@ -226,19 +226,13 @@ final class NodeParts {
     return new Cluster(
         settings.cluster(),
         clusterState,
-        hazelcastPort() > 0 ? new HazelcastMembership(group, control) : new StateAlone(),
+        settings.cluster().port() > 0 ? new HazelcastMembership(group, control) : new StateAlone(),
         control::exchange,
         joinList::seeds,
         settings.timeouts().control(),
         () -> store.statistics().blocks() > 0,
         System::nanoTime,
         System::currentTimeMillis);
-  }
-
-  /** Returns 0 when Hazelcast does not run. It has no TLS, so it needs a trusted network. */
-  int hazelcastPort() {
-    boolean isSafe = settings.ports().isLoopback() || settings.security().isNetworkTrusted();
-    return isSafe ? settings.cluster().port() : 0;
   }
 
   private PeerClient peers() {

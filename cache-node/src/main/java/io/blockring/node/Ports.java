@@ -66,7 +66,12 @@ final class Ports {
     int adminPort = openAdmin(admin.routes(isReady::get));
     node.closing((AutoCloseable) () -> drainReaders(s3, isReady));
     return new MemberAddress(
-        settings.advertisedHost(), blockPort, controlPort, s3Port, adminPort, node.hazelcastPort());
+        settings.advertisedHost(),
+        blockPort,
+        controlPort,
+        s3Port,
+        adminPort,
+        settings.cluster().port());
   }
 
   private int openControl() throws StartException {

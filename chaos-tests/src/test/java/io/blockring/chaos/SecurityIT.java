@@ -26,6 +26,9 @@ import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -157,6 +160,30 @@ class SecurityIT {
               PeerCredentials.ofCertificate(theirs, others.key("node"), certificates.ca))) {
         strangersGetNothing(cluster, stranger);
       }
+      for (LocalNode node : cluster.nodes()) {
+        awaitMetric(node, "blockring_members_reported 2.0");
+      }
+      cluster.node(2).terminate(SOON);
+      awaitMetric(cluster.node(1), "blockring_members_reported 1.0");
+      awaitMetric(cluster.node(1), "blockring_members{state=\"away\"} 1.0");
+    }
+  }
+
+  private void awaitMetric(LocalNode node, String line) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(node.adminEndpoint().resolve("/metrics"))
+            .header("Authorization", "Bearer " + OPERATOR)
+            .timeout(SOON)
+            .build();
+    try (HttpClient http =
+        HttpClient.newBuilder().sslContext(LocalCluster.trusting(certificates.ca)).build()) {
+      Await.until(
+          node.name() + " shows " + line,
+          SOON,
+          () ->
+              http.send(request, HttpResponse.BodyHandlers.ofString()).body().contains(line)
+                  ? null
+                  : "it does not");
     }
   }
 

@@ -45,6 +45,7 @@ public class ControlClient implements AutoCloseable {
 
   private static final Duration SILENCE = Duration.ofMillis(1_500);
 
+  private final PeerCredentials credentials;
   private final ControlChannels channels;
   private final Duration firstSilence;
   private final Duration silence;
@@ -69,9 +70,15 @@ public class ControlClient implements AutoCloseable {
    * @param firstSilence how long a node that has never answered may show no keep-alive
    */
   public ControlClient(PeerCredentials credentials, Duration firstSilence, Duration silence) {
+    this.credentials = credentials;
     this.channels = new ControlChannels(credentials);
     this.firstSilence = firstSilence;
     this.silence = silence;
+  }
+
+  /** Returns what this client shows to the nodes. */
+  public PeerCredentials credentials() {
+    return credentials;
   }
 
   /**

@@ -14,7 +14,7 @@ import javax.net.ssl.SSLException;
  * TLS over a blocking socket. A close without close_notify counts as a normal end: replies announce
  * their length, so the caller notices a short one.
  */
-final class TlsChannel implements ByteChannel {
+public final class TlsChannel implements ByteChannel {
   private final SocketChannel channel;
   private final SSLEngine engine;
   private final ByteBuffer encryptedIn;
@@ -23,7 +23,7 @@ final class TlsChannel implements ByteChannel {
   private final ByteBuffer decrypted;
 
   /** Wraps a connected channel. Call {@link #handshake} next. */
-  TlsChannel(SocketChannel channel, SSLEngine engine) {
+  public TlsChannel(SocketChannel channel, SSLEngine engine) {
     this.channel = channel;
     this.engine = engine;
     int packet = engine.getSession().getPacketBufferSize();
@@ -33,7 +33,7 @@ final class TlsChannel implements ByteChannel {
   }
 
   /** Runs the handshake, in which both sides show their certificates. */
-  void handshake() throws IOException {
+  public void handshake() throws IOException {
     engine.beginHandshake();
     ByteBuffer nothing = ByteBuffer.allocate(0);
     for (HandshakeStatus status = engine.getHandshakeStatus();
@@ -50,6 +50,13 @@ final class TlsChannel implements ByteChannel {
         case NOT_HANDSHAKING, FINISHED -> {}
       }
     }
+  }
+
+  /**
+   * Returns the encrypted bytes that wait here, for a caller that goes on with the engine alone.
+   */
+  public ByteBuffer unread() {
+    return encryptedIn;
   }
 
   @Override

@@ -59,11 +59,6 @@ public record SecuritySettings(
     }
   }
 
-  /** Whether Hazelcast may listen beyond loopback, and plain bytes may be sent. */
-  public boolean isNetworkTrusted() {
-    return insecure || trustedNetwork;
-  }
-
   /** Returns what this node lacks to listen beyond loopback; empty if it lacks nothing. */
   String missingBeyondLoopback() {
     if (insecure) {

@@ -28,7 +28,8 @@ cluster:
   # 5 s, and remembers the addresses of a name for up to 30 s, so entries may come and go. Empty: a cluster of one.
   join: []
 
-  # Port on which members tell each other who is alive (Hazelcast). Only members get in. 0: no Hazelcast.
+  # Port on which members tell each other who is alive (Hazelcast). Only members get in, and security.mtls encrypts it.
+  # 0: no Hazelcast. Each node then calls every member every 2 s, which suits small clusters only.
   port: 5701                    # 0 to 65535
 
   # How long a member may be away before it counts as gone. A shorter reboot moves no block.
@@ -120,7 +121,7 @@ security:
   insecure: false
 
   # Nobody on this network listens in or changes what is sent. S3 and admin may then leave loopback without TLS,
-  # blocks and control with tokens, and Hazelcast, whose community edition has no TLS, at all.
+  # and blocks, control and Hazelcast with tokens.
   # insecure implies it. The flag --trusted-network is short for it.
   trustedNetwork: false
 

@@ -232,6 +232,9 @@ final class InitCommand implements Callable<Integer> {
       out.print(new ChartFiles(namespace).nextSteps(forShell(directory.folder(members))));
       return;
     }
+    if (!installation.members().isEmpty()) {
+      out.println("Open the TCP ports 5701, 7071 and 7072 between the servers.");
+    }
     out.println("\nStart the nodes, where the package is installed:");
     for (String server : servers) {
       String folder = forShell(directory.folder(server));

@@ -26,6 +26,7 @@ public final class ClusterMeters {
     metrics.gauge(
         NodeMeter.MEMBERS_HELD,
         () -> cluster.view().members().stream().filter(Member::isHeld).count());
+    metrics.gauge(NodeMeter.MEMBERS_REPORTED, cluster::reportedMembers);
     metrics.gauge(NodeMeter.PEERS_UNREACHABLE, () -> cluster.unreachableSeeds().size());
     metrics.gauge(NodeMeter.WEIGHT, () -> cluster.view().self().map(Member::weight).orElse(0));
   }

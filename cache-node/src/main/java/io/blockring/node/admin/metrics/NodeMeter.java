@@ -193,6 +193,10 @@ public enum NodeMeter {
       Type.GAUGE,
       "Members that vanished with more than a tenth of the weight within a minute: nothing is done"
           + " about them by itself. Above 1: a person must look."),
+  MEMBERS_REPORTED(
+      Type.GAUGE,
+      "Members that Hazelcast reports to this node, which calls each of the others. 0 without"
+          + " Hazelcast or a second member."),
   PEERS_UNREACHABLE(
       Type.GAUGE,
       "Addresses of cluster.join that have never answered; 0 while the known members outnumber them."),

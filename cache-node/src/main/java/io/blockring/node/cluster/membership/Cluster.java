@@ -213,6 +213,11 @@ public final class Cluster implements AutoCloseable {
         : Math.max(0, now - presence.of(memberId, now).seenNanos()) / 1_000_000;
   }
 
+  /** Returns how many members Hazelcast reports, this node included; 0 until it has joined. */
+  public int reportedMembers() {
+    return membership.present().size();
+  }
+
   /** See {@link Membership#admit}. */
   public boolean admit(String challenge) {
     return membership.admit(challenge);

@@ -1,7 +1,10 @@
 package io.blockring.node.cluster.membership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.hazelcast.internal.networking.ChannelInitializer;
 import com.hazelcast.nio.MemberSocketInterceptor;
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.PeerTls;
 import io.blockring.node.cluster.MemberClient;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -18,11 +21,15 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps everyone but members away from Hazelcast (ADR 0031). The accepting node sends its id and a
- * random challenge. The connecting node returns the challenge on the control port, where it has to
- * prove the role member. Hazelcast reads nothing at either end before that call has succeeded.
+ * Keeps everyone but members away from Hazelcast, which reads nothing from a connection before its
+ * other end has proved the role member.
+ *
+ * <p>With certificates, the handshake of {@link HazelcastTls} is that proof. Without them, the
+ * accepting node sends its id and a random challenge, and the connecting node returns the challenge
+ * on the control port (ADR 0031).
  */
 final class HazelcastGate implements MemberSocketInterceptor {
   /** This many connections may wait to be admitted. One more closes the oldest. */
@@ -33,6 +40,7 @@ final class HazelcastGate implements MemberSocketInterceptor {
   private final String nodeId;
   private final Supplier<Map<String, MemberAddress>> members;
   private final MemberClient control;
+  private final @Nullable HazelcastTls tls;
 
   /** The waiting connections by challenge, oldest first. */
   @GuardedBy("this")
@@ -42,6 +50,15 @@ final class HazelcastGate implements MemberSocketInterceptor {
     this.nodeId = nodeId;
     this.members = members;
     this.control = control;
+    this.tls =
+        control.credentials() instanceof PeerCredentials.Mtls(PeerTls certificates)
+            ? new HazelcastTls(certificates)
+            : null;
+  }
+
+  /** Adds encryption to Hazelcast's connections, if the members have certificates. */
+  ChannelInitializer secure(ChannelInitializer hazelcast) {
+    return tls == null ? hazelcast : tls.below(hazelcast);
   }
 
   /** Returns the Hazelcast ports of the other members. Blocks while names are looked up. */
@@ -58,26 +75,44 @@ final class HazelcastGate implements MemberSocketInterceptor {
   }
 
   @Override
-  public void onAccept(Socket socket) throws IOException {
-    if (!isVouchedFor(socket)) {
-      // Hazelcast finds the end of the stream and cleans up as after any closed connection.
-      socket.shutdownInput();
-    }
-  }
-
-  private boolean isVouchedFor(Socket socket) {
+  public void onAccept(Socket socket) {
     String challenge = UUID.randomUUID().toString();
     CompletableFuture<Boolean> verdict = enqueue(challenge);
+    CompletableFuture<Void> enforced = enforce(verdict, socket);
     try {
-      DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-      out.writeUTF(nodeId);
-      out.writeUTF(challenge);
-      return verdict.completeOnTimeout(false, DEADLINE.toMillis(), TimeUnit.MILLISECONDS).join();
+      if (tls == null) {
+        DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+        out.writeUTF(nodeId);
+        out.writeUTF(challenge);
+      } else {
+        tls.handshake(socket, /* isCaller= */ false);
+        decide(challenge, true);
+      }
     } catch (IOException e) {
-      return false;
-    } finally {
       decide(challenge, false);
     }
+    enforced.join();
+    decide(challenge, false); // A verdict that came by the deadline is still in the queue.
+  }
+
+  /**
+   * Ends a socket's input unless the verdict is true in time. That ends a handshake too. Hazelcast
+   * then finds the end of the stream, and cleans up as after any closed connection.
+   */
+  private static CompletableFuture<Void> enforce(
+      CompletableFuture<Boolean> verdict, Socket socket) {
+    return verdict
+        .completeOnTimeout(false, DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
+        .thenAccept(
+            isAdmitted -> {
+              try {
+                if (!isAdmitted) {
+                  socket.shutdownInput();
+                }
+              } catch (IOException e) {
+                // The socket is closed, so it has no input either.
+              }
+            });
   }
 
   private synchronized CompletableFuture<Boolean> enqueue(String challenge) {
@@ -99,6 +134,18 @@ final class HazelcastGate implements MemberSocketInterceptor {
 
   @Override
   public void onConnect(Socket socket) throws IOException {
+    if (tls == null) {
+      vouchFor(socket);
+      return;
+    }
+    CompletableFuture<Boolean> verdict = new CompletableFuture<>();
+    CompletableFuture<Void> enforced = enforce(verdict, socket);
+    tls.handshake(socket, /* isCaller= */ true);
+    verdict.complete(true);
+    enforced.join();
+  }
+
+  private void vouchFor(Socket socket) throws IOException {
     socket.setSoTimeout((int) DEADLINE.toMillis());
     DataInputStream in = new DataInputStream(socket.getInputStream());
     MemberAddress member = members.get().get(in.readUTF());

@@ -16,6 +16,8 @@ import com.hazelcast.instance.impl.DefaultNodeExtension;
 import com.hazelcast.instance.impl.HazelcastInstanceFactory;
 import com.hazelcast.instance.impl.Node;
 import com.hazelcast.instance.impl.NodeExtension;
+import com.hazelcast.internal.networking.ChannelInitializer;
+import com.hazelcast.internal.server.ServerContext;
 import com.hazelcast.nio.MemberSocketInterceptor;
 import com.hazelcast.spi.discovery.DiscoveryNode;
 import com.hazelcast.spi.discovery.SimpleDiscoveryNode;
@@ -26,7 +28,9 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The configuration of this node's Hazelcast: few threads, few logs, and no port for clients.
@@ -38,6 +42,9 @@ import java.util.function.Supplier;
  */
 public record HazelcastGroup(String cluster, String bindHost, String advertisedHost, int port) {
   static final String NODE_ID = "blockring.node";
+
+  /** Each connection has two buffers of this size on the heap. Hazelcast's default is 128. */
+  private static final int BUFFER_KIB = 8;
 
   /** With these values a hang is noticed after 5.2 to 5.6 s. Hazelcast's defaults take 63 s. */
   private static final Map<String, String> PROPERTIES =
@@ -64,18 +71,25 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
           Map.entry("hazelcast.slow.operation.detector.enabled", "false"),
           Map.entry("hazelcast.health.monitoring.level", "OFF"));
 
-  /** Blocks until this node is in a group. Every connection passes the gate. */
-  static HazelcastInstance start(Config config, MemberSocketInterceptor gate) {
+  /**
+   * Blocks until this node is in a group. Every connection passes the gate, and gets its handlers
+   * through {@code secure}.
+   */
+  static HazelcastInstance start(
+      Config config, MemberSocketInterceptor gate, UnaryOperator<ChannelInitializer> secure) {
     return HazelcastInstanceFactory.newHazelcastInstance(
-        config, config.getInstanceName(), new GatedContext(gate));
+        config, config.getInstanceName(), new GatedContext(gate, secure));
   }
 
-  /** Hazelcast asks its node extension for the interceptor of member connections. */
+  /** Hazelcast asks its node extension for the interceptor and the handlers of connections. */
   private static final class GatedContext extends DefaultNodeContext {
     private final MemberSocketInterceptor gate;
 
-    GatedContext(MemberSocketInterceptor gate) {
+    private final UnaryOperator<ChannelInitializer> secure;
+
+    GatedContext(MemberSocketInterceptor gate, UnaryOperator<ChannelInitializer> secure) {
       this.gate = gate;
+      this.secure = secure;
     }
 
     @Override
@@ -84,6 +98,12 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
         @Override
         public MemberSocketInterceptor getSocketInterceptor(EndpointQualifier endpoint) {
           return gate;
+        }
+
+        @Override
+        public Function<EndpointQualifier, ChannelInitializer> createChannelInitializerFn(
+            ServerContext context) {
+          return super.createChannelInitializerFn(context).andThen(secure);
         }
       };
     }
@@ -120,6 +140,7 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
         (advertisedHost.contains(":") ? "[" + advertisedHost + "]" : advertisedHost) + ":" + port);
     endpoint.setSocketInterceptorConfig(new SocketInterceptorConfig().setEnabled(true));
     endpoint.setSocketConnectTimeoutSeconds(2);
+    endpoint.setSocketRcvBufferSizeKb(BUFFER_KIB).setSocketSendBufferSizeKb(BUFFER_KIB);
     network.setMemberEndpointConfig(endpoint);
     JoinConfig join = network.getJoin();
     join.getAutoDetectionConfig().setEnabled(false);

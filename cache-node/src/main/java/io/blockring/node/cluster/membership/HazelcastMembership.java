@@ -36,7 +36,7 @@ public final class HazelcastMembership implements Membership {
 
   /**
    * @param group the group's name and the address to listen on
-   * @param control vouches for this node's connections; belongs to the caller
+   * @param control proves this node's role with its credentials; belongs to the caller
    */
   public HazelcastMembership(HazelcastGroup group, MemberClient control) {
     this.group = group;
@@ -73,12 +73,12 @@ public final class HazelcastMembership implements Membership {
 
   private boolean tryToJoin(String nodeId, HazelcastGate gate) {
     try {
-      adopt(HazelcastGroup.start(group.config(nodeId, gate::others), gate));
+      adopt(HazelcastGroup.start(group.config(nodeId, gate::others), gate, gate::secure));
       return true;
     } catch (RuntimeException e) {
       LOG.warn(
-          "Hazelcast could not start on {}:{} ({}): trying again in {} s; until then the cluster"
-              + " state alone says who is alive",
+          "Hazelcast could not start on {}:{} ({}): trying again in {} s; until then this node"
+              + " calls every member to see who is alive",
           group.bindHost(),
           group.port(),
           e.toString(),

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -192,7 +193,7 @@ class ClusterGroupTest {
 
   private static int membersMetBy(Config config, MemberSocketInterceptor gate) {
     try {
-      HazelcastInstance stranger = HazelcastGroup.start(config, gate);
+      HazelcastInstance stranger = HazelcastGroup.start(config, gate, UnaryOperator.identity());
       int others = stranger.getCluster().getMembers().size() - 1;
       stranger.getLifecycleService().terminate();
       return others;
@@ -241,7 +242,7 @@ class ClusterGroupTest {
   }
 
   /** Below the kernel's own range, from which tests in other processes get their ports. */
-  private static List<Integer> freePorts(int count) throws IOException {
+  static List<Integer> freePorts(int count) throws IOException {
     List<Integer> ports = new ArrayList<>();
     for (int port = ThreadLocalRandom.current().nextInt(10_000, 14_000);
         ports.size() < count;
