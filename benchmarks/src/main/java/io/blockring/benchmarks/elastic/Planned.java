@@ -4,6 +4,9 @@ import io.blockring.benchmarks.Fleet;
 import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Phase;
 import io.blockring.benchmarks.SteadyLoad;
+import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
+import io.blockring.demo.EmbeddedBucket;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import java.nio.file.Path;
@@ -156,32 +159,41 @@ final class Planned {
 
   /**
    * Nodes change one by one to another minor of Hazelcast, and back. Minors refuse each other, so
-   * that there are two groups meanwhile, which know of one another by the cluster state alone.
+   * that there are two groups meanwhile, whose nodes call one another. Writes go to the nodes that
+   * are not being changed, and are never repeated.
    */
   static void minors(Path folder) throws Exception {
     String now = System.getProperty("java.class.path");
     String jar = Arrays.stream(now.split(":")).filter(HAZELCAST).findFirst().orElseThrow();
     String other = now.replace(jar, System.getProperty("hazelcast.other"));
-    try (Fleet fleet = Fleet.open(folder, files(32), Fleet.nodes(3))) {
+    EmbeddedBucket bucket = Fleet.bucketWith(folder, files(32));
+    VolumePlan writable =
+        VolumePlan.bucket("s3://" + bucket.name(), bucket.endpoint()).with("writable", "true");
+    ClusterPlan plan = Fleet.nodes(3).withVolume(Fleet.VOLUME, writable);
+    try (Fleet fleet = Fleet.open(folder, files(32), plan, bucket, 3)) {
       fleet.warmUp();
-      try (SteadyLoad load = SteadyLoad.start(fleet)) {
+      try (SteadyLoad load = SteadyLoad.start(fleet);
+          SteadyWrites writes = new SteadyWrites(fleet.up())) {
         load.during("minors: one group", BEFORE);
         List<Phase> phases = new ArrayList<>();
         for (String classPath : List.of(other, now)) {
           for (LocalNode node : fleet.up()) {
             load.beginPhase();
+            writes.avoid(node);
             node.terminate(STOP);
             node.start(classPath);
             fleet.awaitOneRing(3);
             String minor = classPath.equals(now) ? "back" : "to the other";
             phases.add(load.endPhase("minors: " + node.name() + " " + minor));
-            // Longer than a member may be unheard of: by now only the cluster state can know of the
-            // others.
+            // This is longer than a member may be unheard, so only calls keep the other group
+            // alive.
             phases.add(load.during("minors: " + node.name() + " is there", BEFORE));
             fleet.awaitOneRing(3);
           }
         }
         Goal.atMost("minors: errors", Phase.allErrors(phases.toArray(Phase[]::new)), 0);
+        Goal.atLeast("minors: writes", (double) writes.done(), 100);
+        Goal.atMost("minors: failed writes", (double) writes.failed(), 0);
         Goal.atMost("minors: bytes moved", fleet.metric(MOVED), 0);
       }
     }
