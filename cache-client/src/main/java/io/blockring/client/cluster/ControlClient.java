@@ -1,6 +1,7 @@
 package io.blockring.client.cluster;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.wire.v1.ControlGrpc;
@@ -27,6 +28,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes the calls that a reader needs on the control port of any node: topology, pages and list. A
@@ -34,6 +37,8 @@ import java.util.function.Predicate;
  * each has a deadline. Connections are opened as needed and shared. Safe for many threads.
  */
 public class ControlClient implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ControlClient.class);
+
   /** Both ends of the control port refuse larger messages. */
   public static final int MAX_MESSAGE_BYTES = 16 << 20;
 
@@ -47,6 +52,7 @@ public class ControlClient implements AutoCloseable {
 
   private final PeerCredentials credentials;
   private final ControlChannels channels;
+  private final OncePerMinute versionWarnings = new OncePerMinute(System::nanoTime);
   private final Duration firstSilence;
   private final Duration silence;
 
@@ -98,8 +104,13 @@ public class ControlClient implements AutoCloseable {
   public Topology topology(ControlAddress node, Topology known, Duration deadline)
       throws ControlException {
     String fingerprint = known.getFingerprint();
-    TopologyRequest request = TopologyRequest.newBuilder().setKnownFingerprint(fingerprint).build();
+    TopologyRequest request =
+        TopologyRequest.newBuilder()
+            .setWireVersion(WireVersion.CURRENT)
+            .setKnownFingerprint(fingerprint)
+            .build();
     Topology answer = call(node, deadline, stub -> stub.getTopology(request));
+    checkVersion(node, answer.getWireVersion());
     return !fingerprint.isEmpty() && answer.getFingerprint().equals(fingerprint) ? known : answer;
   }
 
@@ -155,6 +166,18 @@ public class ControlClient implements AutoCloseable {
   /** Tells a node what a mount has counted. */
   public void report(ControlAddress node, MountReport report) throws ControlException {
     call(node, firstSilence, MountsGrpc::newBlockingStub, stub -> stub.report(report));
+  }
+
+  /** Refuses the answer of a node of another version, and logs that once a minute. */
+  protected final void checkVersion(ControlAddress node, String named) throws ControlException {
+    String conflict = WireVersion.conflict("the node at " + node, named).orElse(null);
+    if (conflict != null) {
+      if (versionWarnings.isDue()) {
+        LOG.warn("{}", conflict);
+      }
+      throw new ControlException(
+          ControlException.Kind.REFUSED, conflict, new IllegalStateException(conflict));
+    }
   }
 
   /** Makes one call of the control service. */

@@ -5,6 +5,7 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
@@ -233,7 +234,10 @@ public final class MemberClient extends ControlClient {
   /** Carries a message about the cluster state. */
   public StateExchange exchange(ControlAddress node, StateExchange message, Duration deadline)
       throws ControlException {
-    return call(node, deadline, stub -> stub.exchangeState(message));
+    StateExchange request = message.toBuilder().setWireVersion(WireVersion.CURRENT).build();
+    StateExchange answer = call(node, deadline, stub -> stub.exchangeState(request));
+    checkVersion(node, answer.getWireVersion());
+    return answer;
   }
 
   /** Vouches for the Hazelcast connection on which a node sent this challenge. */

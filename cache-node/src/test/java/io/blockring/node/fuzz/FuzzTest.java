@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.AppenderBase;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Page;
 import io.blockring.node.TestedNode;
@@ -103,7 +104,10 @@ class FuzzTest {
 
   private static Version open(ManagedChannel channel) {
     var control = ControlGrpc.newBlockingStub(channel).withDeadlineAfter(1, TimeUnit.MINUTES);
-    VolumeStatus volume = control.getTopology(TopologyRequest.getDefaultInstance()).getVolumes(0);
+    VolumeStatus volume =
+        control
+            .getTopology(TopologyRequest.newBuilder().setWireVersion(WireVersion.CURRENT).build())
+            .getVolumes(0);
     PageRequest request =
         PageRequest.newBuilder()
             .setVolumeId(volume.getId())

@@ -23,6 +23,7 @@ import com.hazelcast.spi.discovery.DiscoveryNode;
 import com.hazelcast.spi.discovery.SimpleDiscoveryNode;
 import com.hazelcast.spi.discovery.integration.DiscoveryService;
 import com.hazelcast.spi.impl.executionservice.ExecutionService;
+import io.blockring.client.cluster.WireVersion;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -35,8 +36,8 @@ import java.util.function.UnaryOperator;
 /**
  * The configuration of this node's Hazelcast: few threads, few logs, and no port for clients.
  *
- * @param cluster the cluster's name; Hazelcast's own minor version is added, because its minors
- *     refuse each other and two groups must be able to live side by side during an upgrade
+ * @param cluster the cluster's name. Our version and Hazelcast's minor are added, because neither
+ *     mixes with another, and two groups must be able to live side by side during an upgrade
  * @param bindHost the one address to listen on
  * @param advertisedHost the address that others connect to
  */
@@ -111,7 +112,7 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
 
   Config config(String nodeId, Supplier<List<InetSocketAddress>> others) {
     Config config = new Config();
-    config.setClusterName(cluster + "-hz" + minorVersion());
+    config.setClusterName(cluster + "-" + WireVersion.CURRENT + "-hz" + minorVersion());
     config.setInstanceName(nodeId + "@" + port);
     PROPERTIES.forEach(config::setProperty);
     config.setProperty("hazelcast.socket.bind.any", "" + bindAddress().isAnyLocalAddress());

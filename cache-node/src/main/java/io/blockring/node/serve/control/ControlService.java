@@ -1,6 +1,8 @@
 package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.cluster.WireVersion;
+import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
@@ -27,6 +29,7 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +44,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ControlService extends ControlGrpc.ControlImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(ControlService.class);
+  private static final OncePerMinute VERSION_WARNINGS = new OncePerMinute(System::nanoTime);
 
   /** The timeout of a call whose caller names no deadline. */
   private static final Duration LONGEST_CALL = Duration.ofSeconds(30);
@@ -72,15 +76,18 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
   @Override
   public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
-    answer(reply, () -> topologyUnless(request.getKnownFingerprint()));
+    answer(reply, () -> topology(request));
   }
 
-  private Topology topologyUnless(String known) {
+  private Topology topology(TopologyRequest request) {
+    checkVersion("the mount or Java client", request.getWireVersion());
+    String known = request.getKnownFingerprint();
     Topology topology = topology();
     byte[] hash = Digest.algorithm("SHA-256").digest(topology.toByteArray());
     String fingerprint = HexFormat.of().formatHex(hash, 0, 16);
     return (fingerprint.equals(known) ? Topology.newBuilder() : topology.toBuilder())
         .setFingerprint(fingerprint)
+        .setWireVersion(WireVersion.CURRENT)
         .build();
   }
 
@@ -124,7 +131,25 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
   @Override
   public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
-    answer(reply, () -> cluster.answer(request));
+    answer(reply, () -> exchange(cluster, request));
+  }
+
+  static StateExchange exchange(Cluster cluster, StateExchange request) {
+    checkVersion("the node", request.getWireVersion());
+    return cluster.answer(request).toBuilder().setWireVersion(WireVersion.CURRENT).build();
+  }
+
+  /** Refuses a caller of another version. Version 0.2 may hide the refusal, so it is logged too. */
+  private static void checkVersion(String caller, String named) {
+    InetAddress address = CallCheck.CALLER.get();
+    String sender = address == null ? caller : caller + " at " + address.getHostAddress();
+    String conflict = WireVersion.conflict(sender, named).orElse(null);
+    if (conflict != null) {
+      if (VERSION_WARNINGS.isDue(sender)) {
+        LOG.warn("{}", conflict);
+      }
+      throw new IllegalArgumentException(conflict);
+    }
   }
 
   @Override

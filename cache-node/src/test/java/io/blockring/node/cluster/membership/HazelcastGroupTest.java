@@ -16,7 +16,7 @@ class HazelcastGroupTest {
     Config config =
         new HazelcastGroup("models", "127.0.0.1", "gpu-01", 5701).config("gpu-01", List::of);
 
-    assertThat(config.getClusterName()).matches("models-hz\\d+\\.\\d+");
+    assertThat(config.getClusterName()).matches("models-0.3-hz\\d+\\.\\d+");
     assertThat(config.getProperty("hazelcast.phone.home.enabled")).isEqualTo("false");
     assertThat(config.getProperty("hazelcast.socket.bind.any")).isEqualTo("false");
     assertThat(config.getProperty("hazelcast.local.localAddress")).isEqualTo("127.0.0.1");

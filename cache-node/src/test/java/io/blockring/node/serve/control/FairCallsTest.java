@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.TokenNegotiator;
+import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.flow.Permits;
@@ -74,7 +75,12 @@ class FairCallsTest {
               @Override
               public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
                 ControlService.answer(
-                    reply, () -> Topology.newBuilder().setCluster("x".repeat(1 << 18)).build());
+                    reply,
+                    () ->
+                        Topology.newBuilder()
+                            .setWireVersion(WireVersion.CURRENT)
+                            .setCluster("x".repeat(1 << 18))
+                            .build());
               }
             },
             new NamesGrpc.NamesImplBase() {

@@ -70,7 +70,7 @@ public class FakeMember {
     return new ControlGrpc.ControlImplBase() {
       @Override
       public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
-        ControlService.answer(reply, () -> cluster.answer(request));
+        ControlService.answer(reply, () -> ControlService.exchange(cluster, request));
       }
 
       @Override

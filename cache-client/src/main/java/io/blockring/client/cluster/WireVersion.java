@@ -1,0 +1,29 @@
+package io.blockring.client.cluster;
+
+import java.util.Optional;
+
+/**
+ * The version of what nodes and clients say to each other. Different versions do not mix, so the
+ * first message in each direction names its version. Those of version 0.2 name none.
+ */
+public final class WireVersion {
+  public static final String CURRENT = "0.3";
+
+  private WireVersion() {}
+
+  /**
+   * Returns the sentence that tells an operator of another version; empty if it is this one.
+   *
+   * @param sender names who has sent the message, such as "node gpu-01"
+   * @param named the version in the message, which may be any text
+   */
+  public static Optional<String> conflict(String sender, String named) {
+    if (named.equals(CURRENT)) {
+      return Optional.empty();
+    }
+    String version = named.isEmpty() ? "0.2" : named.matches("[0-9.]{1,10}") ? named : "unknown";
+    return Optional.of(
+        "%s has version %s of Blockring, which does not mix with version %s: upgrade all nodes, mounts and Java clients together, as docs/operate/upgrade.md says"
+            .formatted(sender, version, CURRENT));
+  }
+}
