@@ -146,7 +146,7 @@ final class FolderTimes {
     listings.putLast(folder, listed);
     listed.isOneCall = isOneCall;
     listed.readNanos = nanoTime.getAsLong();
-    compare(listed, digest, valid);
+    compare(listed, digest, kept(directory, valid));
     if (listings.size() > MAX_FOLDERS) {
       var eldest = listings.pollFirstEntry();
       epochMillisByGroup[eldest.getKey().group()] =
@@ -167,7 +167,7 @@ final class FolderTimes {
     return shown(
         directory,
         listed == null ? epochMillisByGroup[folder.group()] : listed.latestEpochMillis,
-        kept(volume == null ? Duration.ZERO : volume.freshness()));
+        kept(directory, volume == null ? Duration.ZERO : volume.freshness()));
   }
 
   /** Returns a folder's attributes without blocking; null when it has to be listed again. */
@@ -201,7 +201,7 @@ final class FolderTimes {
     synchronized (this) {
       Listed listed = listings.get(new Folder(directory));
       if (listed != null && listing != null && listing.page().isLast()) {
-        compare(listed, digest.getValue(), listing.valid());
+        compare(listed, digest.getValue(), kept(directory, listing.valid()));
       } else if (listed != null) {
         listed.beginTrial();
       }
@@ -219,18 +219,18 @@ final class FolderTimes {
     }
   }
 
-  private void compare(Listed listed, long digest, Duration valid) {
+  private void compare(Listed listed, long digest, Duration kept) {
     if (digest != listed.digest) {
       listed.beginTrial();
       listed.digest = digest;
       listed.epochMillis = listed.latestEpochMillis;
     }
     listed.isOnTrial = false;
-    listed.expiresNanos = nanoTime.getAsLong() + kept(valid).toNanos();
+    listed.expiresNanos = nanoTime.getAsLong() + kept.toNanos();
   }
 
-  private Duration kept(Duration valid) {
-    Duration kept = lookups.forKernel(valid);
+  private Duration kept(Inode.Directory directory, Duration valid) {
+    Duration kept = lookups.forKernel(directory, valid);
     return kept.compareTo(SHORTEST) < 0 ? SHORTEST : kept;
   }
 

@@ -113,15 +113,14 @@ final class Lookups {
     return volume;
   }
 
-  /** Returns how long the kernel may keep an answer that is fresh for this time. */
-  Duration forKernel(Duration valid) {
-    return valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
-  }
-
-  /** The kernel does not hear of writes, so it keeps no name that a write can change. */
+  /**
+   * Returns how long the kernel may keep an answer that is fresh for this time. The kernel does not
+   * hear of writes, so it keeps no name that a write can change.
+   */
   Duration forKernel(Inode.Directory parent, Duration valid) {
     VolumeInfo volume = parent.isListOfVolumes() ? null : cluster.volume(parent.volume());
-    return volume != null && folders.showsWrites(volume) ? Duration.ZERO : forKernel(valid);
+    boolean showsWrites = volume != null && folders.showsWrites(volume);
+    return showsWrites || valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
   }
 
   private Found forKernel(Inode.Directory parent, Found found) {

@@ -105,7 +105,7 @@ public final class Leases {
       return 0;
     }
     if (lease == null || lease.isRevoked) {
-      count += lease == null ? 1 : 0;
+      count += lease == null ? weight(folder) : 0;
       lease = new Lease(holder, folder);
       byFolder.computeIfAbsent(folder, _ -> new HashMap<>()).put(holder, lease);
     }
@@ -175,6 +175,14 @@ public final class Leases {
     long now = clock.uptimeMicros();
     byFolder.values().forEach(leases -> leases.values().removeIf(lease -> lease.until <= now));
     byFolder.values().removeIf(Map::isEmpty);
-    count = byFolder.values().stream().mapToInt(Map::size).sum();
+    count =
+        byFolder.entrySet().stream()
+            .mapToInt(one -> weight(one.getKey()) * one.getValue().size())
+            .sum();
+  }
+
+  /** A long name counts as several, so that a limit on leases also limits memory. */
+  private static int weight(Folder folder) {
+    return 1 + folder.prefix().length() / 200;
   }
 }

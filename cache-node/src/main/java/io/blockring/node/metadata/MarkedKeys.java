@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  * of the name's folder. Marks lie on disk, so they outlast this process. Safe for many threads.
  *
  * <p>No mark is ever refused. With too many names, a new mark covers whole folders instead. With
- * too many of those, it covers all names that show writes.
+ * too many of those, it covers its volumes.
  */
 public final class MarkedKeys {
-  /** Beyond this number new marks cover folders, and beyond twice this number all names. */
+  /** Beyond this number new marks cover folders, and beyond twice this number volumes. */
   static final int MAX_NAMES = 50_000;
 
   /** Each question about a folder goes through the folder's marked names. */
@@ -47,8 +47,8 @@ public final class MarkedKeys {
 
   private static final int MAX_ENDED = 10_000;
 
-  /** The id of the one mark that covers all names. No write ends it. */
-  private static final String OVERFLOW = "";
+  /** One write has at most this many keys and folders. */
+  private static final int MAX_IN_WRITE = 50_000;
 
   /** A name with the folder that lists it. The empty name stands for all names of the folder. */
   public record Name(Folder folder, String name) {
@@ -58,6 +58,37 @@ public final class MarkedKeys {
       List<Name> names = new ArrayList<>(List.of(new Name(own, key.key())));
       own.chain().forEach(folder -> names.add(new Name(folder.parent(), folder.prefix())));
       return names;
+    }
+
+    /**
+     * Returns the names of all these keys.
+     *
+     * @throws IllegalArgumentException when they are too many for one write
+     */
+    public static Set<Name> of(List<ObjectName> keys) {
+      Set<Name> names = new HashSet<>();
+      int weight = 0;
+      for (ObjectName key : keys) {
+        for (Name name : of(key)) {
+          weight += names.add(name) ? name.weight() : 0;
+        }
+        if (weight > MAX_IN_WRITE) {
+          throw new IllegalArgumentException(
+              "The %d keys and the folders above them count as more than %d names, the limit of one write"
+                  .formatted(keys.size(), MAX_IN_WRITE));
+        }
+      }
+      return names;
+    }
+
+    /** Returns the name that stands for all names of a volume. */
+    private static Name allOf(VolumeId volume) {
+      return new Name(new Folder(volume, ""), Folder.lastWith(""));
+    }
+
+    /** A long name counts as several, so that a limit on names also limits memory. */
+    private int weight() {
+      return 1 + (folder.prefix().length() + name.length()) / 200;
     }
 
     private boolean isFolder() {
@@ -122,7 +153,18 @@ public final class MarkedKeys {
         mark.getKeysList().stream()
             .map(one -> new ObjectName(VolumeId.parse(one.getVolumeId()), one.getKey()))
             .toList();
-    Set<Name> names = mark.getOutcome() == Outcome.KEPT ? Set.of() : affected(mark, keys);
+    Set<Name> all = mark.getOutcome() == Outcome.KEPT ? Set.of() : Name.of(keys);
+    Set<Name> names = new HashSet<>();
+    Set<Folder> revoked = new HashSet<>();
+    for (Name name : all) {
+      boolean isKept = mark.getIsForStandIn() || isKeptHere(name);
+      if (!isKept || mark.getMayDelete() || !existsInAllCopies(name)) {
+        revoked.add(name.folder()); // A node that has just lost a name may have leases on it.
+        if (isKept) {
+          names.add(name);
+        }
+      }
+    }
     if (mark.getOutcome() != Outcome.RUNNING) {
       record(mark, keys, names);
       end(id);
@@ -134,22 +176,13 @@ public final class MarkedKeys {
       }
     }
     store.commit();
-    leases.revoke(names.stream().map(Name::folder).collect(Collectors.toSet()));
+    leases.revoke(revoked);
   }
 
-  /** Returns the names that this node keeps and the write may change. */
-  private Set<Name> affected(WriteMark mark, List<ObjectName> keys) {
+  private boolean isKeptHere(Name name) {
     Placement placement = pages.placement();
-    return keys.stream()
-        .flatMap(key -> Name.of(key).stream())
-        .filter(
-            one ->
-                mark.getIsForStandIn()
-                    || quorum.isOwner(one.folder(), one.name())
-                    || placement.isHeldHere(placement.shardOf(one.folder(), one.name())))
-        .distinct()
-        .filter(one -> mark.getMayDelete() || !existsInAllCopies(one))
-        .collect(Collectors.toSet());
+    return quorum.isOwner(name.folder(), name.name())
+        || placement.isHeldHere(placement.shardOf(name.folder(), name.name()));
   }
 
   /** A new key changes nothing for the folders above it that all readers know to exist. */
@@ -184,7 +217,7 @@ public final class MarkedKeys {
       } else if (mark.getOutcome() == Outcome.DELETED || mark.getOutcome() == Outcome.UNKNOWN) {
         facts.add(name.folder(), Fact.absent(name.name(), span).with(Fact.Trust.QUESTIONED));
       } else if (mark.getOutcome() == Outcome.WRITTEN && !exists(name, known(name))) {
-        facts.add(name.folder(), Fact.folder(name.name(), span));
+        facts.add(name.folder(), Fact.folder(name.name(), span).with(Fact.Trust.DOUBTED));
       }
     }
     List<Page> newFolders =
@@ -236,7 +269,10 @@ public final class MarkedKeys {
 
   synchronized Marked in(Folder folder) {
     Set<String> names = writes.getOrDefault(folder, Map.of()).keySet();
-    return new Marked(List.copyOf(names), names.contains("") || marks.containsKey(OVERFLOW));
+    Name all = Name.allOf(folder.volume());
+    boolean isWhole =
+        names.contains("") || writes.getOrDefault(all.folder(), Map.of()).containsKey(all.name());
+    return new Marked(List.copyOf(names), isWhole);
   }
 
   /** Returns the number of marked names and folders. A long name counts as several. */
@@ -252,7 +288,7 @@ public final class MarkedKeys {
               long now = clock.now();
               Evidence.Facts facts = new Evidence.Facts();
               for (Name name : mark.names()) {
-                if (!name.name().isEmpty()) {
+                if (!name.name().isEmpty() && !name.equals(Name.allOf(name.folder().volume()))) {
                   Fact doubt = Fact.absent(name.name(), new Span(now, now));
                   facts.add(name.folder(), doubt.with(Fact.Trust.QUESTIONED));
                 }
@@ -293,9 +329,14 @@ public final class MarkedKeys {
     if (weight + weight(names) > MAX_NAMES || names.stream().anyMatch(this::isCrowded)) {
       covered = names.stream().map(one -> new Name(one.folder(), "")).collect(Collectors.toSet());
     }
-    return weight + weight(covered) <= 2 * MAX_NAMES
-        ? put(id, new Mark(covered, until))
-        : put(OVERFLOW, new Mark(Set.of(), until));
+    if (weight + weight(covered) > 2 * MAX_NAMES) {
+      covered =
+          names.stream().map(one -> Name.allOf(one.folder().volume())).collect(Collectors.toSet());
+    }
+    // In the end the writes of the same volumes share a mark, which only expires.
+    String kept = weight < 3 * MAX_NAMES ? id : covered.toString();
+    remove(kept);
+    return put(kept, new Mark(covered, until));
   }
 
   private synchronized boolean isCrowded(Name name) {
@@ -330,11 +371,8 @@ public final class MarkedKeys {
     weight += step * weight(names);
   }
 
-  /** A long name counts as several, so that a limit on names also limits memory. */
   private static int weight(Set<Name> names) {
-    return names.stream()
-        .mapToInt(one -> 1 + (one.folder().prefix().length() + one.name().length()) / 200)
-        .sum();
+    return names.stream().mapToInt(Name::weight).sum();
   }
 
   private static StoredMark stored(Mark mark) {

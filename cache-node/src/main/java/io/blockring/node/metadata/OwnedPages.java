@@ -57,7 +57,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class OwnedPages {
   private static final Logger log = LoggerFactory.getLogger(OwnedPages.class);
-  private static final long SETTLING_MICROS = TimeUnit.MINUTES.toMicros(1);
+  static final long SETTLING_MICROS = TimeUnit.MINUTES.toMicros(1);
 
   /**
    * Copies keep their times unless their sender's clock is further ahead, so that both owners have
@@ -125,14 +125,25 @@ public final class OwnedPages {
     return folderChangedAt == 0 ? Validity.IMMUTABLE : now - folderChangedAt;
   }
 
-  /** Returns consecutive pages of one shard: see {@link PageStore#read}. */
-  List<Page> read(VolumeInfo volume, Folder folder, String name, String through, int maxFacts) {
+  /**
+   * Consecutive pages of one shard.
+   *
+   * @param mayLag whether other members may know more of them, and none has answered
+   */
+  record Read(List<Page> pages, boolean mayLag) {}
+
+  /** A range for which the other holders were asked. */
+  private record Completion(Shard range, boolean isAnswered) {}
+
+  /** See {@link PageStore#read}. */
+  Read read(VolumeInfo volume, Folder folder, String name, String through, int maxFacts) {
     Placement placement = placement();
-    Shard range = placement.shardOf(folder, name);
-    if (clock.now() - unsettledAt < SETTLING_MICROS || !placement.isHeldHere(range)) {
-      range = complete(volume, placement, range, name, maxFacts);
+    Completion done = new Completion(placement.shardOf(folder, name), true);
+    if (clock.now() - unsettledAt < SETTLING_MICROS || !placement.isHeldHere(done.range())) {
+      done = complete(volume, placement, done.range(), name, maxFacts);
     }
-    return readStored(range, name, through, maxFacts);
+    boolean mayLag = !done.isAnswered() && placement.view().ring().owningMembers().size() > 1;
+    return new Read(readStored(done.range(), name, through, maxFacts), mayLag);
   }
 
   /**
@@ -160,15 +171,15 @@ public final class OwnedPages {
         .toList();
   }
 
-  /** Merges what the next candidates have around a name. Returns the range that this covered. */
-  private Shard complete(
+  /** Merges what the next candidates have around a name. */
+  private Completion complete(
       VolumeInfo volume, Placement placement, Shard shard, String name, int maxFacts) {
     Folder folder = shard.folder();
     NavigableMap<String, String> ranges =
         completed.get(folder, _ -> new ConcurrentSkipListMap<>(KeyOrder.UTF_8));
     Shard done = completedRange(folder, name);
     if (done != null) {
-      return done;
+      return new Completion(done, true);
     }
     Set<Routes.Member> others = new LinkedHashSet<>(nextCandidates(shard));
     if (!shard.after().isEmpty()) { // The names were part of the shard before, until it was split.
@@ -207,7 +218,7 @@ public final class OwnedPages {
       ranges.put(after, through);
       completed.asMap().replace(folder, ranges, ranges); // This weighs them again.
     }
-    return new Shard(folder, after, through);
+    return new Completion(new Shard(folder, after, through), answered > 0);
   }
 
   private List<Routes.Member> nextCandidates(Shard shard) {

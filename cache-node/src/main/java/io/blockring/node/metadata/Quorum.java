@@ -164,6 +164,7 @@ public final class Quorum implements AutoCloseable {
   private synchronized Roster follow(Roster roster) {
     Roster old = tally.roster();
     if (!roster.fingerprint.equals(old.fingerprint) || roster.majority() != old.majority()) {
+      witness.noteNewRoster();
       grants.clear();
       agreements.clear();
       tally = new Tally(roster, 0, 0, 0);

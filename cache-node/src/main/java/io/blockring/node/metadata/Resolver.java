@@ -137,8 +137,12 @@ public final class Resolver {
     return terms.toBuilder().addAllPages(pages.stream().map(Page::data).toList());
   }
 
-  /** Pages with their terms, as they were at one moment. */
-  private record Known(List<Page> pages, Validity validity) {
+  /**
+   * Pages with their terms, as they were at one moment.
+   *
+   * @param mayMissWrites whether they must not even stand in for the origin
+   */
+  private record Known(List<Page> pages, Validity validity, boolean mayMissWrites) {
     Page first() {
       return pages.getFirst();
     }
@@ -255,8 +259,9 @@ public final class Resolver {
               isOutage
                   ? OUTAGE_LEASE_MICROS
                   : Math.min(MAX_LEASE_MICROS, terms.getFreshnessMicros() / LEASES_PER_FRESHNESS));
+      Quorum.Right right = Quorum.Right.NONE;
       if (rules.volumes().showsWrites(volume)) {
-        Quorum.Right right = rules.quorum().right(folder, position);
+        right = rules.quorum().right(folder, position);
         limitForWrites(terms, right);
         if (!right.isHeld() && (isOutage || mayStandIn)) {
           pages.unsettle(folder);
@@ -264,7 +269,8 @@ public final class Resolver {
       }
       // A mark that ends meanwhile has left its doubt in the pages before they are read.
       MarkedKeys.Marked marked = rules.marked().in(folder);
-      List<Page> stored = pages.read(volume.info(), folder, position, end(), maxNames);
+      OwnedPages.Read read = pages.read(volume.info(), folder, position, end(), maxNames);
+      List<Page> stored = read.pages();
       marked.names().stream()
           .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))
           .forEach(terms::addMarked);
@@ -272,8 +278,15 @@ public final class Resolver {
         terms.setNotBefore(Long.MAX_VALUE);
       }
       long now = clock.now();
-      terms.setVolumeName(request.getVolumeName()).setCalmMicros(pages.calmMicros(now)).setNow(now);
-      return new Known(stored, new Validity(terms.build()));
+      // An owner that has just regained its majority has yet to hear what was written meanwhile.
+      boolean mayMissWrites =
+          read.mayLag() && right.isHeld() && now - right.since() < OwnedPages.SETTLING_MICROS;
+      terms
+          .setIsOutage(isOutage && !mayMissWrites)
+          .setVolumeName(request.getVolumeName())
+          .setCalmMicros(pages.calmMicros(now))
+          .setNow(now);
+      return new Known(stored, new Validity(terms.build()), mayMissWrites);
     }
 
     /** A lease ends with this owner's right, and can be revoked. Only an outage needs no right. */
@@ -446,6 +459,9 @@ public final class Resolver {
         return null;
       }
       Known known = known(true);
+      if (known.mayMissWrites()) {
+        return null;
+      }
       PageReply terms = known.validity().terms();
       List<Page> stale = known.pages();
       long asOfEpochMillis = 0; // Only a settled entry also stands in for one failed request.

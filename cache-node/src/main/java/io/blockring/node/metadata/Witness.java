@@ -57,6 +57,15 @@ final class Witness {
     return Vote.GRANTED;
   }
 
+  /**
+   * Gives no vote for one term. Other witnesses may have promised their votes to the old roster,
+   * and new members that have promised nothing can outnumber them.
+   */
+  synchronized void noteNewRoster() {
+    promised = "";
+    promisedUntil = Math.max(promisedUntil, clock.uptimeMicros() + TERM);
+  }
+
   /** Grants a member nothing for the next {@link #FENCE}. Returns the rest of its last grant. */
   synchronized long fence(String member) {
     long now = clock.uptimeMicros();

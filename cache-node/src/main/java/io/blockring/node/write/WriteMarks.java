@@ -41,6 +41,9 @@ public final class WriteMarks {
   /** This covers a change of the roster, and then a fence. */
   public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+  /** An owner that works for longer, as with a hanging disk, is fenced like a silent one. */
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
+
   private static final Duration RENEW_AFTER = Duration.ofSeconds(5);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   private static final int MAX_CONCURRENT = 64;
@@ -70,8 +73,10 @@ public final class WriteMarks {
    *
    * @param mayDelete whether the write may remove a key, and so empty a folder
    * @throws IOException when this node is cut off from its cluster: the write must not be sent
+   * @throws IllegalArgumentException when the keys lie in too many folders
    */
   public Mark begin(List<ObjectName> keys, boolean mayDelete) throws IOException {
+    Name.of(keys);
     Mark mark = new Mark(keys, mayDelete);
     try {
       mark.send();
@@ -221,7 +226,8 @@ public final class WriteMarks {
         marked.add(id);
       }
       try {
-        metadata.mark(member, mark, scope);
+        long deadline = Math.min(scope.deadlineNanos(), System.nanoTime() + CALL_TIMEOUT.toNanos());
+        metadata.mark(member, mark, new ReadScope(scope.traceId(), scope.forWhom(), deadline));
       } catch (ControlException e) {
         return false;
       }

@@ -21,6 +21,16 @@ class WitnessTest {
   }
 
   @Test
+  void a_new_member_that_has_promised_nothing_also_waits_for_one_term() {
+    Witness witness = new Witness(clock, false);
+    witness.noteNewRoster();
+    micros = Witness.TERM - 1;
+    assertThat(witness.vote("a", "new")).isEqualTo(Vote.REFUSED);
+    micros++;
+    assertThat(witness.vote("a", "new")).isEqualTo(Vote.GRANTED);
+  }
+
+  @Test
   void a_fence_outlasts_the_last_grant_and_a_second_fence_needs_no_wait() {
     Witness witness = new Witness(clock, false);
     micros = Witness.FENCE;

@@ -175,6 +175,33 @@ class WriteLeasesTest {
   }
 
   @Test
+  void an_owner_that_is_back_serves_no_old_page_in_its_own_outage_before_it_has_heard_another()
+      throws Exception {
+    start(3);
+    Node owner = caches.ownerOf(KEY);
+    awaitLease(owner.cache.client, 1);
+    owner.cutOff();
+    write(otherThan(owner), 2);
+    caches.beginOutage();
+    caches.nodes.forEach(node -> node.refused = Set.of("OfferPages", "GetPages"));
+    Eventually.within(WAIT, () -> isRefusedWithRight(owner), () -> "it does not refuse");
+
+    caches.nodes.forEach(node -> node.refused = Set.of("OfferPages"));
+    assertThat(open(owner.cache.client)).isEqualTo(2);
+  }
+
+  /** Without a majority, an outage may show the older state. */
+  private boolean isRefusedWithRight(Node owner) {
+    try {
+      owner.cache.client.endLeases();
+      caches.open(owner.cache.client, KEY);
+      return false;
+    } catch (ReadException e) {
+      return owner.cache.quorum.right().isHeld();
+    }
+  }
+
+  @Test
   void a_mark_outlasts_its_owners_process() throws Exception {
     start(1);
     Node only = caches.nodes.getFirst();
@@ -258,7 +285,9 @@ class WriteLeasesTest {
     for (int write = 0; write < 60; write++) {
       abandon(only, 100 + write, i -> "spread/" + i + "/k");
     }
-    assertThat(only.cache.marked.count()).isLessThanOrEqualTo(2 * MarkedKeys.MAX_NAMES);
+    assertThat(only.cache.marked.count()).isLessThan(2 * MarkedKeys.MAX_NAMES + 120);
+    assertThatThrownBy(() -> abandon(only, 0, i -> i + "/a".repeat(100)))
+        .hasMessageContaining("more than 50000 names");
     write(only, 3);
     caches.bucket.objects.put("team/k", 3);
     caches.pass(MarkedKeys.LIFETIME);

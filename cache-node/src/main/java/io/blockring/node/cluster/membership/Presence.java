@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A mass loss is two or more members, with more than a tenth of the weight, that vanish within a
  * minute. A cut-off switch is then more likely than their deaths, so these members are held: they
  * keep their slots until an operator gives them up. When so many have returned that the rest is no
- * mass loss, the grace of the rest begins anew. See ADR 0033.
+ * mass loss, the grace of the rest begins anew. If half of the members are missing, it does not
+ * matter when they vanished. See ADR 0033.
  */
 final class Presence {
 
@@ -124,6 +126,10 @@ final class Presence {
       }
     }
     lostTogether.retainAll(missing);
+    List<Sighting> owners = sightings.stream().filter(one -> one.weight() > 0).toList();
+    if (2 * owners.stream().filter(one -> missing.contains(one.id())).count() >= owners.size()) {
+      recent.addAll(missing); // This node may be the one that is cut off, and must not take over.
+    }
     if (isMassLoss(sightings, one -> recent.contains(one.id()))) {
       lostTogether.addAll(recent);
     } else if (!isMassLoss(sightings, one -> lostTogether.contains(one.id()))) {

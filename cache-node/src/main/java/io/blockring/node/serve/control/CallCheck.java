@@ -13,6 +13,7 @@ import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.WriteMarkReply;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -67,7 +68,9 @@ final class CallCheck implements ServerInterceptor {
           NamesGrpc.getOfferPagesMethod().getFullMethodName(),
           OfferReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
-          FirstReply.newBuilder().setIsWorking(true).build());
+          FirstReply.newBuilder().setIsWorking(true).build(),
+          NamesGrpc.getMarkWriteMethod().getFullMethodName(),
+          WriteMarkReply.newBuilder().setIsWorking(true).build());
 
   private static final Logger LOG = LoggerFactory.getLogger(CallCheck.class);
   private static final Permits.Holder SELF = new Permits.Holder(Role.MEMBER.label(), "this node");

@@ -249,6 +249,8 @@ final class Write {
       return writes.marks().begin(writes.names(volume, changed), mayDelete);
     } catch (IOException e) {
       throw notDone(e);
+    } catch (IllegalArgumentException e) {
+      throw new S3Exception(S3Code.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
     }
   }
 

@@ -68,6 +68,15 @@ class PresenceTest {
   }
 
   @Test
+  void a_node_that_misses_half_of_the_members_removes_none_whenever_they_vanished() {
+    update(10, List.of(silentSince("a", 0), present("b"), present("c")));
+    update(300, List.of(silentSince("a", 0), present("b"), present("c")));
+    update(310, List.of(silentSince("a", 0), silentSince("b", 300), present("c")));
+    assertThat(presence.of("a", at(310)).isHeld()).isTrue();
+    assertThat(presence.of("b", at(310)).isHeld()).isTrue();
+  }
+
+  @Test
   void more_than_a_tenth_lost_within_a_minute_is_held_until_most_are_back() {
     assertThat(lose(3, 20, 0).isHeld()).isTrue();
     assertThat(lose(3, 20, 700).liveness()).isEqualTo(Liveness.GONE);
