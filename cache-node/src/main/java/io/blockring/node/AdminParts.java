@@ -177,6 +177,7 @@ final class AdminParts {
     PeerMeters.bindReplicas(metrics, node.replicas);
     PeerMeters.bindCopies(metrics, node.localCopies);
     WarmupMeters.bind(metrics, node.warmups);
+    EdgeMeters.bindPool(metrics, node.warmups.gatePool());
     WarmupMeters.bindListings(metrics, node.metadata.store, node.imports);
     Writes writes = node.writes;
     NameMeters.bindWrites(metrics, node.metadata, node.metadataCounters);

@@ -1,6 +1,7 @@
 package io.blockring.warmup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Permits;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -19,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  * ADR 0044. Safe for many threads.
  */
 public final class GateChecks implements AutoCloseable {
-  static final int MAX_RUNNING = 8;
+  /** One key gets all but one of them. */
+  static final int MAX_RUNNING = 9;
+
   static final int MAX_REMEMBERED = 256;
 
   /** The least pause between two checks of a path. A long check is followed by as long a pause. */
@@ -37,6 +41,7 @@ public final class GateChecks implements AutoCloseable {
   private static final class Gate {
     private @Nullable Result result;
     private @Nullable WarmupRun running;
+    private Permits.@Nullable Permit permit;
     private long restsUntilNanos;
     private long askedNanos;
 
@@ -56,8 +61,7 @@ public final class GateChecks implements AutoCloseable {
   @GuardedBy("this")
   private final SequencedMap<WarmSet, Gate> gates = new LinkedHashMap<>();
 
-  @GuardedBy("this")
-  private int running;
+  private final Permits running = new Permits("gate-checks", MAX_RUNNING);
 
   /**
    * @param owners supplies a text that changes when owners change so much that results are void
@@ -76,8 +80,10 @@ public final class GateChecks implements AutoCloseable {
   /**
    * Returns the end of a check that began at most {@code maxAge} ago. Never waits: without such a
    * check the state is CHECKING, and the caller asks again.
+   *
+   * @param asker the name of the key whose share a new check takes
    */
-  public synchronized Warmup ask(WarmSet set, Duration maxAge) {
+  public synchronized Warmup ask(WarmSet set, Duration maxAge, String asker) {
     long now = clock.nanoTime();
     Gate gate = gateOf(set, now);
     Result result = gate.result;
@@ -85,12 +91,13 @@ public final class GateChecks implements AutoCloseable {
       Duration age = Duration.ofNanos(now - result.beganNanos());
       if (age.compareTo(maxAge) <= 0) {
         if (age.multipliedBy(2).compareTo(maxAge) > 0) {
-          beginIfAllowed(set, gate, now); // It begins early, so that regular callers never wait.
+          // It begins early, so that regular callers never wait.
+          beginIfAllowed(set, gate, now, asker);
         }
         return result.end();
       }
     }
-    beginIfAllowed(set, gate, now);
+    beginIfAllowed(set, gate, now, asker);
     return Warmup.newBuilder()
         .setSet(set)
         .setState(State.CHECKING)
@@ -125,11 +132,13 @@ public final class GateChecks implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  private void beginIfAllowed(WarmSet set, Gate gate, long now) {
+  private void beginIfAllowed(WarmSet set, Gate gate, long now, String asker) {
     if (gate.running != null || now - gate.restsUntilNanos < 0) {
       return;
     }
-    if (running == MAX_RUNNING) {
+    Permits.Permit permit = running.request(new Permits.Holder(asker, "any address"), 1);
+    if (!permit.isGranted()) {
+      permit.close();
       gates.values().stream()
           .filter(other -> now - other.askedNanos >= ABANDONED.toNanos())
           .forEach(Gate::cancel);
@@ -139,7 +148,7 @@ public final class GateChecks implements AutoCloseable {
     WarmupRun run = WarmupRun.ofGate(view, set, clock);
     String ownersNow = owners.get();
     gate.running = run;
-    running++;
+    gate.permit = permit;
     remember(set, gate);
     threads.execute(
         () ->
@@ -164,7 +173,12 @@ public final class GateChecks implements AutoCloseable {
     gate.restsUntilNanos = now + Math.max(REST.toNanos(), costNanos);
     gate.result = result.end().getState() == State.CANCELLED ? null : result;
     gate.running = null;
-    running--;
+    Objects.requireNonNull(gate.permit).close();
+  }
+
+  /** Returns the pool of checks, for metrics. */
+  public Permits pool() {
+    return running;
   }
 
   @Override

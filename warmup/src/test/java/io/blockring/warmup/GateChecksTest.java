@@ -125,11 +125,21 @@ class GateChecksTest {
     for (int i = 0; i < 20; i++) {
       ask("/models/" + i, MINUTE);
     }
-    assertThat(begun).hasSize(GateChecks.MAX_RUNNING);
+    assertThat(begun).hasSize(GateChecks.MAX_RUNNING - 1);
     clock.advanceMillis(GateChecks.ABANDONED.toMillis());
     ask(SD, Duration.ZERO);
     begun.removeFirst().run();
     assertThat(ask("/models/0", Duration.ofDays(1))).isEqualTo(State.CHECKING);
+  }
+
+  @Test
+  void a_key_with_many_paths_leaves_a_check_for_another_key() {
+    for (int i = 0; i < 20; i++) {
+      ask("/models/" + i, MINUTE);
+    }
+    begun.clear();
+    gates.ask(set("/models/other"), MINUTE, "other");
+    assertThat(begun).hasSize(1);
   }
 
   @Test
@@ -160,7 +170,7 @@ class GateChecksTest {
   }
 
   private State ask(String path, Duration maxAge) {
-    return gates.ask(set(path), maxAge).getState();
+    return gates.ask(set(path), maxAge, "fleet").getState();
   }
 
   private static WarmSet set(String path) {

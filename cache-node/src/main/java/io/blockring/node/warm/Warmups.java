@@ -1,6 +1,7 @@
 package io.blockring.node.warm;
 
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.cluster.MemberClient;
@@ -72,18 +73,22 @@ public final class Warmups implements AutoCloseable {
   }
 
   /** Asks the one member that checks this path for gates, whichever nodes the pods ask. */
-  public Warmup askGate(WarmSet set, long maxAgeMillis) {
+  public Warmup askGate(WarmSet set, long maxAgeMillis, String asker) {
     Member checker = cluster.view().owner(Digest.of("gate", set.getPaths(0)).high()).orElse(null);
     if (checker != null && !checker.isSelf()) {
       try {
         GateRequest request =
-            GateRequest.newBuilder().setSet(set).setMaxAgeMillis(maxAgeMillis).build();
+            GateRequest.newBuilder()
+                .setSet(set)
+                .setMaxAgeMillis(maxAgeMillis)
+                .setAsker(asker)
+                .build();
         return control.checkGate(checker.address().control(), request, TIMEOUT);
       } catch (ControlException e) {
         // That member is busy, dead or of an older version. This node can check as well.
       }
     }
-    return gates.ask(set, Duration.ofMillis(maxAgeMillis));
+    return gates.ask(set, Duration.ofMillis(maxAgeMillis), asker);
   }
 
   /** A few owners that go or come void no result, so that a reboot does not hold up any gate. */
@@ -95,7 +100,14 @@ public final class Warmups implements AutoCloseable {
   /** Answers another member's {@link #askGate}. Never blocks. */
   public Warmup checkGate(GateRequest request) {
     return gates.ask(
-        WarmSets.checked(request.getSet()), Duration.ofMillis(request.getMaxAgeMillis()));
+        WarmSets.checked(request.getSet()),
+        Duration.ofMillis(request.getMaxAgeMillis()),
+        request.getAsker());
+  }
+
+  /** See {@link GateChecks#pool}. */
+  public Permits gatePool() {
+    return gates.pool();
   }
 
   /** Stores a set, which is run soon, and returns its state. */

@@ -33,7 +33,9 @@ record GateHandler(Warmups warmups, Namespace namespace) {
             .addPaths(path)
             .addAllInclude(call.parameter("include", "").lines().toList())
             .addAllExclude(call.parameter("exclude", "").lines().toList());
-    Warmup answer = warmups.askGate(WarmupsHandler.checked(set), call.wholeNumber("maxAgeMillis"));
+    Warmup answer =
+        warmups.askGate(
+            WarmupsHandler.checked(set), call.wholeNumber("maxAgeMillis"), call.asker().name());
     // Reasons name buckets and members' addresses.
     return call.asker().isLimited() ? answer.toBuilder().clearFirstFailures().build() : answer;
   }
