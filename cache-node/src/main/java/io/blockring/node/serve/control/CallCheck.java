@@ -45,19 +45,27 @@ final class CallCheck implements ServerInterceptor {
   /** The address that the current call came from. A call of this node itself has none. */
   static final Context.Key<InetAddress> CALLER = Context.key("caller");
 
+  private static final String LIST = NamesGrpc.getListMethod().getFullMethodName();
+
+  /** The node holds this call for seconds, for every mount. */
+  private static final String LONG_POLL = NamesGrpc.getAwaitRevocationsMethod().getFullMethodName();
+
+  /** An answer to {@link #LIST} may have megabytes, so it takes this fraction of its pool. */
+  private static final int MAX_LISTS = 128;
+
   static final Set<String> FOR_READERS =
       Set.of(
           MountsGrpc.getReportMethod().getFullMethodName(),
           ControlGrpc.getGetTopologyMethod().getFullMethodName(),
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
-          NamesGrpc.getAwaitRevocationsMethod().getFullMethodName(),
-          NamesGrpc.getListMethod().getFullMethodName());
+          LONG_POLL,
+          LIST);
 
   /** Members make these calls for their own readers, who so decide how many there are. */
   private static final Set<String> LOOKUPS =
       Set.of(
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
-          NamesGrpc.getListMethod().getFullMethodName(),
+          LIST,
           NamesGrpc.getFetchFirstMethod().getFullMethodName());
 
   /** The callers of these methods give up on a node that sends no keep-alives. */
@@ -78,6 +86,7 @@ final class CallCheck implements ServerInterceptor {
   private final boolean needsRole;
   private final ConnectionLimit connections;
   private final Permits readers;
+  private final Permits listeners;
   private final Permits lookups;
   private final Permits members;
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
@@ -92,12 +101,13 @@ final class CallCheck implements ServerInterceptor {
     this.needsRole = needsRole;
     this.connections = connections;
     this.readers = new Permits("control-readers", calls);
+    this.listeners = new Permits("control-listeners", calls);
     this.lookups = new Permits("control-lookups", calls);
     this.members = new Permits("control-members", calls);
   }
 
   List<Permits> pools() {
-    return List.of(readers, lookups, members);
+    return List.of(readers, listeners, lookups, members);
   }
 
   /** See {@link OpenCall#tick}. */
@@ -112,6 +122,7 @@ final class CallCheck implements ServerInterceptor {
     Attributes ends = call.getAttributes();
     String method = call.getMethodDescriptor().getFullMethodName();
     Permits ofMember = LOOKUPS.contains(method) ? lookups : members;
+    Permits ofReader = method.equals(LONG_POLL) ? listeners : readers;
     if (!(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress caller)) {
       return start(call, ofMember, SELF, () -> {}, opened -> next.startCall(opened, headers));
     }
@@ -139,7 +150,7 @@ final class CallCheck implements ServerInterceptor {
     Context context = Context.current().withValue(CALLER, caller.getAddress());
     return start(
         call,
-        role == Role.MEMBER ? ofMember : readers,
+        role == Role.MEMBER ? ofMember : ofReader,
         holder,
         () -> disconnect(holder, caller, local),
         opened -> Contexts.interceptCall(context, opened, headers, next));
@@ -159,13 +170,15 @@ final class CallCheck implements ServerInterceptor {
       Permits.Holder holder,
       Runnable disconnect,
       Function<ServerCall<Q, R>, ServerCall.Listener<Q>> handler) {
-    Message keepAlive = KEEP_ALIVES.get(call.getMethodDescriptor().getFullMethodName());
-    OpenCall<Q, R> opened = new OpenCall<>(call, pool, holder, keepAlive, disconnect);
+    String method = call.getMethodDescriptor().getFullMethodName();
+    int amount = method.equals(LIST) ? Math.max(1, pool.limit() / MAX_LISTS) : 1;
+    OpenCall<Q, R> opened =
+        new OpenCall<>(call, pool.request(holder, amount), KEEP_ALIVES.get(method), disconnect);
     if (opened.isRefused()) {
       return refuse(call, Status.RESOURCE_EXHAUSTED, pool.refusal());
     }
     ServerCall.Listener<Q> listener =
-        opened.listen(handler.apply(opened), () -> open.remove(opened));
+        opened.listen(handler.apply(opened), pool, () -> open.remove(opened));
     open.add(opened);
     return listener;
   }

@@ -26,7 +26,6 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   private static final Duration KEEP_ALIVE = Duration.ofMillis(NamesService.KEEP_ALIVE_MILLIS);
 
-  private final Permits pool;
   private final Permits.Permit permit;
   private final @Nullable Message keepAlive;
   private final Runnable disconnect;
@@ -42,13 +41,11 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
    */
   OpenCall(
       ServerCall<Q, R> call,
-      Permits pool,
-      Permits.Holder holder,
+      Permits.Permit permit,
       @Nullable Message keepAlive,
       Runnable disconnect) {
     super(call);
-    this.pool = pool;
-    this.permit = pool.request(holder, 1);
+    this.permit = permit;
     this.keepAlive = keepAlive;
     this.disconnect = disconnect;
   }
@@ -59,7 +56,7 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   /** Returns a listener that lets the handler run in its turn, and reports the end of the call. */
-  Listener<Q> listen(Listener<Q> handler, Runnable onEnd) {
+  Listener<Q> listen(Listener<Q> handler, Permits pool, Runnable onEnd) {
     return new SimpleForwardingServerCallListener<>(handler) {
       @Override
       public void onHalfClose() {

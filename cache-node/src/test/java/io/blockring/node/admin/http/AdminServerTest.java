@@ -14,6 +14,7 @@ import io.blockring.warmup.WarmSets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -571,6 +572,34 @@ class AdminServerTest {
       awaitStandstill();
       // Two chunks of ours, and what the two sockets buffer.
       assertThat(namespace.committed.get()).isLessThan(64L << 20);
+    }
+    awaitNothingUnderWay();
+  }
+
+  @Test
+  void stalled_downloads_make_room_for_another_address() throws Exception {
+    namespace.size = 1L << 34;
+    List<Socket> sockets = new ArrayList<>();
+    try {
+      // Without keys all callers have one credential, whose share is all but one.
+      for (int i = 0; i < AdminLimits.MAX_STREAMS; i++) {
+        Socket socket = new Socket();
+        sockets.add(socket);
+        socket.setReceiveBufferSize(4096);
+        socket.bind(new InetSocketAddress(i < 14 ? "127.0.0.1" : "127.0.0.2", 0));
+        socket.connect(new InetSocketAddress("127.0.0.1", port));
+        socket
+            .getOutputStream()
+            .write(
+                ("GET " + OBJECT + " HTTP/1.1\r\nhost: x\r\n\r\n")
+                    .getBytes(StandardCharsets.US_ASCII));
+        assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 200");
+      }
+      assertThat(server.pools().stream().mapToLong(pool -> pool.stats().evicted()).sum()).isOne();
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
     }
     awaitNothingUnderWay();
   }

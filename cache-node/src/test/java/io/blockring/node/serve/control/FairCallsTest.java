@@ -18,6 +18,8 @@ import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
+import io.blockring.wire.v1.RevocationRequest;
+import io.blockring.wire.v1.Revoked;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.grpc.CallOptions;
@@ -35,6 +37,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,6 +60,7 @@ class FairCallsTest {
   private final CompletableFuture<Boolean> origin = new CompletableFuture<>();
   private final AtomicInteger working = new AtomicInteger();
   private final List<AutoCloseable> clients = new ArrayList<>();
+  private int calls = CALLS;
   private TokenAuthority tokens;
   private PeerCredentials member;
   private ControlServer server;
@@ -70,7 +74,7 @@ class FairCallsTest {
             HOST,
             0,
             PeerAdmission.of(member),
-            new ControlServer.Limits(connections, CALLS, stall),
+            new ControlServer.Limits(connections, calls, stall),
             new ControlGrpc.ControlImplBase() {
               @Override
               public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
@@ -91,6 +95,14 @@ class FairCallsTest {
                   origin.join();
                 }
                 ControlService.answer(reply, PageReply::getDefaultInstance);
+              }
+
+              @Override
+              public void awaitRevocations(
+                  RevocationRequest request, StreamObserver<Revoked> reply) {
+                working.incrementAndGet();
+                origin.join();
+                ControlService.answer(reply, Revoked::getDefaultInstance);
               }
             });
     address = new ControlAddress(HOST, server.start());
@@ -204,6 +216,23 @@ class FairCallsTest {
   }
 
   @Test
+  void the_long_polls_of_a_thousand_mounts_take_none_of_the_readers_room() throws Exception {
+    calls = 4096;
+    start(16, DEADLINE);
+    ManagedChannel fleet = connect(reader("fleet"));
+    for (int i = 0; i < 1000; i++) {
+      var poll = begin(fleet, NamesGrpc.getAwaitRevocationsMethod(), new ArrayList<>());
+      poll.sendMessage(RevocationRequest.getDefaultInstance());
+      poll.halfClose();
+    }
+    Eventually.within(DEADLINE, () -> working.get() == 1000, working::get);
+    assertThat(readers().stats().inUse()).isZero();
+
+    begin(fleet, NamesGrpc.getListMethod(), new ArrayList<>());
+    awaitReaders(4096 / 128, 0); // A listing counts for its large answer.
+  }
+
+  @Test
   void members_get_half_of_the_connections_from_readers_who_cannot_take_them_back()
       throws Exception {
     start(4, DEADLINE);
@@ -239,15 +268,18 @@ class FairCallsTest {
   /** Tries until the call gets in: on a busy machine the short timeout may end the handshake. */
   private void stallUntilDisconnected(Consumer<ManagedChannel> stall) throws Exception {
     PeerCredentials silent = reader("silent");
-    while (readers().stats().inUse() == 0) {
+    Set<ConnectivityState> alive = Set.of(ConnectivityState.CONNECTING, ConnectivityState.READY);
+    while (true) {
       ManagedChannel channel = connect(silent);
       stall.accept(channel);
       Eventually.within(
           DEADLINE,
-          () ->
-              readers().stats().inUse() > 0
-                  || channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE,
+          () -> readers().stats().inUse() > 0 || !alive.contains(channel.getState(false)),
           readers()::stats);
+      if (readers().stats().inUse() > 0) {
+        break;
+      }
+      channel.shutdownNow();
     }
     awaitNoConnection();
     awaitReaders(0, 0);

@@ -111,6 +111,17 @@ class RequestBodyTest {
   }
 
   @Test
+  void a_body_that_trickles_does_not_count_as_moving() throws Exception {
+    put("Content-Length: 1000000", "a");
+    RequestBody body = bodies.take();
+    assertThat(body.isMoving()).as("nobody waits for it yet").isTrue();
+    assertThat(body.read()).isEqualTo('a');
+    socket.getOutputStream().write(new byte[100]);
+    body.readNBytes(100);
+    assertThat(body.isMoving()).isFalse();
+  }
+
+  @Test
   void a_body_that_is_cut_off_is_an_error() throws Exception {
     put("Content-Length: 9", "abc");
     socket.close();

@@ -21,7 +21,7 @@ final class BucketLine implements AutoCloseable {
   /** Gets the request line when the bucket answers; false cuts the connection. */
   volatile Predicate<String> passesAnswer = _ -> true;
 
-  private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+  private final ServerSocket server = new ServerSocket(0, 256, InetAddress.getLoopbackAddress());
 
   BucketLine(int bucketPort) throws IOException {
     Thread.startVirtualThread(

@@ -7,6 +7,8 @@ import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Digest;
 import io.blockring.node.TestedNode;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,8 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.gaul.s3proxy.S3Proxy;
@@ -175,6 +182,49 @@ class S3WritesTest {
     assertRefused("NoSuchKey", () -> get(two, "data", "copy"));
     assertThat(delete(one, key)).containsExactly(key);
     assertRefused("NoSuchKey", () -> get(two, "data", key));
+  }
+
+  @Test
+  void parts_beyond_the_share_of_their_key_wait_and_status_names_the_key() throws Exception {
+    String id = one.createMultipartUpload(c -> c.bucket("kept").key("ranks")).uploadId();
+    CompletableFuture<Boolean> uplink = new CompletableFuture<>();
+    line.passesAnswer = request -> !request.contains("partNumber") || uplink.join();
+    // A client has 50 connections.
+    List<S3Client> ranks =
+        List.of(
+            one,
+            client(first.address.s3Port(), "WRITER"),
+            client(first.address.s3Port(), "WRITER"));
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<CompletedPart>> parts =
+          IntStream.rangeClosed(1, 120)
+              .mapToObj(
+                  n -> threads.submit(() -> part(ranks.get(n % 3), "ranks", id, n, content(9))))
+              .toList();
+      try {
+        await(first, "blockring_pool_waiting\\{pool=\"s3-writes\"} 8");
+        while (!status().contains("s3-writes is full: writer at 127.0.0.1 holds 112 of 128")) {
+          Thread.sleep(100);
+        }
+      } finally {
+        uplink.complete(true);
+      }
+      for (Future<CompletedPart> part : parts) {
+        assertThat(part.get().eTag()).isNotEmpty();
+      }
+    }
+    one.abortMultipartUpload(a -> a.bucket("kept").key("ranks").uploadId(id));
+  }
+
+  private static String status() throws IOException {
+    var connection =
+        URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/status")
+            .toURL()
+            .openConnection(Proxy.NO_PROXY);
+    connection.setRequestProperty("Authorization", "Bearer " + SECRET);
+    try (InputStream body = connection.getInputStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   @ParameterizedTest
