@@ -1,6 +1,7 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OpenObject;
@@ -180,10 +181,18 @@ final class Write {
     Outcome outcome = answer.isSuccess() ? outcome(answer) : Outcome.QUESTIONED;
     boolean isPlainPut =
         operation == WriteOperation.PUT_OBJECT && !headers.containsKey(COPY_SOURCE);
+    String etag = "\"" + answer.etag() + "\"";
+    // With its identity, the entry replaces what was known of other bytes with the same ETag.
     ListPage.Entry written =
         outcome == Outcome.WRITTEN && isPlainPut && !answer.etag().isEmpty()
             ? new ListPage.Entry(
-                "", false, size, "\"" + answer.etag() + "\"", System.currentTimeMillis())
+                "",
+                false,
+                size,
+                etag,
+                System.currentTimeMillis(),
+                "",
+                Identity.ofWrite(writeId, etag))
             : null;
     try {
       mark.end(outcome, written);

@@ -687,8 +687,14 @@ class S3WritesTest {
     line.passesAnswer = request -> !request.startsWith("PUT");
     assertRefused("ServiceUnavailable", () -> put(one, "data", "q", content(4)));
 
+    mend();
+    put(one, "data", "md5-outage", COLLIDING[0]);
+    assertThat(get(one, "data", "md5-outage")).isEqualTo(COLLIDING[0]);
+    put(one, "data", "md5-outage", COLLIDING[1]);
+
     line.passesAnswer = _ -> false;
     assertRefused("ServiceUnavailable", () -> get(one, "data", "q"));
+    assertRefused("ServiceUnavailable", () -> get(one, "data", "md5-outage"));
     assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("untouched")).contents()).hasSize(1);
     assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("p")).contents())
         .extracting(S3Object::size)
