@@ -103,7 +103,17 @@ class WarmSetIT {
       purgesAll(client, stage, files, unique);
       assertThat(gate(owner, "/models/set", "--once")).as("gate after a purge").isEqualTo(3);
       keepsTwoOfEachBlock(client, stage, files.get(6));
+      aDeadOwnerClosesNoGate(client, survivor, owner);
     }
+  }
+
+  /** The first check finds the owner silent, or away already. */
+  private static void aDeadOwnerClosesNoGate(AdminClient client, LocalNode asked, LocalNode dying)
+      throws Exception {
+    warmUp(client, "paths", List.of("/models/set"));
+    assertThat(gate(asked, "/models/set")).as("gate before the death").isZero();
+    dying.kill();
+    assertThat(gate(asked, "/models/set", "--once")).as("gate without an owner").isZero();
   }
 
   /** Returns the exit status of {@code cachectl gate}. */

@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,8 +49,8 @@ public final class Cluster implements AutoCloseable {
   private static final Duration MERGES_APART = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-  /** This many tombstones take about a fifth of {@link ClusterState#MAX_BYTES}. */
-  static final int MAX_TOMBSTONES = 10_000;
+  /** While more members than this have weight, operators cannot take all weight away by chance. */
+  private static final int FEW_OWNERS = 16;
 
   private final String nodeId;
   private final MemberRecords records;
@@ -63,6 +62,7 @@ public final class Cluster implements AutoCloseable {
   private final Presence presence;
   private final RingHistory rings;
   private final HeldRecords held;
+  private final Tombstones tombstones;
   private final SlotBitsRecord slotBits;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
   private final Object updateLock = new Object();
@@ -124,6 +124,7 @@ public final class Cluster implements AutoCloseable {
     this.probes = new Probes(exchanger::heardNanos, nanoTime);
     List<Member> members = observeMembers(nanoTime.getAsLong());
     this.held = new HeldRecords(clusterState, nodeId);
+    this.tombstones = new Tombstones(clusterState, exchanger::isInTouch);
     this.rings =
         new RingHistory(nodeId, slotBits.parameters(), ringMembers(members), nanoTime.getAsLong());
     this.heldUnder = held.ringBefore(rings.ring());
@@ -179,8 +180,8 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Asks the others for their cluster states, because this one may be behind. At most one call a
-   * second has an effect, so every request that sees another ring may call it.
+   * Asks the neighbours for their cluster states, because this one may be behind. At most one call
+   * a second has an effect, so every request that sees another ring may call it.
    */
   public void mergeSoon() {
     long now = nanoTime.getAsLong();
@@ -306,13 +307,15 @@ public final class Cluster implements AutoCloseable {
   /**
    * Takes back a member's new weight or drain when no member has weight any more. Two nodes may
    * each have counted on the member that the other one changed. Both write first and ask all
-   * members here, so at least one of them sees both changes.
+   * members here, so at least one of them sees both changes. A cluster with many owners asks
+   * nobody.
    *
    * @param before the member before the change
    * @return whether the change was taken back
    */
   public boolean undoIfNoOwnerIsLeft(Member before) {
     if (before.ringWeight() == 0
+        || view.ring().owningMembers().size() > FEW_OWNERS
         || view.member(before.id()).map(Member::ringWeight).orElse(0) > 0) {
       return false;
     }
@@ -352,7 +355,8 @@ public final class Cluster implements AutoCloseable {
   public List<String> startRepair() {
     List<String> missing =
         view.members().stream().filter(member -> !member.isAlive()).map(Member::id).toList();
-    missing.forEach(id -> edit(id, member -> member.setNotAwaited(true)));
+    records.edit(missing, member -> member.setNotAwaited(true));
+    update();
     records.lost().forEach(records::giveUp);
     return missing;
   }
@@ -387,7 +391,7 @@ public final class Cluster implements AutoCloseable {
     if (!records.living().containsKey(memberId)) {
       return false;
     }
-    records.edit(memberId, change);
+    records.edit(List.of(memberId), change);
     update();
     return true;
   }
@@ -420,9 +424,8 @@ public final class Cluster implements AutoCloseable {
       if (removeGone(members)) {
         members = observeMembers(now);
       }
-      if (clusterState.tombstones() >= MAX_TOMBSTONES) {
-        clearState(members);
-      }
+      tombstones.step(view, now, wallMillis.getAsLong());
+      clusterState.flush();
       // When it is too early for the next ring, the next tick makes it.
       rings.follow(slotBits.parameters(), ringMembers(members), now);
       slotBits.keepIfUsed(hasBlocks, wallMillis.getAsLong());
@@ -516,29 +519,6 @@ public final class Cluster implements AutoCloseable {
     return isChanged;
   }
 
-  /**
-   * Deletes the tombstones once every member has them. A member that is away might have missed one,
-   * and would bring the removed record back.
-   */
-  private void clearState(List<Member> members) {
-    String fingerprint = clusterState.fingerprint();
-    for (Member member : members) {
-      if (!member.isSelf() && !(member.isAlive() && exchanger.wasEqual(member.id(), fingerprint))) {
-        return;
-      }
-    }
-    if (view.isOwner(Digest.of("record", "cluster-state").high())) {
-      Set<String> ids = members.stream().map(Member::id).collect(Collectors.toSet());
-      int count =
-          clusterState.clear(
-              fingerprint, record -> MemberRecords.isDoneWith(record, ids), wallMillis.getAsLong());
-      LOG.info(
-          "{} records of what was removed are deleted; the cluster state has {}",
-          count,
-          clusterState.size());
-    }
-  }
-
   private ClusterView snapshot(List<Member> members) {
     return new ClusterView(
         nodeId,
@@ -556,18 +536,21 @@ public final class Cluster implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the control addresses of all known members and of the seeds. */
-  private Collection<ControlAddress> peers() {
-    Set<ControlAddress> peers = new LinkedHashSet<>(seeds.get());
+  private StateExchanger.Peers peers() {
+    List<ControlAddress> alive = new ArrayList<>();
+    List<ControlAddress> away = new ArrayList<>();
+    ClusterView now = view;
+    // The view may lack a member whose record has just come.
     records
         .living()
         .forEach(
             (id, record) -> {
               if (!id.equals(nodeId)) {
-                peers.add(MemberRecords.address(record).control());
+                boolean isAlive = now.member(id).map(Member::isAlive).orElse(true);
+                (isAlive ? alive : away).add(MemberRecords.address(record).control());
               }
             });
-    return peers;
+    return new StateExchanger.Peers(alive, away, List.copyOf(seeds.get()));
   }
 
   /**

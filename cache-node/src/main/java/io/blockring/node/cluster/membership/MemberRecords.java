@@ -44,10 +44,10 @@ record MemberRecords(ClusterState clusterState) {
     return addresses;
   }
 
-  /** Changes a member's record in one step, if there is such a member. */
-  void edit(String id, UnaryOperator<MemberRecord.Builder> change) {
-    clusterState.edit(
-        key(id),
+  /** Changes the records of those members that exist, in one step. */
+  void edit(List<String> ids, UnaryOperator<MemberRecord.Builder> change) {
+    clusterState.editAll(
+        ids.stream().map(MemberRecords::key).toList(),
         before -> {
           if (before == null || before.isTombstone()) {
             return null;
@@ -86,16 +86,6 @@ record MemberRecords(ClusterState clusterState) {
     ByteString body = parse(lost).toBuilder().setNotAwaited(true).build().toByteString();
     clusterState.edit(
         lost.key(), now -> lost.equals(now) ? new ClusterState.Content(true, body) : null);
-  }
-
-  /**
-   * Whether a record can be deleted once all members have it. That holds for tombstones, and for
-   * the held slots of removed members.
-   */
-  static boolean isDoneWith(StateRecord record, Set<String> members) {
-    return record.isTombstone()
-        || (record.key().kind().equals(HeldRecords.HELD)
-            && !members.contains(HeldRecords.member(record)));
   }
 
   /** Returns the volumes that are bypassed now, each with the time of day when that ends. */

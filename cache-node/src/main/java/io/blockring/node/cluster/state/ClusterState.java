@@ -3,16 +3,16 @@ package io.blockring.node.cluster.state;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.blockring.client.flow.OncePerMinute;
-import io.blockring.client.names.Digest;
+import io.blockring.client.flow.TokenBucket;
 import io.blockring.wire.v1.RecordStamp;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,8 +35,9 @@ import org.slf4j.LoggerFactory;
  * lost, peers send it again, and no read gets wrong bytes. Safe for many threads; reads take no
  * lock.
  *
- * <p>Writes hold one lock over merge and file, so that a record is written before a peer receives
- * it.
+ * <p>Writes hold one lock over merge and file. This node's own writes are in the file when they
+ * return. Records from peers are written at once too, as far as {@link #SAVED_BYTES_PER_SECOND}
+ * allows, and otherwise by a later {@link #flush}.
  */
 public final class ClusterState implements AutoCloseable {
   /** The limit for the {@link StateRecord#bytes} of all records. Further records are refused. */
@@ -55,7 +57,12 @@ public final class ClusterState implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterState.class);
 
   /** How long a write of this process may be unknown to a peer that was there all the time. */
-  private static final long NEWS_NANOS = Duration.ofMinutes(1).toNanos();
+  public static final Duration NEWS = Duration.ofMinutes(1);
+
+  private static final long NEWS_NANOS = NEWS.toNanos();
+
+  /** The file is written whole, and in a large cluster each member may change a record at once. */
+  private static final int SAVED_BYTES_PER_SECOND = 1 << 20;
 
   private final StateFile file;
 
@@ -72,19 +79,23 @@ public final class ClusterState implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final Object writeLock = new Object();
 
-  /** The times of this process's writes within the last {@link #NEWS_NANOS}, oldest first. */
+  /** The times of this process's writes within the last {@link #NEWS_NANOS}. */
   @GuardedBy("writeLock")
-  private final Map<RecordKey, Long> news = new LinkedHashMap<>();
+  private final Map<RecordKey, Long> news = new HashMap<>();
 
   @GuardedBy("writeLock")
   private boolean isClosed;
 
+  @GuardedBy("writeLock")
+  private boolean isUnsaved;
+
+  private final TokenBucket saves;
   private final OncePerMinute warnings;
   private volatile Contents contents;
 
   /** An immutable snapshot of all records. */
   private record Contents(
-      SortedMap<RecordKey, StateRecord> records, int tombstones, long bytes, String fingerprint) {}
+      SortedMap<RecordKey, StateRecord> records, int tombstones, long bytes, StateHashes hashes) {}
 
   /** The result of an edit. */
   public record Content(boolean isTombstone, ByteString body) {}
@@ -103,6 +114,7 @@ public final class ClusterState implements AutoCloseable {
       StateFile file, String author, Collection<StateRecord> records, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.warnings = new OncePerMinute(nanoTime);
+    this.saves = new TokenBucket(SAVED_BYTES_PER_SECOND, 4L * SAVED_BYTES_PER_SECOND, nanoTime);
     this.file = file;
     this.author = author;
     TreeMap<RecordKey, StateRecord> map = new TreeMap<>();
@@ -150,9 +162,14 @@ public final class ClusterState implements AutoCloseable {
 
   /** Returns all records of a kind, including tombstones, ordered by id. */
   public List<StateRecord> all(String kind) {
-    return contents.records.values().stream()
-        .filter(record -> record.key().kind().equals(kind))
+    return contents.records.tailMap(new RecordKey(kind, "\0")).values().stream()
+        .takeWhile(record -> record.key().kind().equals(kind))
         .toList();
+  }
+
+  /** Returns all records, including tombstones. */
+  public List<StateRecord> all() {
+    return List.copyOf(contents.records.values());
   }
 
   /** Returns how much the records take of {@link #MAX_BYTES}. */
@@ -176,9 +193,9 @@ public final class ClusterState implements AutoCloseable {
     return cleared == null ? 0 : cleared.version();
   }
 
-  /** Returns a hash that is equal on two nodes exactly when all their records' stamps are. */
+  /** Returns a hash of 64 bits that is equal on two nodes when all their records' stamps are. */
   public String fingerprint() {
-    return contents.fingerprint;
+    return contents.hashes.fingerprint();
   }
 
   /** The number of records that were refused because they were malformed or did not fit. */
@@ -227,22 +244,26 @@ public final class ClusterState implements AutoCloseable {
    * @throws IllegalArgumentException when the record is not valid for its kind
    */
   public boolean edit(RecordKey key, Edit edit) {
+    return editAll(List.of(key), edit);
+  }
+
+  /** Does what {@link #edit} does for several records, and writes the file once. */
+  public boolean editAll(Collection<RecordKey> keys, Edit edit) {
+    Set<RecordKey> changed;
     synchronized (writeLock) {
-      StateRecord before = get(key);
-      Content after = edit.apply(before);
-      if (after == null) {
-        return false;
+      List<StateRecord> edited = new ArrayList<>();
+      for (RecordKey key : keys) {
+        StateRecord before = get(key);
+        Content after = edit.apply(before);
+        if (after != null) {
+          long version = before == null ? 1 : before.version() + 1;
+          edited.add(new StateRecord(key, version, author, after.isTombstone(), after.body()));
+        }
       }
-      long version = before == null ? 1 : before.version() + 1;
-      StateRecord record = new StateRecord(key, version, author, after.isTombstone(), after.body());
-      RecordRules.check(record);
-      if (apply(List.of(record)).isEmpty()) {
-        return false;
-      }
-      noteNews(key);
+      changed = write(edited);
     }
-    notifyListeners(Set.of(key));
-    return true;
+    notifyListeners(changed);
+    return !changed.isEmpty();
   }
 
   /**
@@ -251,11 +272,9 @@ public final class ClusterState implements AutoCloseable {
    * @throws IllegalArgumentException when the record is not valid for its kind
    */
   public void propose(RecordKey key, long version, ByteString body) {
-    StateRecord record = new StateRecord(key, version, author, false, body);
-    RecordRules.check(record);
     Set<RecordKey> changed;
     synchronized (writeLock) {
-      changed = apply(List.of(record));
+      changed = write(List.of(new StateRecord(key, version, author, false, body)));
     }
     notifyListeners(changed);
   }
@@ -268,30 +287,35 @@ public final class ClusterState implements AutoCloseable {
             before == null || before.isTombstone() ? null : new Content(true, ByteString.EMPTY));
   }
 
+  /** Applies this node's own records, and returns those that changed. */
   @GuardedBy("writeLock")
-  private void noteNews(RecordKey key) {
-    long now = nanoTime.getAsLong();
-    news.remove(key);
-    news.put(key, now);
-    news.values().removeIf(written -> now - written > NEWS_NANOS);
+  private Set<RecordKey> write(List<StateRecord> own) {
+    own.forEach(RecordRules::check);
+    Set<RecordKey> changed = apply(own);
+    if (!changed.isEmpty()) {
+      save();
+      long now = nanoTime.getAsLong();
+      changed.forEach(key -> news.put(key, now));
+      news.values().removeIf(written -> now - written > NEWS_NANOS);
+    }
+    return changed;
   }
 
   /**
-   * Deletes records, such as tombstones, for good. Call it only when all members have exactly this
-   * cluster state. A node that was away adopts the result when it returns.
+   * Deletes records, such as tombstones, for good. Every other node adopts this cluster state, and
+   * keeps only its own writes of the last {@link #NEWS}. So call it only when this node has all
+   * older writes, and has had the deleted records for longer than that.
    *
-   * @param fingerprint the fingerprint of that state; nothing happens if the state has changed
-   *     since
    * @param isReleased selects the records to delete
    * @return how many records were deleted
    */
-  public int clear(String fingerprint, Predicate<StateRecord> isReleased, long nowEpochMillis) {
+  public int clear(Predicate<StateRecord> isReleased, long nowEpochMillis) {
     int before;
     TreeMap<RecordKey, StateRecord> left;
     synchronized (writeLock) {
       before = size();
       left = new TreeMap<>(contents.records);
-      if (!fingerprint.equals(fingerprint()) || !left.values().removeIf(isReleased)) {
+      if (!left.values().removeIf(isReleased)) {
         return 0;
       }
       long version = Math.max(nowEpochMillis, clearedEpochMillis() + 1);
@@ -311,7 +335,7 @@ public final class ClusterState implements AutoCloseable {
    * node keeps only its own recent writes and the records that the peer has too, and the latter
    * only until the peer sends its own.
    *
-   * @param theirs the stamps of all the peer's records
+   * @param theirs the stamp of the peer's clearing. If that is later, also those of all its records
    * @return the records that changed
    */
   public Set<RecordKey> merge(Map<RecordKey, RecordStamp> theirs, Collection<StateRecord> others) {
@@ -326,6 +350,7 @@ public final class ClusterState implements AutoCloseable {
         changed.addAll(follow(theirs, cleared));
       }
       changed.addAll(apply(others));
+      saveIfAffordable();
     }
     notifyListeners(changed);
     return changed;
@@ -362,11 +387,12 @@ public final class ClusterState implements AutoCloseable {
   /** Keeps the states that win; the caller holds writeLock and notifies the listeners. */
   @GuardedBy("writeLock")
   private Set<RecordKey> apply(Collection<StateRecord> states) {
-    TreeMap<RecordKey, StateRecord> records = new TreeMap<>(contents.records);
-    Set<RecordKey> changed = new TreeSet<>();
-    long bytes = bytes();
+    Contents was = contents;
+    Map<RecordKey, StateRecord> winners = new HashMap<>();
+    List<StateRecord> replaced = new ArrayList<>();
+    long bytes = was.bytes;
     for (StateRecord record : states) {
-      StateRecord before = records.get(record.key());
+      StateRecord before = winners.getOrDefault(record.key(), was.records.get(record.key()));
       if (before != null && !record.supersedes(before)) {
         continue;
       }
@@ -375,14 +401,20 @@ public final class ClusterState implements AutoCloseable {
         refuse(noRoom(record.key(), bytes));
       } else {
         bytes += growth;
-        records.put(record.key(), record);
-        changed.add(record.key());
+        if (winners.put(record.key(), record) == null && before != null) {
+          replaced.add(before);
+        }
       }
     }
-    if (!changed.isEmpty()) {
-      replace(records);
+    if (!winners.isEmpty()) {
+      TreeMap<RecordKey, StateRecord> records = new TreeMap<>(was.records);
+      records.putAll(winners);
+      int tombstones = was.tombstones - tombstonesIn(replaced) + tombstonesIn(winners.values());
+      contents =
+          new Contents(records, tombstones, bytes, was.hashes.with(replaced, winners.values()));
+      isUnsaved = true;
     }
-    return changed;
+    return winners.keySet();
   }
 
   private static int limitFor(RecordKey key) {
@@ -397,11 +429,32 @@ public final class ClusterState implements AutoCloseable {
   @GuardedBy("writeLock")
   private void replace(SortedMap<RecordKey, StateRecord> records) {
     contents = contentsOf(records);
+    save();
+  }
+
+  /** Writes what peers have sent and is not in the file yet, if the rate of writes allows. */
+  public void flush() {
+    synchronized (writeLock) {
+      saveIfAffordable();
+    }
+  }
+
+  @GuardedBy("writeLock")
+  private void saveIfAffordable() {
+    if (isUnsaved && saves.pauseNanos(0) == 0) {
+      saves.take(bytes());
+      save();
+    }
+  }
+
+  @GuardedBy("writeLock")
+  private void save() {
+    isUnsaved = false;
     if (isClosed) {
       return;
     }
     try {
-      file.save(records.values());
+      file.save(contents.records.values());
     } catch (IOException e) {
       failedSaves.increment();
       LOG.warn(
@@ -418,6 +471,9 @@ public final class ClusterState implements AutoCloseable {
   @Override
   public void close() {
     synchronized (writeLock) {
+      if (isUnsaved) {
+        save();
+      }
       isClosed = true;
     }
   }
@@ -435,37 +491,45 @@ public final class ClusterState implements AutoCloseable {
     }
   }
 
-  /** Returns every record's stamp. */
-  List<RecordStamp> digest() {
-    return contents.records.values().stream().map(StateRecord::stamp).toList();
+  StateHashes hashes() {
+    return contents.hashes;
   }
 
-  /** Returns the records that a peer with these stamps lacks, up to about {@code maxBytes}. */
-  List<StateRecord> lackedBy(Map<RecordKey, RecordStamp> theirs, int maxBytes) {
-    List<StateRecord> chosen = new ArrayList<>();
-    long bytes = 0;
-    for (StateRecord record : contents.records.values()) {
-      RecordStamp their = theirs.get(record.key());
-      if (their == null || record.compareWith(their) > 0) {
-        bytes += record.bytes();
-        if (bytes > maxBytes && !chosen.isEmpty()) {
-          break;
-        }
-        chosen.add(record);
-      }
-    }
-    return chosen;
+  /** Returns the stamps of the records in these buckets, and always that of {@link #CLEARED}. */
+  List<RecordStamp> digest(BitSet buckets) {
+    SortedMap<RecordKey, StateRecord> records = contents.records;
+    Stream<StateRecord> others = in(records, buckets).filter(one -> !one.key().equals(CLEARED));
+    return Stream.concat(Stream.ofNullable(records.get(CLEARED)), others)
+        .map(StateRecord::stamp)
+        .toList();
+  }
+
+  /** Returns the records in these buckets that a peer with these stamps lacks. */
+  List<StateRecord> lackedBy(Map<RecordKey, RecordStamp> theirs, BitSet buckets) {
+    return in(contents.records, buckets)
+        .filter(
+            record -> {
+              RecordStamp their = theirs.get(record.key());
+              return their == null || record.compareWith(their) > 0;
+            })
+        .toList();
+  }
+
+  private static Stream<StateRecord> in(Map<RecordKey, StateRecord> records, BitSet buckets) {
+    return buckets.isEmpty()
+        ? Stream.empty()
+        : records.values().stream().filter(one -> buckets.get(StateHashes.bucketOf(one.key())));
   }
 
   private static Contents contentsOf(SortedMap<RecordKey, StateRecord> records) {
-    MessageDigest sha256 = Digest.algorithm("SHA-256");
-    records.values().forEach(r -> sha256.update(r.stamp().toByteArray()));
-    String fingerprint = HexFormat.of().formatHex(sha256.digest(), 0, 16);
-    int tombstones = (int) records.values().stream().filter(StateRecord::isTombstone).count();
     return new Contents(
         records,
-        tombstones,
+        tombstonesIn(records.values()),
         records.values().stream().mapToLong(StateRecord::bytes).sum(),
-        fingerprint);
+        StateHashes.EMPTY.with(List.of(), records.values()));
+  }
+
+  private static int tombstonesIn(Collection<StateRecord> records) {
+    return (int) records.stream().filter(StateRecord::isTombstone).count();
   }
 }

@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -21,9 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the cluster states of all members equal: asks every peer after each change and at every
- * interval whether its cluster state differs, and then exchanges what each lacks. An exchange also
- * proves that the other lives.
+ * Keeps the cluster states of all members equal by gossip: push-pull anti-entropy (Demers et al.,
+ * 1987). After each change and at every interval it asks the peers that {@link GossipRounds} names
+ * whether their cluster states differ, and then exchanges what each lacks. An exchange also proves
+ * that the other lives.
  *
  * <p>One thread starts the rounds. Each peer has its own virtual thread and one talk at a time, so
  * a hanging peer delays nobody else.
@@ -34,8 +37,8 @@ public final class StateExchanger implements AutoCloseable {
   private static final int MAX_ROUNDS = 16;
   private static final Duration FIRST_TALKS = Duration.ofSeconds(3);
 
-  /** The pause between rounds when nothing changes. */
-  private static final Duration INTERVAL = Duration.ofSeconds(2);
+  /** A neighbour is in touch for this long after a talk. */
+  private static final Duration IN_TOUCH = GossipRounds.INTERVAL.multipliedBy(3);
 
   /** Changes come in bursts, and one round serves a whole burst. */
   private static final Duration ROUNDS_APART = Duration.ofMillis(20);
@@ -49,21 +52,19 @@ public final class StateExchanger implements AutoCloseable {
   private final ClusterState clusterState;
   private final StateMessages messages;
   private final String nodeId;
-  private final Supplier<Collection<ControlAddress>> peers;
+  private final GossipRounds schedule;
   private final Courier courier;
   private final Duration deadline;
   private final LongSupplier nanoTime;
-  private final Semaphore talks = new Semaphore(MAX_TALKS);
+
   private final Map<ControlAddress, AtomicInteger> wantedTalks = new ConcurrentHashMap<>();
   private final Map<String, Long> heardNanos = new ConcurrentHashMap<>();
-  private final Map<String, String> equalState = new ConcurrentHashMap<>();
+  private final Map<ControlAddress, Long> talkedNanos = new ConcurrentHashMap<>();
   private final Map<String, Long> ringsDifferSinceNanos = new ConcurrentHashMap<>();
   private final Supplier<String> ringFingerprint;
   private final LongAdder exchanges = new LongAdder();
   private final LongAdder failures = new LongAdder();
-  private final PeriodicTask rounds =
-      PeriodicTask.onPlatformThread("cluster-state-exchange", INTERVAL, this::startRound)
-          .gatheringWakeUps(ROUNDS_APART);
+  private final PeriodicTask rounds;
 
   /** Each peer's last error, or an empty text once it has answered. */
   private final Map<ControlAddress, String> firstContact = new ConcurrentHashMap<>();
@@ -74,9 +75,19 @@ public final class StateExchanger implements AutoCloseable {
   private volatile boolean isClosed;
 
   /**
+   * The control addresses that this node may talk to.
+   *
+   * @param alive the other members that are alive
+   * @param away the other members that are not
+   * @param seeds further addresses, among which may be those of members and of this node
+   */
+  public record Peers(
+      List<ControlAddress> alive, List<ControlAddress> away, List<ControlAddress> seeds) {}
+
+  /**
    * @param ringFingerprint identifies the ring that this node uses now; a lasting difference with a
    *     peer whose cluster state is equal is logged
-   * @param peers whom to talk to; asked at every round. This node itself may be among them
+   * @param peers is asked at every round
    * @param deadline the timeout of each call
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
@@ -84,7 +95,7 @@ public final class StateExchanger implements AutoCloseable {
       ClusterState clusterState,
       String cluster,
       Supplier<String> ringFingerprint,
-      Supplier<Collection<ControlAddress>> peers,
+      Supplier<Peers> peers,
       Courier courier,
       Duration deadline,
       LongSupplier nanoTime) {
@@ -93,14 +104,21 @@ public final class StateExchanger implements AutoCloseable {
     this.messages = new StateMessages(clusterState, cluster, ringFingerprint);
     this.ringFingerprint = ringFingerprint;
     this.nodeId = clusterState.nodeId();
-    this.peers = peers;
+    this.schedule = new GossipRounds(nodeId, peers, nanoTime.getAsLong());
     this.courier = courier;
     this.deadline = deadline;
+    this.rounds =
+        new PeriodicTask(
+                Thread.ofPlatform().daemon().name("cluster-state-exchange").factory(),
+                () -> schedule.pause(nanoTime.getAsLong()),
+                () -> startRound(Thread.ofVirtual().name("cluster-state-talk")::start))
+            .gatheringWakeUps(ROUNDS_APART);
+    clusterState.onChange(changed -> poke());
   }
 
   /** Begins to talk to peers. */
   public void start() {
-    clusterState.onChange(changed -> poke());
+    schedule.want();
     firstTalksEndNanos = System.nanoTime() + FIRST_TALKS.toNanos();
     rounds.startNow();
   }
@@ -119,10 +137,14 @@ public final class StateExchanger implements AutoCloseable {
     return isEarly;
   }
 
-  /** Returns a new map of the given peers that never answered, each with its last error. */
+  /**
+   * Returns a new map of the given peers that never answered, each with its last error. A node of a
+   * large cluster has not called most peers, and leaves those out.
+   */
   public Map<ControlAddress, String> neverAnswered(Collection<ControlAddress> asked) {
     Map<ControlAddress, String> errors = new LinkedHashMap<>();
-    asked.forEach(peer -> errors.put(peer, firstContact.getOrDefault(peer, "no answer yet")));
+    String uncalled = schedule.isLarge() ? "" : "no answer yet";
+    asked.forEach(peer -> errors.put(peer, firstContact.getOrDefault(peer, uncalled)));
     errors.values().removeIf(String::isEmpty);
     return errors;
   }
@@ -132,7 +154,8 @@ public final class StateExchanger implements AutoCloseable {
    * own.
    */
   public void exchangeNow() {
-    peers.get().forEach(this::talkOnce);
+    schedule.want();
+    startRound(Runnable::run);
   }
 
   /** Talks with these peers at the same time, and returns when each talk has ended or failed. */
@@ -143,8 +166,9 @@ public final class StateExchanger implements AutoCloseable {
     }
   }
 
-  /** Starts a round now, because peers or records changed. */
+  /** Starts a round now, or within half a second in a large cluster. Never blocks. */
   public void poke() {
+    schedule.want();
     rounds.wake();
   }
 
@@ -157,11 +181,18 @@ public final class StateExchanger implements AutoCloseable {
   }
 
   /**
-   * Whether a member's cluster state was equal to this one, which had that fingerprint, when last
-   * seen.
+   * Whether this node has just talked with most of the living members that it calls in every round.
+   * Then it has what they had.
    */
-  public boolean wasEqual(String memberId, String fingerprint) {
-    return fingerprint.equals(equalState.get(memberId));
+  public boolean isInTouch() {
+    long now = nanoTime.getAsLong();
+    List<ControlAddress> neighbours = schedule.livingNeighbours();
+    long reached =
+        neighbours.stream()
+            .map(talkedNanos::get)
+            .filter(talked -> talked != null && now - talked < IN_TOUCH.toNanos())
+            .count();
+    return neighbours.isEmpty() || 2 * reached > neighbours.size();
   }
 
   /** The number of talks that succeeded. */
@@ -185,20 +216,22 @@ public final class StateExchanger implements AutoCloseable {
     return answer;
   }
 
-  private void startRound() {
-    Collection<ControlAddress> all = peers.get();
-    all.forEach(this::want);
+  /** Starts the talks of a round on these threads, if a round is due. */
+  void startRound(Executor threads) {
+    List<ControlAddress> called = schedule.begin(nanoTime.getAsLong());
+    if (called.isEmpty()) {
+      return;
+    }
+    Set<ControlAddress> all = schedule.all();
     wantedTalks.keySet().retainAll(all);
     firstContact.keySet().retainAll(all);
-  }
-
-  /** Starts a talk, or has the running one followed by another. */
-  private void want(ControlAddress peer) {
-    AtomicInteger wanted = wantedTalks.computeIfAbsent(peer, p -> new AtomicInteger());
-    if (wanted.getAndIncrement() == 0) {
-      Thread.ofVirtual()
-          .name("cluster-state-talk-" + peer)
-          .start(() -> talkWhileWanted(peer, wanted));
+    talkedNanos.keySet().retainAll(all);
+    for (ControlAddress peer : called) {
+      // A talk that is running is followed by another.
+      AtomicInteger wanted = wantedTalks.computeIfAbsent(peer, p -> new AtomicInteger());
+      if (wanted.getAndIncrement() == 0) {
+        threads.execute(() -> talkWhileWanted(peer, wanted));
+      }
     }
   }
 
@@ -206,12 +239,7 @@ public final class StateExchanger implements AutoCloseable {
     int served;
     do {
       served = wanted.get();
-      talks.acquireUninterruptibly();
-      try {
-        talkOnce(peer);
-      } finally {
-        talks.release();
-      }
+      talkOnce(peer);
     } while (!isClosed && !wanted.compareAndSet(served, 0));
   }
 
@@ -220,6 +248,7 @@ public final class StateExchanger implements AutoCloseable {
       talk(peer);
       exchanges.increment();
       firstContact.put(peer, "");
+      talkedNanos.put(peer, nanoTime.getAsLong());
     } catch (IOException e) {
       failed(peer, e);
       LOG.debug("cluster state exchange with {} failed: {}", peer, e.getMessage());
@@ -234,18 +263,16 @@ public final class StateExchanger implements AutoCloseable {
     firstContact.merge(peer, String.valueOf(e.getMessage()), (was, is) -> was.isEmpty() ? was : is);
   }
 
-  /** Repeats until both states are equal, because one message carries a limited size of records. */
+  /** Takes one call if the states are equal, and two if the difference fits into one message. */
   private void talk(ControlAddress peer) throws IOException {
     String before = "";
     for (int round = 0; round < MAX_ROUNDS; round++) {
-      StateExchange theirs = ask(peer, messages.question());
+      StateExchange question = messages.question();
+      StateExchange theirs = ask(peer, question);
       if (theirs.getFromMember().equals(nodeId)) {
         return;
       }
-      if (theirs.getStateFingerprint().equals(clusterState.fingerprint())) {
-        if (heardNanos.containsKey(theirs.getFromMember())) { // This bounds the map.
-          equalState.put(theirs.getFromMember(), theirs.getStateFingerprint());
-        }
+      if (theirs.getStateFingerprint().equals(question.getStateFingerprint())) {
         compareRings(theirs);
         return;
       }
@@ -254,7 +281,10 @@ public final class StateExchanger implements AutoCloseable {
         return; // One side refuses what the other has.
       }
       before = both;
-      ask(peer, messages.offer(theirs));
+      StateExchange offer = messages.offer(theirs);
+      if (!ask(peer, offer).getHasMore() && !offer.getHasMore()) {
+        return;
+      }
     }
   }
 
@@ -296,7 +326,7 @@ public final class StateExchanger implements AutoCloseable {
     if (since != null && now - since > RINGS_SETTLE_NANOS) {
       ringsDifferSinceNanos.put(member, now + NOT_AGAIN_NANOS);
       LOG.warn(
-          "node {} has an equal cluster state but another ring: its cluster.slotBits, epsilonPpm or"
+          "node {} has an equal cluster state but another ring: its cluster.epsilonPpm or"
               + " seed differ from this node's; both go on serving",
           member);
     }

@@ -1,9 +1,11 @@
 package io.blockring.node.cluster.state;
 
+import com.google.protobuf.ByteString;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
 import io.blockring.wire.v1.StateExchange;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,32 +14,43 @@ import java.util.function.Supplier;
 /**
  * Builds and reads the messages of an exchange of the cluster state, for both of its sides. It does
  * not use the network.
+ *
+ * <p>The caller asks with its {@link StateHashes}, and the answer has the stamps of the buckets
+ * that differ. The caller then offers what the other lacks there, and gets what it lacks itself.
  */
 record StateMessages(ClusterState clusterState, String cluster, Supplier<String> ringFingerprint) {
   /** One message carries this many bytes of records. A large difference takes several exchanges. */
   private static final int MAX_RECORD_BYTES = 2 << 20;
 
-  /** Asks whether the cluster states differ. */
+  /** Asks whether the cluster states differ, and where. */
   StateExchange question() {
-    return message().setStateFingerprint(clusterState.fingerprint()).build();
+    StateHashes hashes = clusterState.hashes();
+    return message(new BitSet())
+        .setStateFingerprint(hashes.fingerprint())
+        .addAllBucketHashes(hashes.forMessage(clusterState.size()))
+        .build();
   }
 
-  /** Gives a peer what it lacks and our digest, after the peer has sent its digest. */
+  /** Gives a peer what it lacks and our digest, for the buckets whose digest it has sent. */
   StateExchange offer(StateExchange theirs) {
-    return full(theirs).build();
+    return withRecords(theirs).build();
   }
 
   /** Answers a question or an offer. */
   StateExchange answer(StateExchange request) {
     accept(request);
+    StateHashes hashes = clusterState.hashes();
+    StateExchange.Builder answer;
     if (request.getStateFingerprint().isEmpty()) {
-      return full(request).setStateFingerprint(clusterState.fingerprint()).build();
+      answer = withRecords(request);
+    } else if (request.getStateFingerprint().equals(hashes.fingerprint())) {
+      answer = message(new BitSet());
+    } else if (hasOtherClearing(digest(request))) {
+      answer = message(StateHashes.allBuckets());
+    } else {
+      answer = message(hashes.differingFrom(request.getBucketHashesList()));
     }
-    StateExchange.Builder answer = message().setStateFingerprint(clusterState.fingerprint());
-    if (!request.getStateFingerprint().equals(answer.getStateFingerprint())) {
-      answer.addAllDigest(clusterState.digest());
-    }
-    return answer.build();
+    return answer.setStateFingerprint(hashes.fingerprint()).build();
   }
 
   /**
@@ -59,7 +72,11 @@ record StateMessages(ClusterState clusterState, String cluster, Supplier<String>
         clusterState.refuse(String.valueOf(e.getMessage()));
       }
     }
-    clusterState.merge(digest(message), records);
+    // Only a whole digest tells what a later clearing has deleted.
+    Map<RecordKey, RecordStamp> theirs = digest(message);
+    if (!hasOtherClearing(theirs) || buckets(message).equals(StateHashes.allBuckets())) {
+      clusterState.merge(theirs, records);
+    }
   }
 
   private static Map<RecordKey, RecordStamp> digest(StateExchange message) {
@@ -72,16 +89,36 @@ record StateMessages(ClusterState clusterState, String cluster, Supplier<String>
     return digest;
   }
 
-  private StateExchange.Builder full(StateExchange theirs) {
-    StateExchange.Builder message = message().addAllDigest(clusterState.digest());
-    clusterState
-        .lackedBy(digest(theirs), MAX_RECORD_BYTES)
-        .forEach(r -> message.addRecords(r.toWire()));
+  private static BitSet buckets(StateExchange message) {
+    return BitSet.valueOf(message.getDigestBuckets().asReadOnlyByteBuffer());
+  }
+
+  private boolean hasOtherClearing(Map<RecordKey, RecordStamp> theirs) {
+    RecordStamp cleared =
+        theirs.getOrDefault(ClusterState.CLEARED, RecordStamp.getDefaultInstance());
+    return cleared.getVersion() != clusterState.clearedEpochMillis();
+  }
+
+  private StateExchange.Builder withRecords(StateExchange request) {
+    Map<RecordKey, RecordStamp> theirs = digest(request);
+    boolean isApart = hasOtherClearing(theirs);
+    StateExchange.Builder message =
+        message(isApart ? StateHashes.allBuckets() : buckets(request)).setHasMore(isApart);
+    long bytes = 0;
+    for (StateRecord record : clusterState.lackedBy(theirs, buckets(request))) {
+      bytes += record.bytes();
+      if (bytes > MAX_RECORD_BYTES) {
+        return message.setHasMore(true);
+      }
+      message.addRecords(record.toWire());
+    }
     return message;
   }
 
-  private StateExchange.Builder message() {
+  private StateExchange.Builder message(BitSet buckets) {
     return StateExchange.newBuilder()
+        .addAllDigest(clusterState.digest(buckets))
+        .setDigestBuckets(ByteString.copyFrom(buckets.toByteArray()))
         .setCluster(cluster)
         .setFromMember(clusterState.nodeId())
         .setRingFingerprint(ringFingerprint.get());

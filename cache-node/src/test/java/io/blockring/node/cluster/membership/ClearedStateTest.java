@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ClearedStateTest {
   private static final Duration CONVERGED = Duration.ofSeconds(5);
+  private static final Duration CLEARED = Tombstones.MARKED_FOR.plus(CONVERGED.multipliedBy(2));
 
   @TempDir Path directory;
   private final long seed = Long.getLong("blockring.seed", 1);
@@ -50,8 +51,12 @@ class ClearedStateTest {
   }
 
   private void removeMany() {
+    removeMany(Tombstones.MANY);
+  }
+
+  private void removeMany(int count) {
     List<StateRecord> many = new ArrayList<>();
-    for (int i = 0; i < Cluster.MAX_TOMBSTONES; i++) {
+    for (int i = 0; i < count; i++) {
       RecordKey key = new RecordKey("member", "gone-" + i);
       many.add(new StateRecord(key, 2, "a~1", true, ByteString.EMPTY));
     }
@@ -78,7 +83,7 @@ class ClearedStateTest {
     remove("removed");
     remove("anew");
     removeMany();
-    cluster.pass(CONVERGED.multipliedBy(2));
+    cluster.pass(CLEARED);
     assertThat(cluster.running())
         .as("seed %d", seed)
         .allSatisfy(node -> assertThat(node.clusterState.size()).isLessThan(20));
@@ -100,12 +105,41 @@ class ClearedStateTest {
     lost.kill();
     cluster.pass(CONVERGED.multipliedBy(2));
     removeMany();
-    cluster.pass(CONVERGED.multipliedBy(2));
-    assertThat(cluster.any().clusterState.tombstones()).isEqualTo(Cluster.MAX_TOMBSTONES);
+    cluster.pass(CLEARED);
+    assertThat(cluster.any().clusterState.tombstones()).isEqualTo(Tombstones.MANY);
 
     lost.restart();
-    cluster.pass(CONVERGED);
+    cluster.pass(CLEARED);
     assertThat(cluster.any().clusterState.tombstones()).isZero();
+  }
+
+  @Test
+  void twice_as_many_go_although_a_member_is_away_and_its_last_write_does_not_return() {
+    lost.clusterState.put(new RecordKey("note", "removed"), ByteString.EMPTY);
+    cluster.pass(CONVERGED);
+    lost.kill();
+    remove("removed");
+cluster.pass(CONVERGED);
+removeMany(2 * Tombstones.MANY);
+    cluster.pass(CLEARED.plus(CONVERGED));
+    assertThat(cluster.any().clusterState.tombstones()).isZero();
+
+    lost.wake();
+    cluster.pass(CONVERGED);
+    assertThat(cluster.running())
+        .hasSize(6)
+        .allSatisfy(node -> assertThat(volumes(node)).isEmpty());
+  }
+
+  @Test
+  void a_minority_deletes_none() {
+    removeMany(2 * Tombstones.MANY);
+    cluster.pass(CONVERGED);
+    cluster.split(3);
+    cluster.pass(CLEARED.plus(CONVERGED));
+
+    assertThat(cluster.running())
+        .allSatisfy(node -> assertThat(node.clusterState.clearedEpochMillis()).isZero());
   }
 
   @Test

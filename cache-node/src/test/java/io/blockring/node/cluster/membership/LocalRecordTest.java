@@ -6,6 +6,7 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.wire.v1.MemberRecord;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,7 @@ class LocalRecordTest {
 
   @Test
   void a_member_that_is_taken_for_gone_out_versions_its_removal() {
-    records.edit("a", member -> member.setWeight(40).setWeightIsPinned(true));
+    records.edit(List.of("a"), member -> member.setWeight(40).setWeightIsPinned(true));
     long version = standing().version();
     records.remove("a", MemberRecords.GONE);
     own.assertIt(0);
@@ -47,7 +48,7 @@ class LocalRecordTest {
   void one_that_learns_of_its_removal_after_its_start_is_a_new_member_at_once() {
     MemberRecord fresh = record();
     records.edit(
-        "a",
+        List.of("a"),
         member -> member.setDraining(true).setIsolated(true).setWeight(0).setWeightIsPinned(true));
     records.remove("a", MemberRecords.OPERATOR);
     own.assertIt(0);
@@ -58,7 +59,7 @@ class LocalRecordTest {
   @Test
   void what_operators_decided_survives_a_restart_and_that_it_was_given_up_does_not() {
     records.edit(
-        "a",
+        List.of("a"),
         member ->
             member
                 .setDraining(true)

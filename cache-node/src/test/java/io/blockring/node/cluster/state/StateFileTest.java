@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,23 @@ class StateFileTest {
     clusterState.put(KEY, ByteString.copyFromUtf8("one"));
     assertThat(clusterState.size()).isEqualTo(1);
     assertThat(clusterState.failedSaves()).isEqualTo(1);
+  }
+
+  @Test
+  void many_changes_from_peers_take_few_writes_and_none_is_lost() {
+    AtomicLong nanos = new AtomicLong();
+    Path missing = directory.resolve("later/cluster-state"); // So every write is counted.
+    ClusterState clusterState = ClusterState.open(missing, "a", nanos::get);
+    for (int i = 0; i < 1_000; i++) {
+      RecordKey key = new RecordKey("note", "n" + i);
+      clusterState.merge(Map.of(), List.of(new StateRecord(key, 1, "b", false, ByteString.EMPTY)));
+    }
+    assertThat(clusterState.failedSaves()).isBetween(1L, 200L);
+
+    assertThat(missing.getParent().toFile().mkdir()).isTrue();
+    nanos.addAndGet(1_000_000_000);
+    clusterState.flush();
+    assertThat(ClusterState.open(missing, "a").size()).isEqualTo(1_000);
   }
 
   @Test

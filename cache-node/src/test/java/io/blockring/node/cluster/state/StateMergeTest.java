@@ -105,10 +105,28 @@ class StateMergeTest {
   }
 
   @Test
+  void one_change_among_many_records_takes_a_few_stamps() {
+    List<StateRecord> many = new ArrayList<>();
+    for (int i = 0; i < 2_000; i++) {
+      many.add(new StateRecord(new RecordKey("note", "n" + i), 1, "a", false, ByteString.EMPTY));
+    }
+    ClusterState one = emptyState();
+    ClusterState other = emptyState();
+    one.merge(Map.of(), many);
+    other.merge(Map.of(), many);
+    one.put(new RecordKey("note", "n7"), ByteString.copyFromUtf8("x"));
+
+    StateExchange offer = answers(one).offer(answers(other).answer(answers(one).question()));
+
+    assertThat(offer.getRecordsCount()).isOne();
+    assertThat(offer.getDigestCount()).isBetween(1, 40);
+  }
+
+  @Test
   void a_malformed_record_is_counted_and_the_rest_is_taken() {
     ClusterState one = emptyState();
     one.put(new RecordKey("note", "a"), ByteString.copyFromUtf8("x"));
-    StateExchange offer = answers(one).offer(StateExchange.getDefaultInstance());
+    StateExchange offer = answers(one).offer(answers(emptyState()).answer(answers(one).question()));
     StateExchange broken =
         offer.toBuilder()
             .addRecords(
