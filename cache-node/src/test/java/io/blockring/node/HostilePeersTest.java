@@ -85,7 +85,7 @@ class HostilePeersTest {
                       .setAfter("b")
                       .build()
                       .toByteString()));
-      assertThat(send(node, bad)).containsExactly("gpu-01");
+      assertThat(send(node, bad)).containsExactly("gpu-01", "slot-bits");
 
       ByteString large = ByteString.copyFrom(new byte[StateRecord.MAX_BODY]);
       for (int first = 0; first < 2_000; first += 200) { // 131 MB
@@ -100,12 +100,13 @@ class HostilePeersTest {
           IntStream.range(0, 1_000)
               .mapToObj(i -> record("note", "s" + i, 1, ByteString.EMPTY))
               .toList());
-      assertThat(Files.size(folder.resolve("state/cluster-state")))
-          .isBetween(ClusterState.MAX_BYTES / 2L, (long) ClusterState.MAX_BYTES);
+
       assertThat(send(node, List.of(record("member", "newcomer", 1, MEMBER.toByteString()))))
           .contains("newcomer");
       assertThat(node.admin("status")).contains("gpu-01");
     }
+    assertThat(Files.size(folder.resolve("state/cluster-state")))
+        .isBetween(ClusterState.MAX_BYTES / 2L, (long) ClusterState.MAX_BYTES);
     try (TestedNode node = new TestedNode(folder)) {
       assertThat(node.admin("nodes")).contains("gpu-01", "newcomer");
     }
