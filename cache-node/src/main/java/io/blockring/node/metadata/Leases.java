@@ -128,11 +128,11 @@ public final class Leases {
 
   private synchronized List<Lease> startRevoking(Collection<Folder> folders) {
     long now = clock.uptimeMicros();
-    List<Lease> held =
-        folders.stream()
-            .flatMap(folder -> byFolder.getOrDefault(folder, Map.of()).values().stream())
-            .filter(lease -> now < lease.until)
-            .toList();
+    List<Lease> held = new ArrayList<>();
+    for (Folder folder : folders) {
+      held.addAll(byFolder.getOrDefault(folder, Map.of()).values());
+    }
+    held.removeIf(lease -> now >= lease.until);
     for (Lease lease : held) {
       if (!lease.isRevoked) {
         lease.isRevoked = true;
