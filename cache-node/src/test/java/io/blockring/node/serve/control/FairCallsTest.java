@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A reader with a good token tries to take the control port from members and other readers. */
 @Timeout(120)
+@SuppressWarnings("NullAway.Init") // Each test calls start.
 class FairCallsTest {
   private static final String HOST = "127.0.0.1";
   private static final Duration DEADLINE = Duration.ofSeconds(60);
