@@ -1,8 +1,8 @@
 package io.blockring.chaos;
 
 import io.blockring.demo.SampleFile;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A bucket's first content and all its changes, drawn in advance from a seed. A few keys change
  * often. Many others never change, and push those out of the tables. Immutable.
  */
-final class BucketScript {
+final class BucketScript implements Observer.Script {
   private static final List<String> FOLDERS_THAT_GO = List.of("a/", "a/b/", "a/b/c/", "d/", "e/");
 
   /** {@code d-x} lies between {@code d} and {@code d/}. {@code large/} has several pages. */
@@ -45,7 +45,7 @@ final class BucketScript {
   private static final int LARGE_BYTES = 140_000;
 
   /** A version's first 16 bytes are its ETag. */
-  private static final int MIN_BYTES = 16;
+  static final int MIN_BYTES = 16;
 
   /**
    * One change.
@@ -99,29 +99,14 @@ final class BucketScript {
     };
   }
 
-  /** Returns, in order, every name that a listing of this folder can ever show. */
-  List<String> names(String folder, boolean isRecursive) {
-    return keys.subSet(folder, folder + Character.MAX_VALUE).stream()
-        .map(
-            key -> {
-              int slash = isRecursive ? -1 : key.indexOf('/', folder.length());
-              return slash < 0 ? key : key.substring(0, slash + 1);
-            })
-        .distinct()
-        .toList();
+  @Override
+  public NavigableSet<String> keys() {
+    return Collections.unmodifiableNavigableSet(keys);
   }
 
-  /**
-   * Returns the version of a key that has exactly these bytes.
-   *
-   * @throws IllegalStateException when there is none
-   */
-  SampleFile versionWith(String key, byte[] bytes) {
-    return versions.getOrDefault(key, List.of()).stream()
-        .filter(file -> file.size() == bytes.length)
-        .filter(file -> file.firstDifference(0, ByteBuffer.wrap(bytes)) < 0)
-        .findFirst()
-        .orElseThrow(() -> new IllegalStateException(bytes.length + " bytes are of no version"));
+  @Override
+  public List<SampleFile> versions(String key) {
+    return Collections.unmodifiableList(versions.getOrDefault(key, List.of()));
   }
 
   static <T> T any(List<T> values, RandomGenerator choices) {

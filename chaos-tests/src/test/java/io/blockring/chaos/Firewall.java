@@ -10,8 +10,8 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,17 +20,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Forwards the connections of a proxied cluster, and can let no byte pass between two nodes.
- * Toxiproxy cannot: all connections come from one address. This class asks {@code /proc} which
- * process made a connection, so it needs Linux, but no privilege.
+ * Forwards the connections of a proxied cluster, and can let no byte pass from one process to
+ * another. Toxiproxy cannot: all connections come from one address. This class asks {@code /proc}
+ * which process made a connection, so it needs Linux, but no privilege.
  */
 final class Firewall implements AutoCloseable {
   private final List<LoopbackServer> servers = new ArrayList<>();
   private final LongAdder blocked = new LongAdder();
-  private volatile Rule rule = new Rule(Map.of(), new CountDownLatch(0));
+  private volatile Rule rule = new Rule(Set.of(), new CountDownLatch(1));
 
-  /** For each node, the process that cannot reach it until the rule is lifted. */
-  private record Rule(Map<LocalNode, Long> pids, CountDownLatch lifted) {}
+  /** One direction of the connections that a process has made to a node. */
+  private record Way(long callerPid, LocalNode callee, boolean isToCallee) {}
+
+  /** These ways are closed until the latch opens. */
+  private record Rule(Set<Way> closed, CountDownLatch lifted) {}
 
   void forwardTo(List<LocalNode> nodes) throws IOException {
     for (LocalNode node : nodes) {
@@ -42,14 +45,32 @@ final class Firewall implements AutoCloseable {
     }
   }
 
+  /** No byte passes between these two. This and the other cuts add up until {@link #lift}. */
   void separate(LocalNode one, LocalNode other) {
-    rule = new Rule(Map.of(one, other.pid(), other, one.pid()), new CountDownLatch(1));
+    cutCalls(one.pid(), other);
+    cutCalls(other.pid(), one);
+  }
+
+  /** No byte passes on the connections that this process makes to the node. */
+  void cutCalls(long callerPid, LocalNode callee) {
+    close(new Way(callerPid, callee, true), new Way(callerPid, callee, false));
+  }
+
+  /** No byte of the sender reaches the receiver, whoever has made the connection. */
+  void cutBytes(LocalNode sender, LocalNode receiver) {
+    close(new Way(sender.pid(), receiver, true), new Way(receiver.pid(), sender, false));
+  }
+
+  private void close(Way... ways) {
+    Set<Way> closed = new HashSet<>(rule.closed);
+    closed.addAll(List.of(ways));
+    rule = new Rule(closed, rule.lifted);
   }
 
   /** Bytes that were held back arrive now, as TCP would send them again. */
   void lift() {
     Rule before = rule;
-    rule = new Rule(Map.of(), before.lifted);
+    rule = new Rule(Set.of(), new CountDownLatch(1));
     before.lifted.countDown();
   }
 
@@ -61,24 +82,35 @@ final class Firewall implements AutoCloseable {
   private void forward(Socket caller, LocalNode node) throws IOException {
     try (Socket callee = new Socket(node.host().bound(), caller.getLocalPort())) {
       callee.setTcpNoDelay(true);
-      Thread.ofVirtual().start(() -> copy(caller, callee, caller, node));
-      copy(callee, caller, caller, node);
+      Thread.ofVirtual().start(() -> copy(caller, callee, node, true));
+      copy(callee, caller, node, false);
     }
   }
 
-  private void copy(Socket from, Socket to, Socket caller, LocalNode node) {
+  private void copy(Socket from, Socket to, LocalNode node, boolean isToCallee) {
+    Socket caller = isToCallee ? from : to;
     byte[] step = new byte[64 << 10];
-    Rule checked = null;
+    Set<Long> strangers = new HashSet<>();
     try (to) {
       InputStream in = from.getInputStream();
-      for (int count = in.read(step); count >= 0; count = in.read(step)) {
+      while (true) {
+        int count = in.read(step);
         Rule now = rule;
-        Long pid = now.pids.get(node);
-        if (pid != null && !now.equals(checked) && isMadeBy(caller, pid)) {
-          blocked.increment();
-          now.lifted.await();
+        for (Way way : now.closed) {
+          if (way.callee.equals(node)
+              && way.isToCallee == isToCallee
+              && !strangers.contains(way.callerPid)) {
+            if (isMadeBy(caller, way.callerPid)) {
+              blocked.increment();
+              now.lifted.await();
+              break;
+            }
+            strangers.add(way.callerPid);
+          }
         }
-        checked = now;
+        if (count < 0) {
+          return;
+        }
         to.getOutputStream().write(step, 0, count);
       }
     } catch (IOException | InterruptedException e) {

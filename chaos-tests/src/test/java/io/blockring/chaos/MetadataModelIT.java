@@ -2,6 +2,7 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.chaos.BucketHistory.Answer;
 import io.blockring.chaos.BucketHistory.Sight;
 import io.blockring.chaos.BucketHistory.Verdict;
 import io.blockring.chaos.BucketScript.Change;
@@ -25,7 +26,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -68,6 +71,8 @@ class MetadataModelIT {
   private final BucketScript script = new BucketScript(seed.choices(0), CHANGES);
   private final BucketHistory history = new BucketHistory(script.first(), System::nanoTime);
   private final int names = script.first().size();
+  private final Observer.View view = new Observer.View(Stage.VOLUME, "", script);
+  private final Map<Observer, List<Observer.Observed>> observed = new ConcurrentHashMap<>();
 
   @Test
   void every_port_shows_a_fresh_state_and_never_goes_back(@TempDir Path home) throws Exception {
@@ -88,10 +93,10 @@ class MetadataModelIT {
           CacheClient client = connect(cluster);
           MountedDirectory mount = mount(home, cluster.node(1))) {
         List<Observer> observers = new ArrayList<>();
-        cluster.nodes().forEach(node -> observers.add(Observer.at(node, http, script)));
-        observers.add(Observer.at(client, script));
+        cluster.nodes().forEach(node -> observers.add(Observer.at(node, http, view)));
+        observers.add(Observer.at(client, view));
         if (mount != null) {
-          observers.add(Observer.at(mount, script));
+          observers.add(Observer.at(mount, view));
         }
         play(observers, bucket, cluster, http);
         judge(observers);
@@ -127,8 +132,7 @@ class MetadataModelIT {
       return null;
     }
     Path directory = Files.createDirectory(home.resolve("mount"));
-    return MountedDirectory.mount(
-        List.of(SmallTables.flags(names)), "/" + Stage.VOLUME, directory, node);
+    return MountedDirectory.mount(List.of(SmallTables.flags(names)), "/", directory, node);
   }
 
   private void play(
@@ -163,7 +167,9 @@ class MetadataModelIT {
   private Runnable requests(Observer observer, int round, RandomGenerator choices) {
     return () -> {
       for (int i = 0; i < REQUESTS_PER_ROUND; i++) {
-        observer.ask(script.keyToAsk(choices, round), choices);
+        observed
+            .computeIfAbsent(observer, _ -> new ArrayList<>())
+            .add(observer.ask(script.keyToAsk(choices, round), choices));
       }
     };
   }
@@ -201,10 +207,16 @@ class MetadataModelIT {
   private void judge(List<Observer> observers) {
     SoftAssertions softly = new SoftAssertions();
     for (Observer observer : observers) {
-      Verdict verdict =
-          history.judge(observer.answers(), FRESHNESS.plus(ROUNDING), observer.isBehindKernel());
-      int requests = observer.answers().size();
-      long failed = observer.answers().stream().filter(each -> each.sights().isEmpty()).count();
+      List<Observer.Observed> all = observed.getOrDefault(observer, List.of());
+      List<Answer> answers = all.stream().map(Observer.Observed::answer).toList();
+      List<String> errors =
+          all.stream()
+              .filter(each -> each.error() != null)
+              .map(each -> each.answer().request() + " failed: " + each.error())
+              .toList();
+      Verdict verdict = history.judge(answers, FRESHNESS.plus(ROUNDING), observer.isBehindKernel());
+      int requests = answers.size();
+      long failed = answers.stream().filter(each -> each.sights().isEmpty()).count();
       String summary =
           "%s (seed %d): %d requests, %d said nothing, %d errors, %d changes seen, %d broken promises"
               .formatted(
@@ -212,12 +224,12 @@ class MetadataModelIT {
                   seed.value(),
                   requests,
                   failed,
-                  observer.errors().size(),
+                  errors.size(),
                   verdict.changesSeen(),
                   verdict.problems().size());
       System.out.println("MetadataModelIT: " + summary);
       softly.assertThat(firstOf(verdict.problems())).as(summary).isEmpty();
-      softly.assertThat(firstOf(observer.errors())).as(summary).isEmpty();
+      softly.assertThat(firstOf(errors)).as(summary).isEmpty();
       softly.assertThat(failed).as(summary).isLessThan(requests / 4);
       softly.assertThat(verdict.changesSeen()).as(summary).isGreaterThan(CHANGES / 10);
     }

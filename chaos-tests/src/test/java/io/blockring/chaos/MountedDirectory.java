@@ -138,11 +138,15 @@ final class MountedDirectory implements AutoCloseable {
     if (!outlivesDaemon()) {
       return;
     }
-    // Waits until a daemon answers.
-    run("stat", "-f", directory.toString());
-    ProcessHandle daemon = process.children().findFirst().orElseThrow();
+    ProcessHandle daemon = daemon();
     daemon.destroyForcibly();
     awaitEnd(daemon);
+  }
+
+  /** Waits until a daemon answers, and returns its process. */
+  ProcessHandle daemon() throws IOException, InterruptedException {
+    run("stat", "-f", directory.toString());
+    return process.children().findFirst().orElse(process);
   }
 
   /** SIGTERM. */

@@ -9,6 +9,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.LocalNode;
+import io.blockring.demo.SampleFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -20,26 +21,62 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Asks one node, client or mount about the keys of a {@link BucketScript}, one request after the
- * other and without retries. It keeps all that the answers say, absence included.
+ * Asks one node, client or mount about known keys, without retries. It returns all that an answer
+ * says, absence included. Safe for many threads.
  */
 abstract class Observer {
+  static final String MOUNT = "the mount";
+
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
-  /** The object changed while it was read. This is the only error that is allowed. */
+  /** The object changed while it was read. */
   private static final class ChangedException extends Exception {
     private static final long serialVersionUID = 1L;
+  }
+
+  /** Knows every key that the observed folder can have, and the bytes of each version. */
+  interface Script {
+    /** Returns all keys in order. */
+    NavigableSet<String> keys();
+
+    List<SampleFile> versions(String key);
+  }
+
+  /**
+   * What an observer looks at.
+   *
+   * @param prefix stands before each key of the script; empty, or a folder with its slash
+   */
+  record View(String volume, String prefix, Script script) {
+    String path(String key) {
+      return "/" + volume + "/" + prefix + key;
+    }
+  }
+
+  /**
+   * The result of one request. The answer of a failed request says nothing.
+   *
+   * @param error null also if the object changed while it was read, which the promises allow
+   */
+  record Observed(Answer answer, @Nullable Exception error) {
+    /** Whether an answer came, but was malformed or had bytes of no single version. */
+    boolean isWrong() {
+      return error instanceof RuntimeException && !(error instanceof UncheckedIOException);
+    }
   }
 
   private interface Request {
@@ -49,31 +86,30 @@ abstract class Observer {
   /** The names of a folder after {@code startAfter}, which is empty for all. */
   private record Listing(String folder, boolean isRecursive, String startAfter, int maxKeys) {}
 
-  final BucketScript script;
+  final View view;
   private final String name;
-  private final List<Answer> answers = new ArrayList<>();
-  private final List<String> errors = new ArrayList<>();
 
-  private Observer(String name, BucketScript script) {
+  private Observer(String name, View view) {
     this.name = name;
-    this.script = script;
+    this.view = view;
   }
 
-  /** Asks a node's S3 port and its admin port. */
-  static Observer at(LocalNode node, HttpClient http, BucketScript script) {
-    return new AtNode(node, http, script);
+  /** Asks a node's S3 port and its admin port, past whatever forwards to them. */
+  static Observer at(LocalNode node, HttpClient http, View view) {
+    return new AtNode(node, http, view);
   }
 
-  static Observer at(CacheClient client, BucketScript script) {
-    return new AtClient(client, script);
+  static Observer at(CacheClient client, View view) {
+    return new AtClient(client, view);
   }
 
-  static Observer at(MountedDirectory mount, BucketScript script) {
-    return new AtMount(mount, script);
+  /** Asks a mount of all volumes. */
+  static Observer at(MountedDirectory mount, View view) {
+    return new AtMount(mount, view);
   }
 
   /** Sends one request whose answer says something about this key or a folder above it. */
-  abstract void ask(String key, RandomGenerator choices);
+  abstract Observed ask(String key, RandomGenerator choices);
 
   boolean isBehindKernel() {
     return false;
@@ -83,26 +119,30 @@ abstract class Observer {
     return name;
   }
 
-  /** Returns an answer for each request. That of a failed request says nothing. */
-  List<Answer> answers() {
-    return answers;
-  }
-
-  List<String> errors() {
-    return errors;
-  }
-
-  final void note(String what, Request request) {
+  final Observed note(String what, Request request) {
     long began = System.nanoTime();
     List<Sight> sights = List.of();
+    Exception error = null;
     try {
       sights = request.send();
     } catch (ChangedException _) {
-      // The promises allow it. The test bounds the share of answers that say nothing.
+      // The promises allow it. The tests bound the share of answers that say nothing.
     } catch (Exception e) {
-      errors.add(what + " failed: " + e);
+      error = e;
     }
-    answers.add(new Answer(what, began, System.nanoTime(), sights));
+    return new Observed(new Answer(what, began, System.nanoTime(), sights), error);
+  }
+
+  /** Returns, in order, every name that a listing of this folder can ever show. */
+  final List<String> names(String folder, boolean isRecursive) {
+    return view.script().keys().subSet(folder, folder + Character.MAX_VALUE).stream()
+        .map(
+            key -> {
+              int slash = isRecursive ? -1 : key.indexOf('/', folder.length());
+              return slash < 0 ? key : key.substring(0, slash + 1);
+            })
+        .distinct()
+        .toList();
   }
 
   /** Chooses the root, or a folder above the key. The key's own folder is the most likely. */
@@ -118,7 +158,7 @@ abstract class Observer {
     boolean isRecursive = choices.nextBoolean();
     int maxKeys = 1 + choices.nextInt(choices.nextBoolean() ? 10 : 200);
     List<String> before =
-        script.names(folder, isRecursive).stream()
+        names(folder, isRecursive).stream()
             .filter(each -> each.compareTo(key) < 0 && !each.endsWith("/"))
             .toList();
     int start = before.size() - 1 - choices.nextInt(maxKeys);
@@ -127,23 +167,46 @@ abstract class Observer {
 
   /** Adds the absence of each name that the listing passed over. */
   final List<Sight> withAbsent(Listing listing, List<Sight> shown, boolean isLast) {
-    Set<String> names = shown.stream().map(Sight::name).collect(Collectors.toSet());
-    String end = names.stream().max(String::compareTo).orElse("");
+    Set<String> listed = shown.stream().map(Sight::name).collect(Collectors.toSet());
+    String end = listed.stream().max(String::compareTo).orElse("");
     Stream<Sight> absent =
-        script.names(listing.folder(), listing.isRecursive()).stream()
+        names(listing.folder(), listing.isRecursive()).stream()
             .filter(each -> each.compareTo(listing.startAfter()) > 0)
-            .filter(each -> (isLast || each.compareTo(end) < 0) && !names.contains(each))
+            .filter(each -> (isLast || each.compareTo(end) < 0) && !listed.contains(each))
             .map(Sight::absent);
     return Stream.concat(shown.stream(), absent).toList();
   }
 
-  /** Checks that the bytes are those of the version that was announced. */
-  final List<Sight> read(Sight announced, byte[] bytes) {
-    Sight got = Sight.of(script.versionWith(announced.name(), bytes));
-    if (!announced.fits(got)) {
-      throw new IllegalStateException("it was announced " + announced + ", but came " + got);
+  /**
+   * Returns the version that was announced and has exactly these bytes from the offset to its end.
+   *
+   * @throws IllegalStateException if there is none
+   */
+  final List<Sight> read(Sight announced, int offset, byte[] bytes) {
+    for (SampleFile file : view.script().versions(announced.name())) {
+      if (file.size() == offset + bytes.length
+          && announced.fits(Sight.of(file))
+          && file.firstDifference(offset, ByteBuffer.wrap(bytes)) < 0) {
+        return List.of(Sight.of(file));
+      }
     }
-    return List.of(got);
+    throw new IllegalStateException(
+        "%s was announced %s, but the %d bytes from offset %d are of no such version"
+            .formatted(announced.name(), announced, bytes.length, offset));
+  }
+
+  /** Returns the text of the first such element. */
+  static String element(String xml, String name) {
+    int start = xml.indexOf("<" + name + ">");
+    if (start < 0) {
+      throw new IllegalStateException("there is no " + name + " in " + xml);
+    }
+    return xml.substring(start + name.length() + 2, xml.indexOf("</" + name + ">", start));
+  }
+
+  /** Returns the node's S3 port, past whatever forwards to it. */
+  static URI s3(LocalNode node, String target) {
+    return URI.create("http://" + node.host().bound() + ":" + node.ports().s3() + target);
   }
 
   private static final class AtNode extends Observer {
@@ -154,39 +217,47 @@ abstract class Observer {
     private final LocalNode node;
     private final HttpClient http;
 
-    AtNode(LocalNode node, HttpClient http, BucketScript script) {
-      super(node.name(), script);
+    AtNode(LocalNode node, HttpClient http, View view) {
+      super(node.name(), view);
       this.node = node;
       this.http = http;
     }
 
     @Override
-    void ask(String key, RandomGenerator choices) {
-      switch (choices.nextInt(6)) {
-        case 0, 1 -> note("GET", () -> object("GET", key));
-        case 2 -> note("HEAD", () -> object("HEAD", key));
-        case 3 -> note("admin stat", () -> stat(key));
+    Observed ask(String key, RandomGenerator choices) {
+      return switch (choices.nextInt(7)) {
+        case 0 -> note("GET", () -> object("GET", key, 0));
+        case 1 -> {
+          int offset = choices.nextInt(1, BucketScript.MIN_BYTES);
+          yield note("GET of a range", () -> object("GET", key, offset));
+        }
+        case 2, 3 -> note("HEAD", () -> object("HEAD", key, 0));
+        case 4 -> note("admin stat", () -> stat(key));
         default -> {
           Listing listing = listingAround(key, choices);
-          note(listing.toString(), () -> list(listing));
+          yield note(listing.toString(), () -> list(listing));
         }
-      }
+      };
     }
 
-    private List<Sight> object(String method, String key) throws Exception {
+    private List<Sight> object(String method, String key, int offset) throws Exception {
+      HttpRequest.Builder request =
+          HttpRequest.newBuilder(s3(node, view.path(key)))
+              .method(method, HttpRequest.BodyPublishers.noBody());
       HttpResponse<byte[]> response =
-          send(method, node.s3Endpoint().resolve("/" + Stage.VOLUME + "/" + key));
+          send(offset == 0 ? request : request.header("range", "bytes=" + offset + "-"));
       if (response.statusCode() == 404) {
         return List.of(Sight.absent(key));
       }
-      long size = response.headers().firstValueAsLong("content-length").orElseThrow();
+      long size = offset + response.headers().firstValueAsLong("content-length").orElseThrow();
       Sight sight = new Sight(key, true, size, response.headers().firstValue("etag").orElse(""));
-      return method.equals("GET") ? read(sight, response.body()) : List.of(sight);
+      return method.equals("GET") ? read(sight, offset, response.body()) : List.of(sight);
     }
 
     private List<Sight> stat(String key) throws Exception {
-      String target = "/api/v1/stat?path=/" + Stage.VOLUME + "/" + key;
-      HttpResponse<byte[]> response = send("GET", node.adminEndpoint().resolve(target));
+      String target = "/api/v1/stat?path=" + view.path(key);
+      HttpResponse<byte[]> response =
+          send(HttpRequest.newBuilder(node.adminEndpoint().resolve(target)));
       if (response.statusCode() == 404) {
         return List.of(Sight.absent(key));
       }
@@ -198,46 +269,38 @@ abstract class Observer {
       String target =
           "/%s?list-type=2&prefix=%s&max-keys=%d%s%s"
               .formatted(
-                  Stage.VOLUME,
-                  listing.folder(),
+                  view.volume(),
+                  view.prefix() + listing.folder(),
                   listing.maxKeys(),
                   listing.isRecursive() ? "" : "&delimiter=/",
-                  listing.startAfter().isEmpty() ? "" : "&start-after=" + listing.startAfter());
-      String page = text(send("GET", node.s3Endpoint().resolve(target)));
+                  listing.startAfter().isEmpty()
+                      ? ""
+                      : "&start-after=" + view.prefix() + listing.startAfter());
+      String page = text(send(HttpRequest.newBuilder(s3(node, target))));
       List<Sight> shown = ENTRY.matcher(page).results().map(found -> entry(found.group())).toList();
       return withAbsent(listing, shown, element(page, "IsTruncated").equals("false"));
     }
 
-    private static Sight entry(String xml) {
+    private Sight entry(String xml) {
+      int skipped = view.prefix().length();
       if (xml.startsWith("<CommonPrefixes>")) {
-        return Sight.present(element(xml, "Prefix"));
+        return Sight.present(element(xml, "Prefix").substring(skipped));
       }
       String etag = element(xml, "ETag").replace("&quot;", "\"");
-      return new Sight(element(xml, "Key"), true, Long.valueOf(element(xml, "Size")), etag);
+      String key = element(xml, "Key").substring(skipped);
+      return new Sight(key, true, Long.valueOf(element(xml, "Size")), etag);
     }
 
-    private static String element(String xml, String name) {
-      int start = xml.indexOf("<" + name + ">");
-      if (start < 0) {
-        throw new IllegalStateException("there is no " + name + " in " + xml);
-      }
-      return xml.substring(start + name.length() + 2, xml.indexOf("</" + name + ">", start));
-    }
-
-    /** Returns an answer with status 200 or 404. */
-    private HttpResponse<byte[]> send(String method, URI target) throws Exception {
-      HttpRequest request =
-          HttpRequest.newBuilder(target)
-              .method(method, HttpRequest.BodyPublishers.noBody())
-              .timeout(DEADLINE)
-              .build();
-      HttpResponse<byte[]> response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
+    /** Returns an answer with status 200, 206 or 404. */
+    private HttpResponse<byte[]> send(HttpRequest.Builder request) throws Exception {
+      HttpResponse<byte[]> response =
+          http.send(request.timeout(DEADLINE).build(), HttpResponse.BodyHandlers.ofByteArray());
       int status = response.statusCode();
       if ((status == 409 || status == 503) && CHANGED.matcher(text(response)).find()) {
         throw new ChangedException();
       }
-      if (status != 200 && status != 404) {
-        throw new IOException(target + " answers " + status + " " + text(response));
+      if (status != 200 && status != 206 && status != 404) {
+        throw new IOException(response.uri() + " answers " + status + " " + text(response));
       }
       return response;
     }
@@ -250,34 +313,34 @@ abstract class Observer {
   private static final class AtClient extends Observer {
     private final CacheClient client;
 
-    AtClient(CacheClient client, BucketScript script) {
-      super("the Java client", script);
+    AtClient(CacheClient client, View view) {
+      super("the Java client", view);
       this.client = client;
     }
 
     @Override
-    void ask(String key, RandomGenerator choices) {
-      switch (choices.nextInt(3)) {
+    Observed ask(String key, RandomGenerator choices) {
+      return switch (choices.nextInt(3)) {
         case 0 -> note("open", () -> open(key, false));
         case 1 -> note("read", () -> open(key, true));
         default -> {
           Listing listing = listingAround(key, choices);
-          note(listing.toString(), () -> list(listing));
+          yield note(listing.toString(), () -> list(listing));
         }
-      }
+      };
     }
 
     private List<Sight> open(String key, boolean isRead) throws ReadException, ChangedException {
       ReadScope scope = ReadScope.forReader(DEADLINE.toMillis());
       try {
-        OpenObject object = client.open("/" + Stage.VOLUME + "/" + key, scope);
+        OpenObject object = client.open(view.path(key), scope);
         Sight sight = new Sight(key, true, object.size(), object.etag());
         if (!isRead) {
           return List.of(sight);
         }
         ByteBuffer bytes = ByteBuffer.allocate((int) object.size());
         client.read(object, 0, bytes, scope);
-        return read(sight, bytes.array());
+        return read(sight, 0, bytes.array());
       } catch (ReadException e) {
         return switch (e.kind()) {
           case NOT_FOUND -> List.of(Sight.absent(key));
@@ -290,28 +353,28 @@ abstract class Observer {
     private List<Sight> list(Listing listing) throws ReadException {
       ListPage page =
           client.list(
-              Objects.requireNonNull(client.volume(Stage.VOLUME)),
-              listing.folder(),
+              Objects.requireNonNull(client.volume(view.volume())),
+              view.prefix() + listing.folder(),
               listing.isRecursive() ? "" : "/",
-              listing.startAfter(),
+              listing.startAfter().isEmpty() ? "" : view.prefix() + listing.startAfter(),
               listing.maxKeys(),
               ReadScope.forReader(DEADLINE.toMillis()));
-      return withAbsent(
-          listing, page.entries().stream().map(AtClient::entry).toList(), page.isLast());
+      return withAbsent(listing, page.entries().stream().map(this::entry).toList(), page.isLast());
     }
 
-    private static Sight entry(ListPage.Entry entry) {
+    private Sight entry(ListPage.Entry entry) {
+      String key = entry.name().substring(view.prefix().length());
       return entry.isPrefix()
-          ? Sight.present(entry.name())
-          : new Sight(entry.name(), true, entry.size(), entry.etag());
+          ? Sight.present(key)
+          : new Sight(key, true, entry.size(), entry.etag());
     }
   }
 
   private static final class AtMount extends Observer {
     private final MountedDirectory mount;
 
-    AtMount(MountedDirectory mount, BucketScript script) {
-      super("the mount", script);
+    AtMount(MountedDirectory mount, View view) {
+      super(MOUNT, view);
       this.mount = mount;
     }
 
@@ -321,22 +384,35 @@ abstract class Observer {
     }
 
     @Override
-    void ask(String key, RandomGenerator choices) {
-      Path file = mount.path(key);
+    Observed ask(String key, RandomGenerator choices) {
+      Path file = path(key);
       List<Sight> absent = List.of(Sight.absent(key));
-      switch (choices.nextInt(3)) {
+      String folder = folderAbove(key, choices);
+      return switch (choices.nextInt(folder.isEmpty() ? 3 : 4)) {
         case 0 -> call("stat", () -> List.of(new Sight(key, true, Files.size(file), null)), absent);
-        case 1 -> call("read", () -> read(Sight.present(key), Files.readAllBytes(file)), absent);
-        default -> {
-          Listing all = new Listing(folderAbove(key, choices), false, "", Integer.MAX_VALUE);
-          call("listdir of /" + all.folder(), () -> list(all), withAbsent(all, List.of(), true));
+        case 1 -> call("read", () -> read(Sight.present(key), 0, Files.readAllBytes(file)), absent);
+        case 2 -> {
+          Listing all = new Listing(folder, false, "", Integer.MAX_VALUE);
+          yield call("listdir of /" + folder, () -> list(all), withAbsent(all, List.of(), true));
         }
+        default -> call("stat", () -> statFolder(folder), List.of(Sight.absent(folder)));
+      };
+    }
+
+    private Path path(String key) {
+      return mount.path(view.path(key).substring(1));
+    }
+
+    private List<Sight> statFolder(String folder) throws IOException {
+      if (!Files.readAttributes(path(folder), BasicFileAttributes.class).isDirectory()) {
+        throw new IllegalStateException(folder + " is no directory");
       }
+      return List.of(Sight.present(folder));
     }
 
     private List<Sight> list(Listing all) throws IOException {
-      Set<String> possible = Set.copyOf(script.names(all.folder(), false));
-      try (Stream<Path> entries = Files.list(mount.path(all.folder()))) {
+      Set<String> possible = Set.copyOf(names(all.folder(), false));
+      try (Stream<Path> entries = Files.list(path(all.folder()))) {
         List<Sight> shown =
             entries
                 .map(entry -> all.folder() + entry.getFileName())
@@ -346,8 +422,8 @@ abstract class Observer {
       }
     }
 
-    private void call(String what, Request request, List<Sight> whenMissing) {
-      note(
+    private Observed call(String what, Request request, List<Sight> whenMissing) {
+      return note(
           what,
           () -> {
             try {

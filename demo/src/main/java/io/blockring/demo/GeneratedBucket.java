@@ -4,6 +4,8 @@ import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.demo.OriginRequest.Operation;
 import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -20,9 +22,11 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * A bucket whose objects are computed as they are read, so that hundreds of thousands cost no
  * upload and no disk, and serving one costs a small part of what reading it does. Answers
  * ListObjectsV2, HEAD, and GET with a range and {@code If-Match}; believes every signature. Counts
- * what it is asked. Loopback only; safe for many threads.
+ * what it is asked. It takes no writes unless it is given a {@link Writer}. Loopback only; safe for
+ * many threads.
  */
 public final class GeneratedBucket implements CountedBucket {
   private static final int MAX_KEYS = 1000;
@@ -45,13 +50,60 @@ public final class GeneratedBucket implements CountedBucket {
     Iterator<SampleFile> from(String key);
   }
 
+  /** Decides when an answer leaves. */
+  @FunctionalInterface
+  public interface Hold {
+    /**
+     * Runs after the bucket has looked at its objects, and before it answers.
+     *
+     * @throws IOException to close the connection instead
+     */
+    void await() throws IOException, InterruptedException;
+  }
+
+  /**
+   * A PUT, POST or DELETE.
+   *
+   * @param key empty for the bucket itself
+   * @param query the parameters that have a value
+   * @param metadata the lines of the user metadata
+   */
+  public record Write(
+      String method,
+      String key,
+      Map<String, String> query,
+      List<String> metadata,
+      @Nullable String copySource,
+      ByteBuffer body) {}
+
+  /**
+   * The answer to a write.
+   *
+   * @param status like {@code 200 OK}
+   * @param etag empty for none
+   * @param document empty for none
+   */
+  public record Reply(String status, String etag, String document) {}
+
+  /** Carries writes out. It is called on many threads. */
+  @FunctionalInterface
+  public interface Writer {
+    /**
+     * @throws IOException to close the connection without an answer
+     */
+    Reply write(Write write) throws IOException, InterruptedException;
+  }
+
   private final String name;
+
   private final NavigableMap<String, SampleFile> files =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   private final TrafficCounter traffic = new TrafficCounter();
   private final LoopbackServer server;
   private volatile Contents contents = key -> files.tailMap(key, true).values().iterator();
-  private volatile Duration delay = Duration.ZERO;
+  private volatile Function<SampleFile, List<String>> metadata = _ -> List.of();
+  private volatile Hold hold = () -> {};
+  private volatile Writer writer = _ -> new Reply("501 Not Implemented", "", "");
 
   /** Gives each body its limit, or null for none. */
   private volatile Supplier<@Nullable TokenBucket> limits = () -> null;
@@ -89,7 +141,22 @@ public final class GeneratedBucket implements CountedBucket {
 
   /** Waits this long before each later answer, as a distant bucket does. */
   public void answerAfter(Duration time) {
-    delay = time;
+    holdAnswers(() -> Thread.sleep(time));
+  }
+
+  /** Lets the answer to each later read wait for this. */
+  public void holdAnswers(Hold next) {
+    hold = next;
+  }
+
+  /**
+   * Passes each later write to a writer.
+   *
+   * @param metadataOf returns the lines of an object's user metadata
+   */
+  public void takeWrites(Writer next, Function<SampleFile, List<String>> metadataOf) {
+    metadata = metadataOf;
+    writer = next;
   }
 
   @Override
@@ -133,7 +200,12 @@ public final class GeneratedBucket implements CountedBucket {
     HttpInput in = new HttpInput(reader.getInputStream());
     OutputStream out = new BufferedOutputStream(reader.getOutputStream(), 2 * PIECE_BYTES);
     for (HttpHead head = in.head(); head != null; head = in.head()) {
-      answer(head, out);
+      try {
+        answer(head, in, out);
+      } catch (InterruptedException e) {
+        throw new IOException("interrupted", e);
+      }
+
       out.flush();
       if (head.isClose()) {
         return;
@@ -141,29 +213,59 @@ public final class GeneratedBucket implements CountedBucket {
     }
   }
 
-  private void answer(HttpHead head, OutputStream out) throws IOException {
+  private void answer(HttpHead head, HttpInput in, OutputStream out)
+      throws IOException, InterruptedException {
     OriginRequest request = OriginRequest.of(head);
     traffic.request(request.operation());
-    if (delay.isPositive()) {
-      try {
-        Thread.sleep(delay);
-      } catch (InterruptedException e) {
-        throw new IOException("interrupted", e);
-      }
-    }
     String path = URLDecoder.decode(request.target().split("\\?", 2)[0], StandardCharsets.UTF_8);
+    String key = path.substring(Math.min(path.length(), name.length() + 2));
     switch (request.operation()) {
-      case GET, HEAD, PROBE -> object(request, head, find(path.substring(name.length() + 2)), out);
+      case GET, HEAD, PROBE -> {
+        SampleFile file = find(key);
+        hold.await();
+        object(request, head, file, out);
+      }
       case LIST -> {
         byte[] page = page(query(request.target())).getBytes(StandardCharsets.UTF_8);
+        hold.await();
         head(out, "200 OK", page.length, "Content-Type: application/xml\r\n");
         out.write(page);
       }
       case PUT, OTHER -> {
-        boolean isBucket = request.method().equals("HEAD");
-        head(out, isBucket ? "200 OK" : "501 Not Implemented", 0, "");
+        switch (request.method()) {
+          case "HEAD" -> head(out, "200 OK", 0, "");
+          case "GET" -> head(out, "501 Not Implemented", 0, "");
+          default -> write(key, head, in, out);
+        }
       }
     }
+  }
+
+  private void write(String key, HttpHead head, HttpInput in, OutputStream out)
+      throws IOException, InterruptedException {
+    if (head.header("expect") != null) {
+      out.write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.ISO_8859_1));
+      out.flush();
+    }
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    in.body(Math.max(0, head.contentLength()), body::write);
+    if (String.valueOf(head.header("x-amz-content-sha256")).startsWith("STREAMING-")) {
+      HttpInput chunks = new HttpInput(new ByteArrayInputStream(body.toByteArray()));
+      body.reset();
+      chunks.chunkedBody(OutputStream.nullOutputStream(), body::write);
+    }
+    String source = head.header("x-amz-copy-source");
+    ByteBuffer bytes = ByteBuffer.wrap(body.toByteArray());
+    List<String> lines =
+        head.headers().stream()
+            .filter(line -> line.toLowerCase(Locale.ROOT).startsWith("x-amz-meta-"))
+            .toList();
+    Reply reply =
+        writer.write(new Write(head.word(0), key, query(head.word(1)), lines, source, bytes));
+    byte[] document = reply.document().getBytes(StandardCharsets.UTF_8);
+    String etag = reply.etag().isEmpty() ? "" : "ETag: " + reply.etag() + "\r\n";
+    head(out, reply.status(), document.length, etag);
+    out.write(document);
   }
 
   private @Nullable SampleFile find(String key) {
@@ -208,6 +310,9 @@ public final class GeneratedBucket implements CountedBucket {
     String described =
         "ETag: %s\r\nLast-Modified: %s\r\nAccept-Ranges: bytes\r\nContent-Type: binary/octet-stream\r\n"
             .formatted(etag, MODIFIED_HTTP);
+    for (String line : metadata.apply(file)) {
+      described += line + "\r\n";
+    }
     if (range == null) {
       head(out, "200 OK", end, described);
     } else {
