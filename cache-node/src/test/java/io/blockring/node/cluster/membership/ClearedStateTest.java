@@ -119,8 +119,8 @@ class ClearedStateTest {
     cluster.pass(CONVERGED);
     lost.kill();
     remove("removed");
-cluster.pass(CONVERGED);
-removeMany(2 * Tombstones.MANY);
+    cluster.pass(CONVERGED);
+    removeMany(2 * Tombstones.MANY);
     cluster.pass(CLEARED.plus(CONVERGED));
     assertThat(cluster.any().clusterState.tombstones()).isZero();
 
